@@ -99,7 +99,7 @@ t.test('produce, consume and topics', async (t) => {
     },
   )
 
-  t.test('the error for an invalid reassignment plan names the wrong entry', async (t) => {
+  t.test('the error for an invalid reassignment plan says which entry of the plan is invalid', async (t) => {
     const partitions = [0, '1'].map((partition) => ({ topic: 'a', partition, replicas: [1] }))
     const dir = t.testdir({ 'plan.json': JSON.stringify({ partitions }) })
     const args = ['reassign', 'start', '--file', `${dir}/plan.json`, '-b', broker.broker.bootstrapServers]

@@ -19,8 +19,9 @@ t.teardown(() => rmSync(home, { recursive: true, force: true }))
 const TEXTS = ['k=v', '7', file, '3.9', '1s']
 
 /**
- * Matches entries in the lists of released flags that were never flags of that command. The lists were extracted from
- * `--help`, where a description may mention another command's flag.
+ * The test reads a list of the flags that each command had in earlier releases. That list was extracted from `--help`,
+ * where a description may mention another command's flag. This pattern matches the entries that got into the list in
+ * that way.
  */
 const ONLY_MENTIONED = /^(?:control.*: --controls|reassign plan: --file)$/
 
@@ -100,7 +101,7 @@ async function problemOf(line: string): Promise<string | undefined> {
   const required = options.filter((other) => other.isRequired && other !== option)
   const start = [...command.split(' '), ...words, ...required.flatMap(({ flags, values }) => [flags[0]!, values[0]!])]
   // If `--help` does not list the option, it is tried with every sample value and without a value. An option is
-  // unlisted if it is hidden or negated, or is another name for a positional argument.
+  // unlisted if it is hidden, is the `--no-` form of another option, or is another name for a positional argument.
   const values = option === undefined ? [...TEXTS, undefined] : option.values.length === 0 ? [undefined] : option.values
   let problem = ''
   for (const value of values) {

@@ -44,13 +44,16 @@ t.test("a client outside the broker's process sends large requests concurrently"
   t.match(await stepsOf(false, 2001, 2001), /^0-1999 0-1999 answer/)
 })
 
-t.test('the next request is sent when the previous request fails, or has had no answer in time', async (t) => {
-  const { client, timeouts } = clientOf(true)
-  await t.rejects(async () => {
-    for await (const _ of inParts(client, Array(51))) throw new Error('refused')
-  })
-  await inParts(client, Array(51)).next()
-  const next = inParts(client, Array(51)).next()
-  timeouts.at(-1)!()
-  await t.resolves(next)
-})
+t.test(
+  'when a list is split into several requests, a request that fails or is not answered in time does not block later requests',
+  async (t) => {
+    const { client, timeouts } = clientOf(true)
+    await t.rejects(async () => {
+      for await (const _ of inParts(client, Array(51))) throw new Error('refused')
+    })
+    await inParts(client, Array(51)).next()
+    const next = inParts(client, Array(51)).next()
+    timeouts.at(-1)!()
+    await t.resolves(next)
+  },
+)

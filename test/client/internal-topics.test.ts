@@ -50,7 +50,7 @@ t.test('every command that can damage an internal topic asks for --allow-interna
   t.match((await odradek('topics offsets orders')).stdout, /OFFSET\norders +0 +0 +1\n$/, 'other topics are unchanged')
 })
 
-t.test('the console refuses every change of an internal topic', async (t) => {
+t.test('the web console refuses every change to an internal topic', async (t) => {
   const { refusal } = routesAt(broker.consoleUrl)
   for (const topic of TOPICS) {
     const before = await stateOf(topic)

@@ -1,4 +1,4 @@
-// These tests need the bundled page in dist/program.
+// These tests need the web console's page, which the build bundles into dist/program.
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { get } from 'node:http'
@@ -102,7 +102,7 @@ t.test("a console needs a login if it would connect with the broker's own privil
 })
 
 t.test(
-  'when the console has too many logins, the test controls still refuse a user whose ACLs no broker has checked',
+  "when the console has too many logins to check a user's ACLs, it refuses that user access to the test control API",
   async (t) => {
     await using broker = await startBroker({ sasl: { users: { admin: 'a' } } })
     const real = createSystem()
@@ -125,7 +125,7 @@ t.test(
 )
 
 t.test(
-  'an operator whose ACL or password was revoked cannot use the test controls while no broker answers',
+  'an operator whose ACL or password was revoked cannot use the test control API while no broker answers',
   async (t) => {
     await using cluster = await startCluster({
       brokers: 1,
@@ -164,10 +164,17 @@ t.test('input that is too long is refused, and the console keeps serving', async
   t.match(await routes.get('topics'), [{ name: 'a' }])
 })
 
-t.test('a console without a login does not offer the test controls if a token protects them', async (t) => {
-  await using broker = await startBroker({ console: true, controls: 0, config: { 'odradek.controls.token': 'secret' } })
-  t.match(await routesAt(broker.consoleUrl).refusal('POST', 'controls/reset'), /^404/)
-})
+t.test(
+  'a console without a login does not offer the test control API if that API is protected by a token',
+  async (t) => {
+    await using broker = await startBroker({
+      console: true,
+      controls: 0,
+      config: { 'odradek.controls.token': 'secret' },
+    })
+    t.match(await routesAt(broker.consoleUrl).refusal('POST', 'controls/reset'), /^404/)
+  },
+)
 
 t.test("with SASL and TLS each user logs in to the console, and is subject to the user's own ACLs", async (t) => {
   await using broker = await startBroker({

@@ -1,4 +1,4 @@
-// This test needs the bundled page in dist/program.
+// This test needs the web console's page, which the build bundles into dist/program.
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import type { Cluster, Topic } from '../../src/console/answers.ts'

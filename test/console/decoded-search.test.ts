@@ -1,4 +1,4 @@
-// These tests need the bundled page in dist/program.
+// These tests need the web console's page, which the build bundles into dist/program.
 import t from 'tap'
 import type { Found, Registered, Sample, ShownRecord, Subjects } from '../../src/console/answers.ts'
 import { startBroker } from '../../src/library/start-broker.ts'
@@ -184,21 +184,24 @@ t.test(
   },
 )
 
-t.test('the console changes no schemas if it is read-only, lacks a login, or lacks ALTER on the cluster', async (t) => {
-  const cases = [
-    [{ 'odradek.console.read.only': true }, /^403 This console is read-only/],
-    [{ 'odradek.schema.registry.users': 'ada:secret' }, /^403 The schema registry has a login/],
-    [{ 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }, /^403 .* needs ALTER/],
-  ] as const
-  for (const [config, message] of cases) {
-    await using guarded = await startBroker({
-      console: true,
-      schemaRegistry: { schemas: { s: { schema: '"int"' } } },
-      config,
-    })
-    const routes = routesAt(guarded.consoleUrl)
-    t.match(await routes.refusal('POST', 'subject', { name: 's', schema: '"long"' }), message)
-    t.match(await routes.refusal('DELETE', 'subject?name=s'), message)
-    t.match(await routes.get('subject?name=s'), { versions: { length: 1 } })
-  }
-})
+t.test(
+  'the console changes no schemas if it is read-only, if the registry requires a login, or if the user lacks ALTER on the cluster',
+  async (t) => {
+    const cases = [
+      [{ 'odradek.console.read.only': true }, /^403 This console is read-only/],
+      [{ 'odradek.schema.registry.users': 'ada:secret' }, /^403 The schema registry has a login/],
+      [{ 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }, /^403 .* needs ALTER/],
+    ] as const
+    for (const [config, message] of cases) {
+      await using guarded = await startBroker({
+        console: true,
+        schemaRegistry: { schemas: { s: { schema: '"int"' } } },
+        config,
+      })
+      const routes = routesAt(guarded.consoleUrl)
+      t.match(await routes.refusal('POST', 'subject', { name: 's', schema: '"long"' }), message)
+      t.match(await routes.refusal('DELETE', 'subject?name=s'), message)
+      t.match(await routes.get('subject?name=s'), { versions: { length: 1 } })
+    }
+  },
+)

@@ -24,37 +24,40 @@ function tested(filter: string, json: string) {
 
 const quoted = (text: string) => `"${text.replace(/["\\]/g, '\\$&')}"`
 
-t.test('a filter that is printed with quotes and parentheses parses to the same condition', async (t) => {
-  const text = fc.string({ unit: fc.constantFrom(...'a1 ."\'\\()=[é'), maxLength: 4 })
-  const comparison = fc
-    .record({
-      name: text,
-      rest: fc.array(fc.oneof(text, fc.nat(9)), { maxLength: 2 }),
-      operator: fc.constantFrom('=', '<', '<=', '>', '>=', 'contains'),
-      value: text,
-    })
-    .map(({ name, rest, operator, value }): Condition => {
-      const steps = rest.map((step) => (typeof step === 'number' ? `[${step}]` : `.${quoted(step)}`))
-      const field = quoted(name) + steps.join('')
-      return { kind: 'comparison', field, source: 'value', path: [name, ...rest], operator, value, isQuoted: true }
-    })
-  const { condition } = fc.letrec<{ condition: Condition }>((tie) => ({
-    condition: fc.oneof(
-      { maxDepth: 3 },
-      comparison,
-      tie('condition').map((term): Condition => ({ kind: 'not', term })),
-      fc
-        .tuple(fc.constantFrom('and', 'or'), tie('condition'), tie('condition'))
-        .map(([kind, ...terms]) => ({ kind, terms })),
-    ),
-  }))
-  const print = (each: Condition): string => {
-    if (each.kind === 'comparison') return `${each.field} ${each.operator} ${quoted(each.value)}`
-    return each.kind === 'not' ? `NOT ${print(each.term)}` : `( ${each.terms.map(print).join(` ${each.kind} `)} )`
-  }
-  const property = fc.property(condition, (each) => deepStrictEqual(parseFilter(print(each)), each))
-  t.doesNotThrow(() => fc.assert(property, SEEDED))
-})
+t.test(
+  'a condition that is written out as filter text, with quotes and parentheses, parses back to the same condition',
+  async (t) => {
+    const text = fc.string({ unit: fc.constantFrom(...'a1 ."\'\\()=[é'), maxLength: 4 })
+    const comparison = fc
+      .record({
+        name: text,
+        rest: fc.array(fc.oneof(text, fc.nat(9)), { maxLength: 2 }),
+        operator: fc.constantFrom('=', '<', '<=', '>', '>=', 'contains'),
+        value: text,
+      })
+      .map(({ name, rest, operator, value }): Condition => {
+        const steps = rest.map((step) => (typeof step === 'number' ? `[${step}]` : `.${quoted(step)}`))
+        const field = quoted(name) + steps.join('')
+        return { kind: 'comparison', field, source: 'value', path: [name, ...rest], operator, value, isQuoted: true }
+      })
+    const { condition } = fc.letrec<{ condition: Condition }>((tie) => ({
+      condition: fc.oneof(
+        { maxDepth: 3 },
+        comparison,
+        tie('condition').map((term): Condition => ({ kind: 'not', term })),
+        fc
+          .tuple(fc.constantFrom('and', 'or'), tie('condition'), tie('condition'))
+          .map(([kind, ...terms]) => ({ kind, terms })),
+      ),
+    }))
+    const print = (each: Condition): string => {
+      if (each.kind === 'comparison') return `${each.field} ${each.operator} ${quoted(each.value)}`
+      return each.kind === 'not' ? `NOT ${print(each.term)}` : `( ${each.terms.map(print).join(` ${each.kind} `)} )`
+    }
+    const property = fc.property(condition, (each) => deepStrictEqual(parseFilter(print(each)), each))
+    t.doesNotThrow(() => fc.assert(property, SEEDED))
+  },
+)
 
 t.test(
   'any text either parses as a filter that can be applied, or is refused with an error position inside the text',

@@ -50,7 +50,7 @@ t.test(
 )
 
 t.test(
-  'concurrent requests for a large batch all finish, and a search finds text that spans two chunks of a value',
+  'concurrent requests for a large batch all finish, and a search finds text that crosses a 256 KiB boundary in a record value',
   async (t) => {
     const value = Buffer.alloc(5 * 1024 * 1024, '.')
     value.write('needle', 256 * 1024 - 3)
@@ -66,7 +66,7 @@ t.test(
 )
 
 t.test(
-  'a record to be encoded with a schema is refused with 413 if its JSON text has more than 100000 values',
+  'a record to be encoded with a schema is refused with status 413 if its JSON text contains more than 100000 JSON values',
   async (t) => {
     const value = JSON.stringify(Array(100_001).fill(0))
     t.match(
@@ -78,7 +78,7 @@ t.test(
 )
 
 t.test(
-  'the test controls write a long list of records in order, and write nothing if its last record is invalid',
+  'the test control API writes a long list of records in order, and writes nothing if the last record is invalid',
   async (t) => {
     const records = Array.from({ length: 12_000 }, (_, index) => ({ value: String(index), partition: index % 3 }))
     t.match(await postToControls('many', [...records, { value: '', partition: 3 }]), {

@@ -1,4 +1,5 @@
-// These tests need the bundled page in dist/program. compat/console tests the pages in a browser.
+// These tests need the web console's page, which the build bundles into dist/program. The suite in compat/console tests
+// the console in a browser.
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import type { Found, Group, Groups, Quota, Reset, User } from '../../src/console/answers.ts'
@@ -64,7 +65,7 @@ t.test(
 )
 
 t.test(
-  'a field sent in the body instead of the query is refused, so that deleting one item cannot delete everything',
+  'a query parameter sent in the body is refused, so that a request to empty one partition cannot empty the whole topic',
   async (t) => {
     t.match(await refusal('DELETE', 'topics/orders/records', { partition: 1 }), /^400 there is no field partition/)
     t.match(

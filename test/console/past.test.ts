@@ -37,7 +37,7 @@ function samplers(count: number) {
 }
 
 t.test(
-  'a plot counts each partition once even if two brokers sample its offset, and keeps tracking a group whose coordinator changes',
+  'a chart of offsets counts each partition once even if two brokers sample it, and keeps tracking a group whose coordinator changes',
   async (t) => {
     const { sample, past } = samplers(2)
     const end = (offset: number) => ({ ...ORDERS, offset })
@@ -66,7 +66,7 @@ t.test(
 )
 
 t.test(
-  'a broker keeps five minutes of offset samples, and a plot begins at the earliest time for which every broker has a sample',
+  'a broker keeps five minutes of offset samples, and a chart begins at the earliest time for which every broker has a sample',
   async (t) => {
     const { brokers, sample, past } = samplers(2)
     for (let offset = 1; offset <= 100; offset++) sample([{ ...ORDERS, offset }])
@@ -79,14 +79,14 @@ t.test(
   },
 )
 
-t.test('the plots have no history if a broker has too many offsets to sample', async (t) => {
+t.test('the charts of offsets have no history if a broker has too many offsets to sample', async (t) => {
   const { sample, past } = samplers(1)
   sample([{ ...ORDERS, offset: 1 }])
   sample(Array.from({ length: 2001 }, (_, partition) => ({ ...ORDERS, partition, offset: 1 })))
   t.same(past(), [])
 })
 
-t.test('a plot has a gap where its value was unknown, and computes no rate across the gap', async (t) => {
+t.test('a chart has a gap where its value was unknown, and computes no rate across the gap', async (t) => {
   const totals = [0, 50, null, 9000, 9100].map((value, at) => ({ atMs: 5000 * at, value }))
   t.same(
     perSecond(totals).map(({ value }) => value),

@@ -1,4 +1,4 @@
-// These tests need the bundled page in dist/program.
+// These tests need the web console's page, which the build bundles into dist/program.
 import { deepStrictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,4 +1,4 @@
-// These tests need the bundled page in dist/program.
+// These tests need the web console's page, which the build bundles into dist/program.
 import t from 'tap'
 import type {
   About,

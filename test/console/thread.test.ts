@@ -15,19 +15,27 @@ import { routesAt } from './routes.ts'
 
 const TOPICS = { path: '/api/topics', input: {}, login: undefined }
 
-t.test('the lists of topics and groups are complete even if they take several requests', async (t) => {
-  const names = Array.from({ length: 51 }, (_, at) => `topic-${at}`)
-  const test = await TestBroker.start(t, { console: true, topics: names })
-  for (const name of ['topic-0', 'topic-9']) await test.broker.produce(name, ['x', 'y'])
-  await coordinator(test, 'readers')
-  const partitions = [{ partitionIndex: 0, committedOffset: 0, committedMetadata: '' }]
-  const topics = names.map((name) => ({ name, partitions }))
-  await test.send(API_KEY.OFFSET_COMMIT, 5, { groupId: 'readers', generationIdOrMemberEpoch: -1, memberId: '', topics })
-  const routes = routesAt(test.broker.consoleUrl)
-  const [cluster, groups] = await Promise.all([routes.get<Cluster>('cluster'), routes.get<Groups>('groups')])
-  t.match(cluster, { topics: 51, written: 4 })
-  t.match(groups.groups, [{ id: 'readers', lag: 4, topics: { length: 51 } }])
-})
+t.test(
+  'the lists of topics and groups are complete even if the console needs several requests to fetch them',
+  async (t) => {
+    const names = Array.from({ length: 51 }, (_, at) => `topic-${at}`)
+    const test = await TestBroker.start(t, { console: true, topics: names })
+    for (const name of ['topic-0', 'topic-9']) await test.broker.produce(name, ['x', 'y'])
+    await coordinator(test, 'readers')
+    const partitions = [{ partitionIndex: 0, committedOffset: 0, committedMetadata: '' }]
+    const topics = names.map((name) => ({ name, partitions }))
+    await test.send(API_KEY.OFFSET_COMMIT, 5, {
+      groupId: 'readers',
+      generationIdOrMemberEpoch: -1,
+      memberId: '',
+      topics,
+    })
+    const routes = routesAt(test.broker.consoleUrl)
+    const [cluster, groups] = await Promise.all([routes.get<Cluster>('cluster'), routes.get<Groups>('groups')])
+    t.match(cluster, { topics: 51, written: 4 })
+    t.match(groups.groups, [{ id: 'readers', lag: 4, topics: { length: 51 } }])
+  },
+)
 
 t.test(
   "the console's worker thread requests the metadata of all topics again only if the topics have changed",

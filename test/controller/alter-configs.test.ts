@@ -59,7 +59,7 @@ t.test('a new config value is refused if it conflicts with another config overri
   t.equal(alter([['min.compaction.lag.ms', SET, '101']], { on: after }).code, ErrorCode.INVALID_CONFIG)
 })
 
-t.test('a broker config is written even if the value is unchanged', async (t) => {
+t.test('setting a broker config writes a ConfigRecord even if the value is unchanged', async (t) => {
   const broker = { type: RESOURCE.BROKER, name: '' }
   const { after } = alter([['log.segment.bytes', SET, '2000000']], broker)
   t.match(alter([['log.segment.bytes', SET, '2000000']], { ...broker, on: after }), { types: ['ConfigRecord'] })

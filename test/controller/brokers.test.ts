@@ -133,7 +133,7 @@ t.test('a heartbeat from an unknown broker, or with a wrong broker epoch, is ref
   }
 })
 
-// The expected records of the next tests are those that Apache Kafka 4.3.0 writes in the same situation.
+// The following tests expect the metadata records that Apache Kafka 4.3.0 writes in the same situation.
 
 t.test(
   'after an unclean restart the last known leader is elected, and its leader recovery state is RECOVERING',
@@ -157,20 +157,23 @@ t.test(
   },
 )
 
-t.test('an oversized registration request leaves the heartbeat session of the broker unchanged', async (t) => {
-  const { log, controller, settle, epoch } = await running()
-  const listeners = Array.from({ length: 300 }, (_, i) => ({
-    name: `L${i}`,
-    host: 'x'.repeat(30_000),
-    port: 9092,
-    securityProtocol: 0,
-  }))
-  await t.rejects(controller.registerBroker({ ...registrationOf(1), listeners }, 4), {
-    code: ErrorCode.POLICY_VIOLATION,
-  })
-  const reply = await settle(controller.brokerHeartbeat(heartbeatOf(1, epoch, log.nextOffset - 1)))
-  t.match(reply, { isCaughtUp: true, isFenced: false })
-})
+t.test(
+  'a registration that is refused for its size leaves the heartbeat session of the broker unchanged',
+  async (t) => {
+    const { log, controller, settle, epoch } = await running()
+    const listeners = Array.from({ length: 300 }, (_, i) => ({
+      name: `L${i}`,
+      host: 'x'.repeat(30_000),
+      port: 9092,
+      securityProtocol: 0,
+    }))
+    await t.rejects(controller.registerBroker({ ...registrationOf(1), listeners }, 4), {
+      code: ErrorCode.POLICY_VIOLATION,
+    })
+    const reply = await settle(controller.brokerHeartbeat(heartbeatOf(1, epoch, log.nextOffset - 1)))
+    t.match(reply, { isCaughtUp: true, isFenced: false })
+  },
+)
 
 t.test(
   'a delayed registration request cannot replace the registration of a broker that is still starting',

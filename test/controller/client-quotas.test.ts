@@ -40,15 +40,21 @@ t.test('quotas are set, changed and removed', async (t) => {
   t.strictSame(alter([entry(both, { request_percentage: null })], { on: removed.after }).quotas, {})
 })
 
-t.test('an entity in the response lists the client id before the user, whatever their order in the request', (t) => {
-  const request = { entries: [entry({ user: 'u', 'client-id': 'c' }, { producer_byte_rate: 1 })], validateOnly: false }
-  const { entity } = alterClientQuotas(EMPTY_IMAGE, request).response.entries[0]!
-  t.strictSame(entity, [
-    { entityType: 'client-id', entityName: 'c' },
-    { entityType: 'user', entityName: 'u' },
-  ])
-  t.end()
-})
+t.test(
+  'a quota entity in an AlterClientQuotas response lists the client id before the user, whatever their order in the request',
+  (t) => {
+    const request = {
+      entries: [entry({ user: 'u', 'client-id': 'c' }, { producer_byte_rate: 1 })],
+      validateOnly: false,
+    }
+    const { entity } = alterClientQuotas(EMPTY_IMAGE, request).response.entries[0]!
+    t.strictSame(entity, [
+      { entityType: 'client-id', entityName: 'c' },
+      { entityType: 'user', entityName: 'u' },
+    ])
+    t.end()
+  },
+)
 
 t.test(
   'quotas can be set only for a valid user, client id or IP address, or for the default user, client id or IP address',

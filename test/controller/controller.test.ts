@@ -132,17 +132,20 @@ t.test('producer ids are allocated in blocks of 1000 and never twice', async (t)
   t.match(await next, { producerIdStart: 2000n })
 })
 
-t.test('if the log fails, pending and later operations fail, and onFault is called once', async (t) => {
-  const log = new ManualLog()
-  const faults: unknown[] = []
-  const controller = controllerOver(log, { image: clusterOf(1), onFault: (cause) => faults.push(cause) })
-  const waiting = controller.createTopics(createRequest(newTopic('a')))
-  const broken = new Error('the disk is gone')
-  log.fail(broken)
-  await t.rejects(waiting, broken)
-  await t.rejects(controller.createTopics(createRequest(newTopic('b'))), { code: ErrorCode.NOT_CONTROLLER })
-  t.strictSame(faults, [broken])
-})
+t.test(
+  'if a write to the metadata log fails, pending and later operations fail, and onFault is called once',
+  async (t) => {
+    const log = new ManualLog()
+    const faults: unknown[] = []
+    const controller = controllerOver(log, { image: clusterOf(1), onFault: (cause) => faults.push(cause) })
+    const waiting = controller.createTopics(createRequest(newTopic('a')))
+    const broken = new Error('the disk is gone')
+    log.fail(broken)
+    await t.rejects(waiting, broken)
+    await t.rejects(controller.createTopics(createRequest(newTopic('b'))), { code: ErrorCode.NOT_CONTROLLER })
+    t.strictSame(faults, [broken])
+  },
+)
 
 t.test(
   'a broker that sends no heartbeat within the session timeout is fenced, and a broker with the same id can then register',

@@ -43,7 +43,7 @@ t.test('__cluster_metadata cannot be created, but other internal topics can', as
 })
 
 t.test(
-  'a topic is refused if it exists, is listed twice or may not be created by the client, and the other topics are created',
+  'a topic is refused if it exists, if it is listed twice, or if the client may not create it, and the other topics are created',
   async (t) => {
     const made = createTopics(image, createRequest(newTopic('there')), contextOf())
     const access = { ...FULL_ACCESS, mayCreate: (name: string) => name !== 'forbidden' }

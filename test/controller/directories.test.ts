@@ -127,7 +127,7 @@ t.test('a replica in an offline directory leaves the ISR and cannot lead', async
 })
 
 t.test(
-  'a replica whose log directory is gone does not become leader with a stale log from another directory',
+  'a replica whose log directory is gone cannot become leader by reporting a possibly stale log in another directory',
   async (t) => {
     const gone = directoryOf(5)
     const only = { replicas: [1, 2], leader: -1, directories: [gone, directoryOf(2)] }

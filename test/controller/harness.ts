@@ -16,7 +16,7 @@ import { createMemorySystem } from '../../src/testing/memory-system.ts'
 
 export const CLUSTER_ID = 'MkU3OEVBNTcwNTJENDM2Qg'
 
-/** Returns the directory id of a broker. */
+/** Returns the id of a broker's log directory. */
 export const directoryOf = (id: number): string => Buffer.alloc(16, 0x40 + id).toString('base64url')
 export const incarnationOf = (id: number, life = 0): string =>
   Buffer.alloc(16, 0x80 + 8 * life + id).toString('base64url')

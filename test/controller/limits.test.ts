@@ -53,7 +53,7 @@ t.test(
 )
 
 t.test(
-  'a request is refused if one of its strings becomes too long for a metadata record when invalid UTF-8 bytes are replaced',
+  'a request is refused if replacing its invalid UTF-8 bytes with U+FFFD makes a string too long for a metadata record',
   async (t) => {
     const log = new ManualLog()
     const controller = controllerOver(log, { image })

@@ -8,7 +8,10 @@ import {
 
 const RECOVERING = 1
 
-/** Describes the events since the last check that the checker cannot see in the metadata image. */
+/**
+ * Describes events that have happened since the previous check. `PartitionChecker` must be told about them, because it
+ * cannot see them in the metadata image.
+ */
 export interface Events {
   /** The id of a broker that has registered again after an unclean stop. */
   readonly uncleanRestart?: number

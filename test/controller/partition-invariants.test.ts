@@ -171,8 +171,8 @@ class Cluster {
   #register(id: number, previousEpoch: bigint): void {
     const life = (this.#lives.get(id) ?? 0) + 1
     this.#lives.set(id, life)
-    // The test harness provides only eight incarnation ids, so they are reused. That is enough, since a broker's id
-    // only has to differ from its previous id.
+    // The test harness provides only eight incarnation ids, so they are reused. That is enough, since a broker's new
+    // incarnation id only has to differ from its previous one.
     void this.controller.registerBroker(registrationOf(id, life % 8, previousEpoch), 4)
     this.#down.delete(id)
   }

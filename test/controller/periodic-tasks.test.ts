@@ -32,20 +32,23 @@ t.test('brokers that send no heartbeats are fenced one after the other', async (
   t.equal(fenced(), 2)
 })
 
-t.test('a controller that was suspended does not fence brokers whose heartbeats it has not read yet', async (t) => {
-  const system = createMemorySystem(1)
-  let suspendedMs = 0
-  const clock = { wallMs: () => 0, monotonicMs: () => system.time.monotonicMs() + suspendedMs }
-  const controller = controllerOver(new ImmediateLog(), { image: clusterOf(1, 2), system: { ...system, clock } })
-  await controller.activate([], false)
-  const fenced = () => [...controller.image.cluster.brokers.values()].filter((broker) => broker.fenced).length
-  await system.time.run(2000)
-  suspendedMs = 30_000
-  await system.time.run(6000)
-  t.equal(fenced(), 0)
-  await system.time.run(3000)
-  t.equal(fenced(), 2, 'no heartbeats since')
-})
+t.test(
+  'a controller whose process was suspended does not fence brokers whose heartbeats it has not read yet',
+  async (t) => {
+    const system = createMemorySystem(1)
+    let suspendedMs = 0
+    const clock = { wallMs: () => 0, monotonicMs: () => system.time.monotonicMs() + suspendedMs }
+    const controller = controllerOver(new ImmediateLog(), { image: clusterOf(1, 2), system: { ...system, clock } })
+    await controller.activate([], false)
+    const fenced = () => [...controller.image.cluster.brokers.values()].filter((broker) => broker.fenced).length
+    await system.time.run(2000)
+    suspendedMs = 30_000
+    await system.time.run(6000)
+    t.equal(fenced(), 0)
+    await system.time.run(3000)
+    t.equal(fenced(), 2, 'no heartbeats since')
+  },
+)
 
 t.test('preferred leaders are elected when the leader imbalance check interval has passed', async (t) => {
   const { system, controller } = await active()

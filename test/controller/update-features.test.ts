@@ -146,20 +146,23 @@ t.test(
   },
 )
 
-t.test('enabling ELR sets one min.insync.replicas for all brokers', async (t) => {
-  const set = (resourceName: string, value: string | null) =>
-    record('ConfigRecord', 0, { resourceType: RESOURCE.BROKER, resourceName, name: 'min.insync.replicas', value })
-  const off = at({ [ELR_VERSION]: 0 })
-  const turnOn = (on: MetadataImage, validateOnly = false) =>
-    changes(update([[ELR_VERSION, 1]], { on, validateOnly }).records)
-  const config = (name: string, value: string | null) => ['ConfigRecord', 4, name, 'min.insync.replicas', value]
-  const feature = ['FeatureLevelRecord', ELR_VERSION, 1]
-  t.strictSame(turnOn(off), [config('', '2'), feature], 'from the config of this controller')
-  t.strictSame(turnOn(off, true), [])
-  const varied = replayed(off, [set('', '3'), set('2', '1')])
-  t.strictSame(turnOn(varied), [config('2', null), feature])
-  t.strictSame(changes(update([[ELR_VERSION, 0, SAFE]]).records), [['FeatureLevelRecord', ELR_VERSION, 0]])
-})
+t.test(
+  'enabling ELR sets a cluster-wide min.insync.replicas, and removes the overrides of individual brokers',
+  async (t) => {
+    const set = (resourceName: string, value: string | null) =>
+      record('ConfigRecord', 0, { resourceType: RESOURCE.BROKER, resourceName, name: 'min.insync.replicas', value })
+    const off = at({ [ELR_VERSION]: 0 })
+    const turnOn = (on: MetadataImage, validateOnly = false) =>
+      changes(update([[ELR_VERSION, 1]], { on, validateOnly }).records)
+    const config = (name: string, value: string | null) => ['ConfigRecord', 4, name, 'min.insync.replicas', value]
+    const feature = ['FeatureLevelRecord', ELR_VERSION, 1]
+    t.strictSame(turnOn(off), [config('', '2'), feature], 'from the config of this controller')
+    t.strictSame(turnOn(off, true), [])
+    const varied = replayed(off, [set('', '3'), set('2', '1')])
+    t.strictSame(turnOn(varied), [config('2', null), feature])
+    t.strictSame(changes(update([[ELR_VERSION, 0, SAFE]]).records), [['FeatureLevelRecord', ELR_VERSION, 0]])
+  },
+)
 
 t.test('if one feature update is invalid, all updates of the request are refused', async (t) => {
   const { records, response } = update([

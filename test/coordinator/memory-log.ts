@@ -22,10 +22,15 @@ export class MemoryLog implements CoordinatorLog {
   failNext: ErrorCode | undefined
   /** The error code with which the log refuses transactional batches. With NONE it accepts them. */
   refusal: ErrorCode = ErrorCode.NONE
-  /** The transactional writes for which the coordinator has asked to verify or add the partition. */
+  /**
+   * The transactional writes that were passed to `verify`. The coordinator calls that method to have the written
+   * partition added to the transaction, or to check that it has been added.
+   */
   readonly verified: (TransactionalWrite & { partition: number })[] = []
   verdict: ErrorCode = ErrorCode.NONE
-  /** The `TransactionProof` that the coordinator passed with each transactional append. */
+  /**
+   * For each transactional append, the extra data that the coordinator passed so that the log can validate the batch.
+   */
   readonly proofs: TransactionProof[] = []
   #waiting: Waiting[] = []
 

@@ -9,7 +9,7 @@ import { batchAt, groupAt, makeDump, pathsOf } from './setup.ts'
 
 const SEGMENT = join('orders-0', '00000000000000000007.log')
 
-t.test('a dump is verified when it is opened', async (t) => {
+t.test('a directory written by odradek dump is verified when it is opened', async (t) => {
   const path = pathsOf(t)
   const whole = makeDump(path('whole'), [{ name: 'orders', partitions: [[batchAt([7, 9]), batchAt([12])]] }])
   const { crc32c: _, format: __, ...content } = (await Dump.open(whole)).manifest
@@ -47,7 +47,7 @@ t.test('a dump is verified when it is opened', async (t) => {
   })
 
   t.test(
-    'a dump without a manifest is refused as interrupted, and the error for a wrong dump path names that path',
+    'a dump without a manifest is refused as incomplete, and a path that is not a dump directory is refused with the reason',
     async (t) => {
       await t.rejects(Dump.open(changed('manifest.json', rmSync)), /manifest\.json is missing: .* was interrupted/)
       await t.rejects(Dump.open(path('none')), /none does not exist/)
@@ -114,7 +114,7 @@ t.test('a dump is verified when it is opened', async (t) => {
 })
 
 t.test(
-  'a batch that is larger than the read buffer is read whole, and an offset gap above 2^31 starts a new segment file',
+  'a dump returns a batch whole even if it exceeds the read buffer, and starts a new segment file after an offset gap above 2^31',
   async (t) => {
     const batches = [batchAt([0]), batchAt([1], { padding: 3_000_000 }), batchAt([2 ** 32])]
     const dump = await Dump.open(makeDump(pathsOf(t)('dump'), [{ name: 'a', partitions: [batches] }]))

@@ -32,7 +32,7 @@ export interface MadeTopic {
   readonly partitions: readonly (readonly BatchView[] | number)[]
 }
 
-/** Writes a dump with the given batches into a directory, and returns that directory. */
+/** Writes the given batches into a directory in the format of `odradek dump`, and returns that directory. */
 export function makeDump(dir: string, made: readonly MadeTopic[], more: Partial<DumpContent> = {}): string {
   const writer = new DumpWriter(dir)
   const topics = made.map(({ name, configs = {}, partitions }) => ({

@@ -16,7 +16,7 @@ async function staysHealthy(t: Test, broker: TestControls, options: FindingsOpti
 }
 
 t.test(
-  'healthy: a producer and a consumer group have no findings and no errors, and the client list shows which topics they use',
+  'healthy: no problems or errors are reported for a producer and a consumer group, and the client list shows which topics they use',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 2, users: 1 })
     const producer = await producerOf(t, kafka)
@@ -34,7 +34,7 @@ t.test(
 )
 
 t.test(
-  'healthy: a consumer that wants only new records causes no findings if the missed-records check is turned off',
+  'healthy: a consumer that wants only new records is not reported if the missed-records check is turned off',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a'])
@@ -52,14 +52,14 @@ t.test('healthy: two topics with similar names are not reported if both were cre
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: a producer that creates its topics automatically, and has no consumer, has no findings', async (t) => {
+t.test('healthy: a producer that creates its topics automatically, and has no consumer, is not reported', async (t) => {
   const { broker, kafka } = await start(t)
   const producer = await producerOf(t, kafka)
   for (const topic of ['order-picked', 'order-packed']) await send(producer, topic)
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: a transactional producer that is replaced by its successor has no findings', async (t) => {
+t.test('healthy: a transactional producer that is replaced by its successor is not reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   await consume(t, kafka, 'orders')
   for (const end of ['commit', 'abort', 'commit'] as const) {
@@ -71,7 +71,7 @@ t.test('healthy: a transactional producer that is replaced by its successor has 
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: two groups that read different topics have no findings', async (t) => {
+t.test('healthy: two groups that read different topics are not reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: 2, users: 2 })
   await Promise.all([consume(t, kafka, 'orders'), consume(t, kafka, 'users', { groupId: 'mail' })])
   await staysHealthy(t, broker)
@@ -102,7 +102,7 @@ t.test('healthy: retention that deletes only records which the group has read is
 })
 
 t.test(
-  'healthy: the errors of injected faults are listed for the client, but are not reported as a finding',
+  'healthy: errors caused by injected faults are listed among the failed requests of the client, but are not reported as a problem',
   async (t) => {
     const { broker } = await start(t, { orders: {} })
     const producer = await producerOf(t, impatient(broker))
@@ -114,7 +114,7 @@ t.test(
   },
 )
 
-t.test('healthy: a producer that splits its oversized batches and then succeeds has no findings', async (t) => {
+t.test('healthy: a producer that splits its oversized batches and then succeeds is not reported', async (t) => {
   const { broker } = await start(t, { orders: { config: { 'max.message.bytes': 1000 } } })
   const producer = await producerOf(t, impatient(broker))
   for (const bytes of [8000, 4000, 2000, 1000])
@@ -123,30 +123,33 @@ t.test('healthy: a producer that splits its oversized batches and then succeeds 
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: a health check that only opens and closes connections to a TLS port has no findings', async (t) => {
+t.test('healthy: a liveness probe that only opens and closes connections to a TLS port is not reported', async (t) => {
   const { broker } = await start(t, {}, { tls: true })
   for (let times = 0; times < 5; times++) await once(createConnection(broker.port, '127.0.0.1').end().resume(), 'close')
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: a cluster with a running application has no findings after a rolling restart', async (t) => {
-  const cluster = await startCluster({ topics: { orders: 3 } })
-  const kafka = clientOf(cluster)
-  t.teardown(() => cluster.stop())
-  const [producer] = await Promise.all([producerOf(t, kafka), consume(t, kafka, 'orders')])
-  for (const id of [1, 2, 3]) {
-    await cluster.node(id).stop()
-    t.same(await kindsOf(cluster), ['broker-down'])
-    await cluster.node(id).start()
-    await send(producer, 'orders')
-  }
-  await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })
-  const client = await connect(t, cluster.node(1).port)
-  await until(async () =>
-    (await client.topics(null)).every(({ partitions }) => partitions.every(({ isrNodes }) => isrNodes.length === 3)),
-  )
-  await staysHealthy(t, cluster)
-})
+t.test(
+  'healthy: no problems are reported after a rolling restart of a cluster with a running application',
+  async (t) => {
+    const cluster = await startCluster({ topics: { orders: 3 } })
+    const kafka = clientOf(cluster)
+    t.teardown(() => cluster.stop())
+    const [producer] = await Promise.all([producerOf(t, kafka), consume(t, kafka, 'orders')])
+    for (const id of [1, 2, 3]) {
+      await cluster.node(id).stop()
+      t.same(await kindsOf(cluster), ['broker-down'])
+      await cluster.node(id).start()
+      await send(producer, 'orders')
+    }
+    await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })
+    const client = await connect(t, cluster.node(1).port)
+    await until(async () =>
+      (await client.topics(null)).every(({ partitions }) => partitions.every(({ isrNodes }) => isrNodes.length === 3)),
+    )
+    await staysHealthy(t, cluster)
+  },
+)
 
 t.test('healthy: a group that starts at the end of a topic with old records is not reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })

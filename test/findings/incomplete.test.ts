@@ -52,29 +52,32 @@ t.test('doctor exits with 0 for a healthy Kafka that cannot describe its cluster
   t.match(await doctor(broker.bootstrapServers), { code: 0, stdout: 'The disks of broker 1 could not be checked.' })
 })
 
-t.test('a check that gets no answer gives exit code 3 in doctor, and not-checked in findings()', async (t) => {
-  const { broker } = await start(t, { orders: {} })
-  const at = broker.bootstrapServers
-  intercept(t, (key) =>
-    key === API_KEY.LIST_GROUPS ? Promise.reject(new PeerError('ETIMEDOUT', 'no answer')) : undefined,
-  )
-  const evidence = ['The groups of broker 1 could not be checked. No answer.']
-  const findings = Promise.all([broker.findings(), broker.findings({ ignore: ['not-checked'] })])
-  const { code, stdout } = await doctor(at)
-  t.equal(code, 3)
-  t.match(stdout, evidence[0])
-  t.notMatch(stdout, 'No findings')
-  t.equal((await doctor(at, '--ignore', 'not-checked')).code, 0)
-  const [all, others] = await findings
-  t.same(
-    all.map(({ kind, evidence }) => ({ kind, evidence })),
-    [{ kind: 'not-checked', evidence }],
-  )
-  t.same(others, [])
-})
+t.test(
+  'a health check that gets no answer makes doctor exit with 3, and is listed as not-checked by findings()',
+  async (t) => {
+    const { broker } = await start(t, { orders: {} })
+    const at = broker.bootstrapServers
+    intercept(t, (key) =>
+      key === API_KEY.LIST_GROUPS ? Promise.reject(new PeerError('ETIMEDOUT', 'no answer')) : undefined,
+    )
+    const evidence = ['The groups of broker 1 could not be checked. No answer.']
+    const findings = Promise.all([broker.findings(), broker.findings({ ignore: ['not-checked'] })])
+    const { code, stdout } = await doctor(at)
+    t.equal(code, 3)
+    t.match(stdout, evidence[0])
+    t.notMatch(stdout, 'No findings')
+    t.equal((await doctor(at, '--ignore', 'not-checked')).code, 0)
+    const [all, others] = await findings
+    t.same(
+      all.map(({ kind, evidence }) => ({ kind, evidence })),
+      [{ kind: 'not-checked', evidence }],
+    )
+    t.same(others, [])
+  },
+)
 
 t.test(
-  'a check that has more topics than it may examine reports how many it skipped, and does not count as failed',
+  'a health check that has more topics than it may examine reports how many it skipped, and does not count as failed',
   async (t) => {
     const { broker } = await start(t)
     const survey = await Survey.take(await connect(t, broker.port))
@@ -134,7 +137,7 @@ t.test(
 )
 
 t.test(
-  'in a cluster without an event history, a replica that a reassignment is adding is not reported as out of sync',
+  'a replica that a reassignment is adding is not reported as out of sync, even if the brokers keep no history of events',
   async (t) => {
     const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2, 3], isrNodes: [1] }]
     const topics = [{ name: 'orders', topicId: '', isInternal: false, partitions }]

@@ -59,7 +59,7 @@ t.test('a subscription to a topic that does not exist is reported until the topi
 })
 
 t.test(
-  'a group is reported as rebalancing when a consumer leaves and rejoins three times without a restart',
+  'a group is reported as rebalancing when the same running consumer leaves and rejoins it three times',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     const consumer = await consume(t, kafka, 'orders')

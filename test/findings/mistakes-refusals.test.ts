@@ -18,7 +18,7 @@ async function afterFailures(t: Test, broker: TestControls, attempt: () => Promi
 }
 
 t.test(
-  'mistake: a wrong password is reported in the findings and in the errors of waitFor calls until the client logs in successfully',
+  'mistake: until a client with a wrong password logs in successfully, it is reported by the health checks and in the errors of waitFor calls',
   async (t) => {
     const config = { 'connection.failed.authentication.delay.ms': 0 }
     const { broker } = await start(t, { orders: {} }, { sasl: { users: { alice: 'secret' } }, config })
@@ -39,7 +39,7 @@ t.test(
 )
 
 t.test(
-  'mistake: a client that sends plain text to a TLS port is reported, and the finding identifies the client by its host',
+  'mistake: a client that sends plain text to a TLS port is reported, and the report identifies the client by its host',
   async (t) => {
     const { broker } = await start(t, { orders: {} }, { tls: true })
     const finding = await afterFailures(t, broker, () => producerOf(t, impatient(broker)))

@@ -93,7 +93,7 @@ t.test(
 )
 
 t.test(
-  'mistake: a producer that writes to a missing topic is reported, and the finding suggests an existing topic with a similar name',
+  'mistake: a producer that writes to a missing topic is reported, and the report suggests an existing topic with a similar name',
   async (t) => {
     const { broker } = await start(t, { payments: {} }, { config: { 'auto.create.topics.enable': false } })
     await t.rejects(send(await producerOf(t, impatient(broker)), 'paymnets'))
@@ -126,11 +126,14 @@ t.test('mistake: an application that creates a new producer for each record is r
   t.match(await onlyFinding(t, broker), { kind: 'producer-per-record', clientId: 'kafkajs' })
 })
 
-t.test('mistake: timestamps in seconds are reported, also after retention has deleted the records', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await send(await producerOf(t, kafka), 'orders', { timestamp: '1750000000' })
-  await broker.clock.advance('15m')
-  t.same(await broker.messages('orders'), [])
-  const evidence = [/1970-01-21 for Kafka.*In seconds it is 2025-06-15/]
-  t.match(await onlyFinding(t, broker), { kind: 'timestamps-in-seconds', topic: 'orders', evidence })
-})
+t.test(
+  'mistake: record timestamps in seconds instead of milliseconds are reported, even after retention has deleted the records',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await send(await producerOf(t, kafka), 'orders', { timestamp: '1750000000' })
+    await broker.clock.advance('15m')
+    t.same(await broker.messages('orders'), [])
+    const evidence = [/1970-01-21 for Kafka.*In seconds it is 2025-06-15/]
+    t.match(await onlyFinding(t, broker), { kind: 'timestamps-in-seconds', topic: 'orders', evidence })
+  },
+)

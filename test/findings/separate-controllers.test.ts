@@ -4,25 +4,28 @@ import { instrumentedNode } from '../../src/instruments/instrumented-node.ts'
 import { setUp } from '../../src/node/config/options.ts'
 import { createMemorySystem } from '../../src/testing/memory-system.ts'
 
-t.test('a broker whose controller runs elsewhere has no findings, until that controller is gone', async (t) => {
-  const system = createMemorySystem(1)
-  const nodeOf = (id: number, roles: string, listeners: string) => {
-    const quorum = { 'controller.listener.names': 'CONTROLLER', 'controller.quorum.voters': '1@localhost:9093' }
-    const flags = { ...quorum, 'node.id': String(id), 'process.roles': roles, listeners }
-    system.disk.makeDir(`/data-${id}`)
-    const options = { logger: silentLogger, onFatal: (error: Error) => t.error(error) }
-    return instrumentedNode(system, setUp({ flags, dataDir: `/data-${id}` }), options)
-  }
-  const within = async <T>(work: Promise<T>): Promise<T> => {
-    await system.time.run(10_000)
-    return work
-  }
-  const controller = nodeOf(1, 'controller', 'CONTROLLER://localhost:9093')
-  const broker = nodeOf(2, 'broker', 'PLAINTEXT://localhost:9092')
-  await within(Promise.all([controller.node.start(), broker.node.start()]))
-  t.same(await broker.controls.findings(), [])
+t.test(
+  'no problems are reported for a broker whose controller runs on a separate node, until that controller is gone',
+  async (t) => {
+    const system = createMemorySystem(1)
+    const nodeOf = (id: number, roles: string, listeners: string) => {
+      const quorum = { 'controller.listener.names': 'CONTROLLER', 'controller.quorum.voters': '1@localhost:9093' }
+      const flags = { ...quorum, 'node.id': String(id), 'process.roles': roles, listeners }
+      system.disk.makeDir(`/data-${id}`)
+      const options = { logger: silentLogger, onFatal: (error: Error) => t.error(error) }
+      return instrumentedNode(system, setUp({ flags, dataDir: `/data-${id}` }), options)
+    }
+    const within = async <T>(work: Promise<T>): Promise<T> => {
+      await system.time.run(10_000)
+      return work
+    }
+    const controller = nodeOf(1, 'controller', 'CONTROLLER://localhost:9093')
+    const broker = nodeOf(2, 'broker', 'PLAINTEXT://localhost:9092')
+    await within(Promise.all([controller.node.start(), broker.node.start()]))
+    t.same(await broker.controls.findings(), [])
 
-  await within(controller.stop())
-  t.equal(broker.node.components!.quorum.leader.id, 1, 'the broker still names the former leader')
-  t.match(await broker.controls.findings(), [{ kind: 'no-quorum', summary: 'The cluster has no active controller.' }])
-})
+    await within(controller.stop())
+    t.equal(broker.node.components!.quorum.leader.id, 1, 'the broker still names the former leader')
+    t.match(await broker.controls.findings(), [{ kind: 'no-quorum', summary: 'The cluster has no active controller.' }])
+  },
+)

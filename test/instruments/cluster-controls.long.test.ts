@@ -4,7 +4,7 @@ import { startCluster } from '../../src/library/start-cluster.ts'
 import { runCommand } from '../cli/command.ts'
 import { clientOf, QUICK, valuesOf } from './setup.ts'
 
-t.test('the test controls of a cluster', async (t) => {
+t.test('the test control API of a cluster', async (t) => {
   const seed = [0, 1, 2].map((partition) => ({ partition, value: `to ${partition}` }))
   // The session timeout is long, so that no broker is fenced on a busy machine.
   const config = { 'broker.session.timeout.ms': 60_000 }
@@ -40,16 +40,19 @@ t.test('the test controls of a cluster', async (t) => {
     t.same((await odradek('list')).stdout.match(/^[a-f](?= +Empty)/gm), groups)
   })
 
-  await t.test('a reset deletes groups and writes the initial records again', async (t) => {
-    const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
-    await consumer.subscribe({ topic: 'orders', fromBeginning: true })
-    await consumer.run({ eachMessage: async () => {} })
-    t.equal((await cluster.waitForNoLag('readers')).length, 3)
-    await consumer.disconnect()
-    await cluster.reset()
-    t.same(await values(), valuesOf(seed))
-    t.same((await admin.listGroups()).groups, [])
-  })
+  await t.test(
+    'resetting the cluster deletes its groups, and writes the records from its start options again',
+    async (t) => {
+      const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
+      await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+      await consumer.run({ eachMessage: async () => {} })
+      t.equal((await cluster.waitForNoLag('readers')).length, 3)
+      await consumer.disconnect()
+      await cluster.reset()
+      t.same(await values(), valuesOf(seed))
+      t.same((await admin.listGroups()).groups, [])
+    },
+  )
 
   await t.test(
     'restoring a snapshot removes the records that were produced after the snapshot was taken',
@@ -61,18 +64,21 @@ t.test('the test controls of a cluster', async (t) => {
     },
   )
 
-  await t.test('a node that starts after the clock was advanced has the same time, and can lead at once', async (t) => {
-    await cluster.node(3).stop()
-    await cluster.clock.advance('8d')
-    await cluster.node(3).start()
-    t.same(await values(), [], 'a week of retention has passed on every leader')
-    await cluster.moveLeader('orders', 0, 3)
-    await cluster.produce('orders', seed)
-    await cluster.clock.advance('1h')
-    t.equal((await values()).length, 3, 'new records are not a week old')
-  })
+  await t.test(
+    'a node that starts after the clock was advanced has the same time as the other nodes, and can lead at once',
+    async (t) => {
+      await cluster.node(3).stop()
+      await cluster.clock.advance('8d')
+      await cluster.node(3).start()
+      t.same(await values(), [], 'a week of retention has passed on every leader')
+      await cluster.moveLeader('orders', 0, 3)
+      await cluster.produce('orders', seed)
+      await cluster.clock.advance('1h')
+      t.equal((await values()).length, 3, 'new records are not a week old')
+    },
+  )
 
-  await t.test('the HTTP controls can kill and start the node that serves them', async (t) => {
+  await t.test('the HTTP control API can kill and start the node that serves it', async (t) => {
     const post = async (path: string) => (await fetch(cluster.controlsUrl + path, { method: 'POST' })).json()
     t.match(await post('/nodes/1/kill'), { id: 1, isRunning: false })
     t.equal((await fetch(`${cluster.controlsUrl}/health`)).status, 503)

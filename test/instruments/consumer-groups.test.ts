@@ -50,17 +50,20 @@ t.test('a consumer group of KIP-848', async (t) => {
   await member.join()
   await member.commit(2)
 
-  await t.test('can be awaited and described by the test controls, and is counted in the metrics', async (t) => {
-    const group = await broker.waitForGroup(groupId, { members: 1 })
-    t.match(group, { state: 'Stable', members: [{ memberId: 'member-1' }] })
-    t.equal((await broker.waitForNoLag(groupId)).length, 1)
-    t.match(await odradek('groups', 'list'), /readers/)
-    t.match(await odradek('groups', 'describe', groupId), /orders +0 +2 +2 +0 .*member-1/)
-    const metrics = await (await fetch(`${broker.controlsUrl}/metrics`)).text()
-    t.match(metrics, '_group_count{protocol="consumer"} 1\n')
-    t.match(metrics, '_consumer_group_count{state="Stable"} 1\n')
-    t.match(metrics, '_consumer_group_rebalance_count 1\n')
-  })
+  await t.test(
+    'can be awaited and described through the test control API, and is counted in the metrics',
+    async (t) => {
+      const group = await broker.waitForGroup(groupId, { members: 1 })
+      t.match(group, { state: 'Stable', members: [{ memberId: 'member-1' }] })
+      t.equal((await broker.waitForNoLag(groupId)).length, 1)
+      t.match(await odradek('groups', 'list'), /readers/)
+      t.match(await odradek('groups', 'describe', groupId), /orders +0 +2 +2 +0 .*member-1/)
+      const metrics = await (await fetch(`${broker.controlsUrl}/metrics`)).text()
+      t.match(metrics, '_group_count{protocol="consumer"} 1\n')
+      t.match(metrics, '_consumer_group_count{state="Stable"} 1\n')
+      t.match(metrics, '_consumer_group_rebalance_count 1\n')
+    },
+  )
 
   await t.test('accepts odradek consume as a classic member', async (t) => {
     t.equal(await odradek('consume', 'other', '--group', groupId, '-o', 'beginning', '-e'), 'c\n')
@@ -79,7 +82,7 @@ t.test('a consumer group of KIP-848', async (t) => {
   })
 
   await t.test(
-    'removes a member that sends no heartbeats when the clock is advanced, and the group events give the reason',
+    'removes a member that sends no heartbeats when the clock is advanced, and activity.groupEvents() gives the reason',
     async (t) => {
       const silent = memberOf(test, 'silent')
       await silent.join()
@@ -92,14 +95,17 @@ t.test('a consumer group of KIP-848', async (t) => {
     },
   )
 
-  await t.test('is removed by a reset, and gets its offsets back from a snapshot', async (t) => {
-    await memberOf(test, 'member-2').join()
-    await broker.snapshot()
-    await broker.reset()
-    t.same((await test.send(API_KEY.LIST_GROUPS, 5, { statesFilter: [], typesFilter: [] })).groups, [])
-    await broker.restore()
-    t.match(await odradek('groups', 'describe', groupId), /orders +0 +2 +2 +0/)
-    await odradek('groups', 'delete', groupId)
-    t.notMatch(await odradek('groups', 'list'), /readers/)
-  })
+  await t.test(
+    'is removed when the broker is reset, and gets its offsets back when a snapshot is restored',
+    async (t) => {
+      await memberOf(test, 'member-2').join()
+      await broker.snapshot()
+      await broker.reset()
+      t.same((await test.send(API_KEY.LIST_GROUPS, 5, { statesFilter: [], typesFilter: [] })).groups, [])
+      await broker.restore()
+      t.match(await odradek('groups', 'describe', groupId), /orders +0 +2 +2 +0/)
+      await odradek('groups', 'delete', groupId)
+      t.notMatch(await odradek('groups', 'list'), /readers/)
+    },
+  )
 })

@@ -38,7 +38,7 @@ async function start(t: Test, flags: Record<string, string> = {}) {
   return { ask, kafka, at: url.slice('http://'.length) }
 }
 
-t.test('the HTTP controls inject faults, set the clock, and show and reset the state of a broker', async (t) => {
+t.test('the HTTP control API injects faults, sets the clock, and shows and resets the state of a broker', async (t) => {
   const { ask, kafka } = await start(t)
   const fault = { api: 'Produce', error: 'NOT_ENOUGH_REPLICAS', topic: 'orders', times: 2 }
   const description = 'Produce: NOT_ENOUGH_REPLICAS for topic orders'
@@ -129,7 +129,7 @@ t.test('a control request with a harmful value, such as a negative clock advance
   await producer.disconnect()
 })
 
-t.test('the controls are described in OpenAPI', async (t) => {
+t.test('the HTTP control API has an OpenAPI description', async (t) => {
   const { ask } = await start(t)
   const { openapi, paths } = (await ask('GET /openapi.json')).json
   t.equal(openapi, '3.1.0')
@@ -143,21 +143,26 @@ t.test('the controls are described in OpenAPI', async (t) => {
   })
 })
 
-t.test('the HTTP controls refuse requests from web pages, and requests that lack the configured token', async (t) => {
-  const { ask } = await start(t)
-  t.equal((await ask('POST /reset', {}, { origin: 'http://localhost' })).status, 403)
-  const { ask: askWithToken } = await start(t, { 'odradek.controls.token': 'secret' })
-  t.equal((await askWithToken('GET /clock')).status, 401)
-  t.equal((await askWithToken('GET /clock', undefined, { authorization: 'Bearer wrong' })).status, 401)
-  t.equal((await askWithToken('GET /clock', undefined, { authorization: 'Bearer secret' })).status, 200)
-  const listener = { 'odradek.admin.listener': '0.0.0.0:9404' }
-  t.throws(() => setUp({ flags: { ...CONTROLS, ...listener } }), {
-    message: /needs odradek\.controls\.token, since others reach odradek\.admin\.listener at 0\.0\.0\.0/,
-  })
-  t.throws(() => setUp({ flags: { 'odradek.controls.enable': 'true' } }), { message: /needs odradek\.admin\.listener/ })
-})
+t.test(
+  'the HTTP control API refuses requests from web pages, and requests that lack the configured token',
+  async (t) => {
+    const { ask } = await start(t)
+    t.equal((await ask('POST /reset', {}, { origin: 'http://localhost' })).status, 403)
+    const { ask: askWithToken } = await start(t, { 'odradek.controls.token': 'secret' })
+    t.equal((await askWithToken('GET /clock')).status, 401)
+    t.equal((await askWithToken('GET /clock', undefined, { authorization: 'Bearer wrong' })).status, 401)
+    t.equal((await askWithToken('GET /clock', undefined, { authorization: 'Bearer secret' })).status, 200)
+    const listener = { 'odradek.admin.listener': '0.0.0.0:9404' }
+    t.throws(() => setUp({ flags: { ...CONTROLS, ...listener } }), {
+      message: /needs odradek\.controls\.token, since others reach odradek\.admin\.listener at 0\.0\.0\.0/,
+    })
+    t.throws(() => setUp({ flags: { 'odradek.controls.enable': 'true' } }), {
+      message: /needs odradek\.admin\.listener/,
+    })
+  },
+)
 
-t.test('odradek control offers the operations of the HTTP controls', async (t) => {
+t.test('the command odradek control offers the operations of the HTTP control API', async (t) => {
   const { at, kafka } = await start(t)
   const control = async (...words: string[]) => {
     const { code, stdout, stderr } = await runCommand(['control', ...words, '--at', at])

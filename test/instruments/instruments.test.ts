@@ -151,7 +151,7 @@ t.test(
 )
 
 t.test(
-  'a reset removes records, groups and faults, and keeps only the topics that were given in the start options',
+  'resetting a broker removes records, groups and injected faults, and keeps only the topics that were given in the start options',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 2 })
     const [producer, consumer, admin] = [

@@ -133,7 +133,7 @@ t.test(
   },
 )
 
-t.test('loading a dump can change topics even if the first node is not the active controller', async (t) => {
+t.test('a cluster reset loads the dump again even if node 1 is not the active controller', async (t) => {
   const partitions = [[batchAt([7], { timestamp: Date.now() - 30 * DAY_MS })]]
   const load = makeDump(pathsOf(t)('dump'), [{ name: 'old', partitions }])
   const cluster = await startCluster({ load, topics: ['old'], logLevel: 'error' })
@@ -193,7 +193,7 @@ t.test('the topic settings in the start options override the topic settings in t
 })
 
 t.test(
-  'after an interrupted load, a start without the dump is refused, and a start with the dump loads it again',
+  'a broker that was interrupted while loading a dump of topics refuses to start without that dump, and loads it again if it is given',
   async (t) => {
     const path = pathsOf(t)
     const dataDir = path('data')
@@ -216,28 +216,32 @@ for (const [where, topic, partition] of [
   ['at an offset that the dump also has', 'late', 0],
   ['in a partition that is empty in the dump', 'orders', 2],
 ] as const) {
-  t.test(`an interrupted load of a dump is not restarted if a client has written a record ${where}`, async (t) => {
-    const path = pathsOf(t)
-    const dataDir = path('data')
-    const load = makeDump(path('dump'), [ORDERS, { name: 'late', partitions: [[batchAt([0]), batchAt([1])]] }])
-    const { node } = nodeWith(t, await Dump.open(load), dataDir)
-    renameSync(path('dump', 'late-0'), path('away'))
-    await t.rejects(node.start(), /cannot be loaded/)
-    renameSync(path('away'), path('dump', 'late-0'))
-    // The file that marks the load as unfinished is moved aside for a moment, so that the broker starts and accepts a
-    // record from a client. This imitates a cluster in which another node accepts a record during the load.
-    const unfinished = unfinishedLoadFile(dataDir)
-    renameSync(unfinished, path('aside'))
-    await withBroker({ dataDir }, (broker) => broker.produce(topic, [{ value: 'mine', partition }]))
-    renameSync(path('aside'), unfinished)
-    await t.rejects(
-      withBroker({ dataDir, load }, async () => {}),
-      new RegExp(`${topic}-${partition} has records that are not from the dump.*unfinished-load\\.json`),
-    )
-    renameSync(unfinished, path('aside'))
-    const kept = await withBroker({ dataDir }, (broker) => broker.messages(topic))
-    t.ok(kept.some(({ value }) => value === 'mine'))
-  })
+  t.test(
+    `a broker that was interrupted while loading a dump of topics does not load it again if a client has written a record ${where}`,
+    async (t) => {
+      const path = pathsOf(t)
+      const dataDir = path('data')
+      const load = makeDump(path('dump'), [ORDERS, { name: 'late', partitions: [[batchAt([0]), batchAt([1])]] }])
+      const { node } = nodeWith(t, await Dump.open(load), dataDir)
+      renameSync(path('dump', 'late-0'), path('away'))
+      await t.rejects(node.start(), /cannot be loaded/)
+      renameSync(path('away'), path('dump', 'late-0'))
+      // A marker file records that the dump has not been loaded completely. That file is moved aside for a moment, so
+      // that the broker starts and accepts a record from a client. This imitates a cluster in which another node
+      // accepts a record while the dump is being loaded.
+      const unfinished = unfinishedLoadFile(dataDir)
+      renameSync(unfinished, path('aside'))
+      await withBroker({ dataDir }, (broker) => broker.produce(topic, [{ value: 'mine', partition }]))
+      renameSync(path('aside'), unfinished)
+      await t.rejects(
+        withBroker({ dataDir, load }, async () => {}),
+        new RegExp(`${topic}-${partition} has records that are not from the dump.*unfinished-load\\.json`),
+      )
+      renameSync(unfinished, path('aside'))
+      const kept = await withBroker({ dataDir }, (broker) => broker.messages(topic))
+      t.ok(kept.some(({ value }) => value === 'mine'))
+    },
+  )
 }
 
 t.test(

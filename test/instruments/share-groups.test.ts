@@ -25,7 +25,7 @@ t.test('a share group', async (t) => {
     t.match(await wait(), { state: 'Stable', members: [{ memberId: 'one' }, { memberId: 'two' }] })
   })
 
-  await t.test('is described by the test controls, and counted in the metrics', async (t) => {
+  await t.test('is described by the test control API, and counted in the metrics', async (t) => {
     t.equal(await one.fetch(), '0-3x1')
     await one.acknowledge('0-2:1,2,3')
     await t.rejects(broker.waitForNoLag(GROUP, { timeoutMs: 1 }), /offset 1 in jobs-0, which ends at 4/)
@@ -47,7 +47,7 @@ t.test('a share group', async (t) => {
   })
 
   await t.test(
-    'removes a member that sends no heartbeats when the clock is advanced, and the group events give the reason',
+    'removes a member that sends no heartbeats when the clock is advanced, and activity.groupEvents() gives the reason',
     async (t) => {
       await broker.clock.advance('30s')
       await one.heartbeat()
@@ -57,16 +57,22 @@ t.test('a share group', async (t) => {
     },
   )
 
-  await t.test('is removed by a reset, and gets its delivery state back from a snapshot', async (t) => {
-    await broker.snapshot()
-    await broker.reset()
-    t.same((await test.send(API_KEY.LIST_GROUPS, 5, {})).groups, [])
-    await broker.restore()
-    const three = await consumer('three')
-    t.equal(await three.fetch(), '1-1x2 3-3x2')
-    t.match(await odradek('groups', 'reset-offsets', GROUP, '--all-topics', '--to-earliest'), /has members \(Stable\)/)
-    await three.leave()
-  })
+  await t.test(
+    'is removed when the broker is reset, and gets its delivery state back when a snapshot is restored',
+    async (t) => {
+      await broker.snapshot()
+      await broker.reset()
+      t.same((await test.send(API_KEY.LIST_GROUPS, 5, {})).groups, [])
+      await broker.restore()
+      const three = await consumer('three')
+      t.equal(await three.fetch(), '1-1x2 3-3x2')
+      t.match(
+        await odradek('groups', 'reset-offsets', GROUP, '--all-topics', '--to-earliest'),
+        /has members \(Stable\)/,
+      )
+      await three.leave()
+    },
+  )
 
   await t.test('accepts odradek consume as a member, and can have its offsets reset', async (t) => {
     const consume = (...args: string[]) => odradek('consume', TOPIC, '--group', GROUP, ...args)

@@ -6,7 +6,7 @@ import { Wire } from '../api/harness.ts'
 import { joinOf } from '../api/streams-commands.ts'
 import { runCommand } from '../cli/command.ts'
 
-t.test('the test controls, the commands and the metrics show a streams group', async (t) => {
+t.test('the test control API, the commands and the metrics show a streams group', async (t) => {
   const topics = { orders: { partitions: 2 }, rates: { partitions: 1, seed: ['a', 'b'] } }
   const broker = await startBroker({ topics, controls: 0 })
   const wire = await Wire.open(broker.port)
@@ -88,7 +88,7 @@ t.test('the test controls, the commands and the metrics show a streams group', a
 })
 
 t.test(
-  'with asVersion, a broker offers the streams group APIs only as far as that Kafka release has them',
+  'a broker offers only those versions of the streams group APIs that exist in the Kafka release named by asVersion',
   async (t) => {
     for (const [asVersion, newest] of [
       ['4.1', undefined],

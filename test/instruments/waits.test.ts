@@ -7,7 +7,7 @@ const SOON = { timeoutMs: 1 }
 const TRANSACTIONAL = { transactionalId: 't', idempotent: true, maxInFlightRequests: 1 }
 
 t.test(
-  'a hanging waitFor call is logged once, either before the test runner times out or when the test ends',
+  'a waitFor call that is still pending is logged once, either before the test runner times out or when the test ends',
   async (t) => {
     const time = new ManualTime()
     const reports: string[] = []

@@ -57,7 +57,7 @@ t.test(
   },
 )
 
-t.test('fast failover and the test controls work with TLS and SASL', async (t) => {
+t.test('fast failover and the test control API work with TLS and SASL', async (t) => {
   const config = { 'broker.session.timeout.ms': 3_600_000 }
   const cluster = await startCluster({ tls: true, sasl: { users }, topics: ['orders'], config })
   t.teardown(() => cluster.stop())

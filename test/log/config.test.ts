@@ -23,7 +23,10 @@ interface Fact {
 
 /** Matches the keys that Apache Kafka 4.0 has removed. */
 const REMOVED = /^(log\.)?message\.(format\.version|downconversion\.enable|timestamp\.difference\.max\.ms)$/
-/** Changes in later releases of Apache Kafka, which the definitions in the fixture do not have. */
+/**
+ * The config definitions in the fixture were taken from Apache Kafka shortly before 4.0. These are the changes that
+ * Apache Kafka has made to them since then.
+ */
 const LATER: Record<string, Partial<{ default: string; min: number; type: string }>> = {
   'message.timestamp.after.max.ms': { default: '3600000' },
   'log.message.timestamp.after.max.ms': { default: '3600000' },

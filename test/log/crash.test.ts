@@ -11,7 +11,10 @@ const SMALL = { 'internal.segment.bytes': 1500, 'index.interval.bytes': 200, 'se
 
 class Killed extends Error {}
 
-/** Records which batches a run had appended, and how far it had written and flushed the log, when it was killed. */
+/**
+ * Records which batches the test's workload had appended, and how far it had written and flushed the log, when it was
+ * killed.
+ */
 interface Trace {
   /** The stored batches by base offset. Batches that a truncation has removed are left out. */
   appended: Map<number, Buffer>

@@ -44,8 +44,8 @@ t.test(
 )
 
 /**
- * Returns a log with many producers. Its clock advances so fast that long work yields to the event loop after each
- * step.
+ * Returns a log with many producers. Its clock advances so fast that a long-running task, such as writing a producer
+ * snapshot, yields to the event loop at every opportunity.
  */
 function withManyProducers(): LogWorld {
   const w = new LogWorld()

@@ -113,7 +113,7 @@ t.test('at startup the logs of all directories are loaded concurrently, and the 
   t.match(said[0], ['still loading logs', { of: 10 }])
 })
 
-t.test('a directory in use is locked', async (t) => {
+t.test('a log directory that is in use is locked', async (t) => {
   const w = new World()
   const manager = await w.open()
   await t.rejects(w.open(), { code: 'ELOCKED' })
@@ -225,7 +225,7 @@ t.test('a recovery point lowered by truncation is checkpointed at once', async (
 })
 
 t.test(
-  'every start reports an unclean shutdown until records lost from the middle of a log are repaired',
+  'if records were lost from the middle of a log, every start reports an unclean shutdown until the log is truncated at the gap',
   async (t) => {
     const w = new World()
     const first = await w.open()
@@ -267,27 +267,30 @@ t.test(
   },
 )
 
-t.test('after a truncation, outdated checkpoints are rewritten before a new segment begins', async (t) => {
-  const w = new World()
-  const manager = await w.open()
-  const config = configWith({ 'cleanup.policy': ['compact'], 'min.cleanable.dirty.ratio': 0 })
-  const log = manager.getOrCreate('t', 0, TOPIC_ID, config)
-  append(log, 20)
-  log.highWatermark = 20
-  log.roll()
-  await w.time.run(60_000)
-  t.match(log, { compactedTo: 20, recoveryPoint: 20 })
-  log.truncateTo(0)
-  append(log, 5)
-  const beforeRoll = w.disk.copy()
-  log.roll()
-  append(log, 25)
-  for (const disk of [beforeRoll, w.disk.copy()]) {
-    const recovered = await w.open({ system: { ...w.options().system, disk } })
-    t.equal(recovered.get('t', 0)?.compactedTo, 0)
-  }
-  t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 0\n')
-})
+t.test(
+  'checkpointed offsets that a truncation has made invalid are rewritten before a new segment begins',
+  async (t) => {
+    const w = new World()
+    const manager = await w.open()
+    const config = configWith({ 'cleanup.policy': ['compact'], 'min.cleanable.dirty.ratio': 0 })
+    const log = manager.getOrCreate('t', 0, TOPIC_ID, config)
+    append(log, 20)
+    log.highWatermark = 20
+    log.roll()
+    await w.time.run(60_000)
+    t.match(log, { compactedTo: 20, recoveryPoint: 20 })
+    log.truncateTo(0)
+    append(log, 5)
+    const beforeRoll = w.disk.copy()
+    log.roll()
+    append(log, 25)
+    for (const disk of [beforeRoll, w.disk.copy()]) {
+      const recovered = await w.open({ system: { ...w.options().system, disk } })
+      t.equal(recovered.get('t', 0)?.compactedTo, 0)
+    }
+    t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 0\n')
+  },
+)
 
 t.test('a checkpointed log start survives a crash', async (t) => {
   const w = new World()
@@ -328,7 +331,7 @@ t.test('an empty or invalid checkpoint is ignored', async (t) => {
 })
 
 t.test(
-  'known subdirectories that hold no partition log are ignored, and unknown subdirectories are rejected',
+  'a log directory may contain special subdirectories such as __cluster_metadata-0, but any other subdirectory that is not a partition log is rejected',
   async (t) => {
     const w = new World()
     await (await w.open()).shutdown()

@@ -194,14 +194,22 @@ t.test('segment.jitter.ms shortens the time until a roll', async (t) => {
   t.equal(w.log.segments.length, 2)
 })
 
-t.test('the first batch of a transaction is appended only after the transaction has been verified', async (t) => {
-  const w = new LogWorld()
-  const begin = () => batch({ producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true })
-  t.throws(() => w.append(begin(), { verification: null }), { code: 48 })
-  const verification = w.log.startVerification({ producerId: 1, epoch: 0, lowestSequence: 0, supportsEpochBump: false })
-  w.append(begin(), { verification: verification ?? null })
-  t.ok(w.append(begin(), { verification: null }).duplicate)
-})
+t.test(
+  'the first batch of a transaction is appended only after the transaction has been verified with its coordinator',
+  async (t) => {
+    const w = new LogWorld()
+    const begin = () => batch({ producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true })
+    t.throws(() => w.append(begin(), { verification: null }), { code: 48 })
+    const verification = w.log.startVerification({
+      producerId: 1,
+      epoch: 0,
+      lowestSequence: 0,
+      supportsEpochBump: false,
+    })
+    w.append(begin(), { verification: verification ?? null })
+    t.ok(w.append(begin(), { verification: null }).duplicate)
+  },
+)
 
 t.test('a duplicate batch can cause a segment roll, although it is not appended', async (t) => {
   const w = new LogWorld({ 'internal.segment.bytes': 200 })
@@ -386,7 +394,7 @@ t.test('the flush metric counts a flush only if there was something to flush', a
   t.equal(flushes.count, 1, 'nothing to flush')
 })
 
-t.test('with flush.messages, write returns a promise for the flush', async (t) => {
+t.test('once flush.messages records have been appended, Log.write returns a promise for their flush', async (t) => {
   const w = new LogWorld({ 'flush.messages': 3 })
   const append = () => {
     w.log.appendAsLeader(batch(), { leaderEpoch: 0, origin: 'client', nowMs: NOW_MS })
@@ -537,15 +545,12 @@ t.test('removing the oldest segments raises the log start, and deletes the files
   t.equal(w.log.segments.length, 1)
 })
 
-t.test(
-  'isInOlderSegment is true only if the first offset lies in an earlier segment than the second offset',
-  async (t) => {
-    const w = new LogWorld({ 'internal.segment.bytes': 500 })
-    for (let i = 0; i < 3; i++) w.append(batchOf(400))
-    t.ok(w.log.isInOlderSegment(0, 2))
-    t.notOk(w.log.isInOlderSegment(2, 3))
-  },
-)
+t.test('isInOlderSegment(a, b) is true only if offset a lies in an earlier segment than offset b', async (t) => {
+  const w = new LogWorld({ 'internal.segment.bytes': 500 })
+  for (let i = 0; i < 3; i++) w.append(batchOf(400))
+  t.ok(w.log.isInOlderSegment(0, 2))
+  t.notOk(w.log.isInOlderSegment(2, 3))
+})
 
 t.test('a message set in the legacy format v0 is stored as one record batch', async (t) => {
   const w = new LogWorld()

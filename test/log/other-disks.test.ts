@@ -60,7 +60,7 @@ t.test('a topic whose name differs from another only in case is refused on a dis
 })
 
 t.test(
-  'a data directory opens if two topics differ only in case, and the topic that owns the directory is served',
+  'if two stored topics differ only in case and the disk ignores case, the broker starts and serves the topic whose directory exists',
   async (t) => {
     const disk = new MemoryDisk({ wallMs: () => Date.now() })
     const first = await startNode(t, disk)
@@ -156,7 +156,7 @@ t.test(
 )
 
 t.test(
-  'on Windows the leader epoch checkpoint can be replaced while a flush is writing its next version',
+  'on Windows leader-epoch-checkpoint can be replaced synchronously while an asynchronous write of that file is in progress',
   async (t) => {
     const w = new LogWorld({}, { disk: diskThat('locksOpenFiles') })
     for (const leaderEpoch of [1, 2, 3]) w.append(logBatch(), { leaderEpoch })

@@ -37,35 +37,38 @@ function contentOf(chunk: Chunk): Buffer {
   return bytes.subarray(0, chunk.file.read(chunk.position, bytes))
 }
 
-t.test('a file range has the same bytes as a read into buffers, and ends below the high watermark', async (t) => {
-  const sizes = fc.array(fc.integer({ min: 100, max: 30_000 }), { minLength: 1, maxLength: 30 })
-  const read = fc.record({ at: fc.nat(), upTo: fc.nat(), maxBytes: fc.nat(80_000), minOneBatch: fc.boolean() })
-  let ranges = 0
-  const property = fc.asyncProperty(sizes, fc.nat(), fc.array(read), async (sizes, committed, reads) => {
-    const world = new World(sizes, { 'segment.bytes': 100_000 })
-    const highWatermark = 1 + (committed % sizes.length)
-    world.log.highWatermark = highWatermark
-    for (const { at, upTo, ...limits } of reads) {
-      const options = { ...limits, offset: at % sizes.length, upTo: 1 + (upTo % sizes.length) }
-      const sent = await world.read(options.offset, options)
-      if (!sent.records.some(isFileRange)) continue
-      ranges++
-      const copied = await world.log.read({ ...options, upTo: Math.min(options.upTo, highWatermark) })
-      // The two results may differ at their end. If the byte limit cuts a batch within its header, a read into buffers
-      // omits that fragment, but a read that returns a file range may include it.
-      const isSame = contentOf(sent.records[0]!).subarray(0, copied.bytes).equals(Buffer.concat(copied.records))
-      if (!isSame || sent.bytes - copied.bytes >= 61) return false
-      if (sent.firstBatchIncomplete !== copied.firstBatchIncomplete) return false
-      giveBack(sent.records)
-    }
-    return world.environment.files.leasedFiles === 0
-  })
-  await t.resolves(fc.assert(property, { seed: 1, numRuns: 100 }))
-  t.ok(ranges > 50, `${ranges} reads have returned a range`)
-})
+t.test(
+  'a read that returns a range of the segment file gives the same bytes as a read into buffers, and ends below the high watermark',
+  async (t) => {
+    const sizes = fc.array(fc.integer({ min: 100, max: 30_000 }), { minLength: 1, maxLength: 30 })
+    const read = fc.record({ at: fc.nat(), upTo: fc.nat(), maxBytes: fc.nat(80_000), minOneBatch: fc.boolean() })
+    let ranges = 0
+    const property = fc.asyncProperty(sizes, fc.nat(), fc.array(read), async (sizes, committed, reads) => {
+      const world = new World(sizes, { 'segment.bytes': 100_000 })
+      const highWatermark = 1 + (committed % sizes.length)
+      world.log.highWatermark = highWatermark
+      for (const { at, upTo, ...limits } of reads) {
+        const options = { ...limits, offset: at % sizes.length, upTo: 1 + (upTo % sizes.length) }
+        const sent = await world.read(options.offset, options)
+        if (!sent.records.some(isFileRange)) continue
+        ranges++
+        const copied = await world.log.read({ ...options, upTo: Math.min(options.upTo, highWatermark) })
+        // The two results may differ at their end. If the byte limit cuts a batch within its header, a read into
+        // buffers omits that fragment, but a read that returns a file range may include it.
+        const isSame = contentOf(sent.records[0]!).subarray(0, copied.bytes).equals(Buffer.concat(copied.records))
+        if (!isSame || sent.bytes - copied.bytes >= 61) return false
+        if (sent.firstBatchIncomplete !== copied.firstBatchIncomplete) return false
+        giveBack(sent.records)
+      }
+      return world.environment.files.leasedFiles === 0
+    })
+    await t.resolves(fc.assert(property, { seed: 1, numRuns: 100 }))
+    t.ok(ranges > 50, `${ranges} reads have returned a range`)
+  },
+)
 
 t.test(
-  'truncating records that were handed out as a file range leaves the bytes of that range unchanged',
+  'if a read has returned a range of the segment file, truncating those records leaves the bytes of that range unchanged',
   async (t) => {
     const world = new World()
     const before = world.file(SEGMENT)
@@ -80,7 +83,7 @@ t.test(
 )
 
 t.test(
-  'a truncation does not copy the segment if it removes no record that was handed out as a file range',
+  'a truncation does not copy the segment if no read has returned the removed records as a range of the segment file',
   async (t) => {
     const world = new World()
     await world.range(0)

@@ -93,7 +93,7 @@ t.test('damage above the recovery point truncates the segment and removes all la
 })
 
 t.test(
-  'if a power failure left a gap between two segments, the recovered log reports the offset of the gap until it is truncated to that offset',
+  'if a power failure left a gap between two segments, the recovered log reports where the gap begins, until the log is truncated there',
   async (t) => {
     for (const bytes of [0, 300]) {
       const w = await filled()

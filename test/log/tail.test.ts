@@ -114,7 +114,7 @@ t.test('cached batches that are not read for a while are released', async (t) =>
 })
 
 t.test(
-  'logs without a lagging reader share a cache of 4 MiB, and a busy log takes over the memory of idle logs',
+  'logs without a lagging reader cache at most 4 MiB in total, and a busy log takes over the cache memory of idle logs',
   async (t) => {
     const memory = new TailMemory()
     const feeds = Array.from({ length: 64 }, () => new Feed(undefined, undefined, memory))

@@ -93,12 +93,15 @@ t.test('a batch is rejected if it is incomplete or has an invalid checksum, size
   t.same(validate(Buffer.alloc(0), {}, { version: 2 }), [])
 })
 
-t.test('each Produce version accepts only its own record formats', async (t) => {
-  refused(t, 87, Buffer.concat([batch(), batch()]))
-  refused(t, 87, buildMessageSet({ magic: 1, records: [{ offset: 0, timestamp: NOW_MS, key: null, value: null }] }))
-  refused(t, 87, batch(), {}, { version: 2 })
-  refused(t, 76, batch({ codec: Codec.ZSTD }), {}, { version: 6 })
-})
+t.test(
+  'a Produce request is rejected if its version does not support the format or the codec of its records',
+  async (t) => {
+    refused(t, 87, Buffer.concat([batch(), batch()]))
+    refused(t, 87, buildMessageSet({ magic: 1, records: [{ offset: 0, timestamp: NOW_MS, key: null, value: null }] }))
+    refused(t, 87, batch(), {}, { version: 2 })
+    refused(t, 76, batch({ codec: Codec.ZSTD }), {}, { version: 6 })
+  },
+)
 
 t.test('a batch from a client is rejected if its header is inconsistent or if it is a control batch', async (t) => {
   refused(

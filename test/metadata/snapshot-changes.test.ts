@@ -86,7 +86,7 @@ function loaderWith(records: readonly MetadataRecord[]) {
 }
 
 t.test(
-  'loading a snapshot removes metadata that is not in the snapshot, and does not report unchanged topics',
+  'loading a snapshot removes metadata that is not in the snapshot, and the resulting delta does not list unchanged topics',
   async (t) => {
     const { loader, deltas } = loaderWith(OLD)
     loader.load(NEW, 99, 4)

@@ -233,7 +233,7 @@ t.test('requests before an invalid frame get their responses', async (t) => {
 })
 
 t.test(
-  'when the dispatch callback closes a connection, earlier responses are sent and later requests are dropped',
+  'when the handling of a request closes its connection, earlier responses are sent and later requests are dropped',
   async (t) => {
     const { connect, settle, held, warnings } = await memoryServer()
     const client = await connect()

@@ -31,32 +31,35 @@ t.test('frames are reassembled wherever the bytes are split in two', async (t) =
   t.pass('all split points')
 })
 
-t.test('frames are reassembled from chunks of any size, no matter when they are taken from the reader', async () => {
-  fc.assert(
-    fc.property(
-      fc.array(fc.uint8Array({ maxLength: 2000, size: 'max' }), { maxLength: 12 }),
-      fc.array(fc.integer({ min: 1, max: 900 }), { minLength: 1, maxLength: 40 }),
-      fc.array(fc.boolean(), { minLength: 1, maxLength: 10 }),
-      (payloads, sizes, takes) => {
-        const stream = Buffer.concat(payloads.map((payload) => framed(Buffer.from(payload))))
-        const reader = new FrameReader(2000)
-        const frames: Buffer[] = []
-        for (let at = 0, turn = 0; at < stream.length; turn++) {
-          const size = sizes[turn % sizes.length]!
-          reader.push(Buffer.from(stream.subarray(at, at + size)))
-          at += size
-          if (takes[turn % takes.length]) frames.push(...takeAll(reader))
-        }
-        frames.push(...takeAll(reader))
-        return (
-          reader.bufferedBytes === 0 &&
-          frames.length === payloads.length &&
-          frames.every((frame, i) => frame.equals(payloads[i]!))
-        )
-      },
-    ),
-  )
-})
+t.test(
+  'frames are reassembled from chunks of any size, no matter when the caller takes the complete frames from the reader',
+  async () => {
+    fc.assert(
+      fc.property(
+        fc.array(fc.uint8Array({ maxLength: 2000, size: 'max' }), { maxLength: 12 }),
+        fc.array(fc.integer({ min: 1, max: 900 }), { minLength: 1, maxLength: 40 }),
+        fc.array(fc.boolean(), { minLength: 1, maxLength: 10 }),
+        (payloads, sizes, takes) => {
+          const stream = Buffer.concat(payloads.map((payload) => framed(Buffer.from(payload))))
+          const reader = new FrameReader(2000)
+          const frames: Buffer[] = []
+          for (let at = 0, turn = 0; at < stream.length; turn++) {
+            const size = sizes[turn % sizes.length]!
+            reader.push(Buffer.from(stream.subarray(at, at + size)))
+            at += size
+            if (takes[turn % takes.length]) frames.push(...takeAll(reader))
+          }
+          frames.push(...takeAll(reader))
+          return (
+            reader.bufferedBytes === 0 &&
+            frames.length === payloads.length &&
+            frames.every((frame, i) => frame.equals(payloads[i]!))
+          )
+        },
+      ),
+    )
+  },
+)
 
 t.test(
   'frames stay intact when pooled buffers are reused, also when the socket reads directly into the buffers',
@@ -179,7 +182,7 @@ t.test('a frame size that is negative or above the limit fails as soon as the si
   t.equal(reader.take()?.length, 1000, 'the limit itself is accepted')
 })
 
-t.test('the first bytes of HTTP and of TLS are recognized as not being Kafka frames', async (t) => {
+t.test('the start of an HTTP request or of a TLS handshake is recognized as not being a Kafka frame', async (t) => {
   for (const [bytes, expected] of [
     [Buffer.from('GET / HTTP/1.1'), /looks like HTTP/],
     [Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00]), /looks like TLS/],

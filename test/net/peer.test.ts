@@ -239,20 +239,23 @@ t.test('queued requests are sent even if the socket emits no drain event and no 
   t.equal(writes, 3)
 })
 
-t.test('the error for an oversized response does not name a configuration key of the broker', async (t) => {
-  const { system, time } = await memoryServer()
-  const size = Buffer.alloc(4)
-  size.writeInt32BE(600_000_000)
-  await system.network.listen({ host: 'localhost', port: 80 }, (socket) => {
-    socket.handle({ onData: () => socket.write([size]), onDrain() {}, onClose() {} })
-  })
-  const connecting = Peer.connect({ system, address: { host: 'localhost', port: 80 }, clientId: 'test' })
-  connecting.catch(() => {})
-  await time.run(0)
-  await t.rejects(connecting, { message: /sent a frame of 600000000 bytes; the limit is 536870912;/ })
-})
+t.test(
+  'when a Peer receives an oversized response, its error does not name a configuration key of the broker',
+  async (t) => {
+    const { system, time } = await memoryServer()
+    const size = Buffer.alloc(4)
+    size.writeInt32BE(600_000_000)
+    await system.network.listen({ host: 'localhost', port: 80 }, (socket) => {
+      socket.handle({ onData: () => socket.write([size]), onDrain() {}, onClose() {} })
+    })
+    const connecting = Peer.connect({ system, address: { host: 'localhost', port: 80 }, clientId: 'test' })
+    connecting.catch(() => {})
+    await time.run(0)
+    await t.rejects(connecting, { message: /sent a frame of 600000000 bytes; the limit is 536870912;/ })
+  },
+)
 
-t.test('the pooled buffer of a response is released by the next request, and not before', async (t) => {
+t.test('the pooled buffer of a response is released when the next request is sent, and not before', async (t) => {
   const { open, settle } = await world((request) => metadataReply(request, 'x'.repeat(30_000)))
   const slabs = new SlabPool({ poison: true })
   const peer = await open({ slabs })

@@ -41,7 +41,7 @@ const size = (bytes: number): Buffer => {
   return buffer
 }
 
-t.test('the broker closes a connection without a response after', async (t) => {
+t.test('the broker closes a connection without a response after each kind of bad input', async (t) => {
   const garbage = Buffer.from(Array.from({ length: 300 }, (_, index) => (index * 167 + 13) & 0xff))
   /** Returns a Metadata request v1 whose array of topics claims this length. */
   const arrayOf = (length: number) => rawRequest(API_KEY.METADATA, 1, 1, size(length))

@@ -27,13 +27,16 @@ for (const [what, controllers] of [
   )
 }
 
-t.test('a copy of a live broker with the same log directory ids cannot register', async (t) => {
-  const c = await scenario(t, { controllers: 1 })
-  const { epoch, logDirs } = c.image.cluster.brokers.get(2)!
-  for (let i = 0; i < 3; i++) {
-    const { errorCode } = await register(c, { ...registration(2), logDirs: [...logDirs] })
-    t.equal(errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION)
-    await c.run(5000)
-  }
-  t.match(c.image.cluster.brokers.get(2), { epoch, fenced: false })
-})
+t.test(
+  'a second process cannot register as a broker that is still live, even if it has the same log directory ids',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1 })
+    const { epoch, logDirs } = c.image.cluster.brokers.get(2)!
+    for (let i = 0; i < 3; i++) {
+      const { errorCode } = await register(c, { ...registration(2), logDirs: [...logDirs] })
+      t.equal(errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION)
+      await c.run(5000)
+    }
+    t.match(c.image.cluster.brokers.get(2), { epoch, fenced: false })
+  },
+)

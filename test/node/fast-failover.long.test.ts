@@ -35,12 +35,15 @@ t.test(
   },
 )
 
-t.test('when the active controller is killed, the next controller fences the broker of the killed node', async (t) => {
-  const c = await scenario(t)
-  const { id } = c.active
-  c.node(id).kill('written')
-  t.ok((await c.until(() => isFenced(c, id), 'the broker is fenced')) < FAST_MS)
-})
+t.test(
+  'when a node that is both a broker and the active controller is killed, the next controller fences that broker',
+  async (t) => {
+    const c = await scenario(t)
+    const { id } = c.active
+    c.node(id).kill('written')
+    t.ok((await c.until(() => isFenced(c, id), 'the broker is fenced')) < FAST_MS)
+  },
+)
 
 t.test(
   "the controller still detects a killed broker quickly after that broker's idle connections were closed",
@@ -90,22 +93,25 @@ t.test(
   },
 )
 
-t.test('a controller that does not know the inter-broker listener does not probe client listeners', async (t) => {
-  const nodeConfig = (id: number) =>
-    id > 3
-      ? {}
-      : {
-          listeners: `PLAINTEXT://n${id}:9092,INSIDE://n${id}:9094`,
-          'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT',
-          'inter.broker.listener.name': 'INSIDE',
-        }
-  const c = await scenario(t, { controllers: 1, nodeConfig })
-  const connections = [...c.components(3).broker!.server.connections]
-  t.same(
-    connections.filter(({ remote }) => remote.host === 'n101'),
-    [],
-  )
-})
+t.test(
+  'a controller that does not know the inter-broker listener does not connect to a client listener to check whether the broker is alive',
+  async (t) => {
+    const nodeConfig = (id: number) =>
+      id > 3
+        ? {}
+        : {
+            listeners: `PLAINTEXT://n${id}:9092,INSIDE://n${id}:9094`,
+            'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT',
+            'inter.broker.listener.name': 'INSIDE',
+          }
+    const c = await scenario(t, { controllers: 1, nodeConfig })
+    const connections = [...c.components(3).broker!.server.connections]
+    t.same(
+      connections.filter(({ remote }) => remote.host === 'n101'),
+      [],
+    )
+  },
+)
 
 t.test('with odradek.fast.failover.enable=false, a killed broker keeps its session', async (t) => {
   const c = await scenario(t, { controllers: 1, config: { 'odradek.fast.failover.enable': 'false' } })

@@ -2,7 +2,7 @@ import t from 'tap'
 import { scenario } from '../scenarios/cluster.ts'
 
 t.test(
-  'a follower that becomes the leader serves large batches intact, since their buffers were not reused',
+  'a follower does not reuse the buffers of large batches that it has fetched, and serves them intact once it is the leader',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     const values = [9000, 20_000, 9000, 20_000, 20_000, 9000].map((bytes, at) => String(at).repeat(bytes))

@@ -26,41 +26,44 @@ function watchRenames(disk: MemoryDisk): string[] {
   return found
 }
 
-t.test('over several runs of a broker, every file is synced before it replaces its older version', async (t) => {
-  const disk = new MemoryDisk({ wallMs: () => Date.now() })
-  const unsafe = watchRenames(disk)
-  const replaced = new Set<string>()
-  const watched = disk.hook!
-  disk.hook = (operation) => {
-    if (operation.kind === 'rename') replaced.add(operation.path.replace(/.*\//, ''))
-    return watched(operation)
-  }
-  for (let run = 0; run < 3; run++) {
-    const setup = setUp({
-      port: 0,
-      host: '127.0.0.1',
-      flags: { 'log.dirs': '/one,/two', 'log.flush.offset.checkpoint.interval.ms': '20' },
-      topics: [{ name: 't', partitions: 4, replicationFactor: 1, configs: { 'segment.bytes': '1048576' } }],
-    })
-    const broker = new Node({ ...createSystem(), disk }, setup, silentLogger, (error) => t.error(error))
-    await broker.start()
-    const wire = await Wire.open(broker.listeners[0]!.advertised.port)
-    for (let i = 0; i < 6; i++) {
-      const partitionData = [0, 1].map((index) => ({ index, records: batchOf(['x'.repeat(400_000)]) }))
-      const topicData = [{ name: 't', partitionData }]
-      const { responses } = await wire.send(API_KEY.PRODUCE, 9, { acks: -1, timeoutMs: 10_000, topicData })
-      t.strictSame(
-        responses[0]!.partitionResponses.map(({ errorCode }) => errorCode),
-        [0, 0],
-      )
+t.test(
+  'across several starts and stops of a broker, every file is synced before it replaces its older version',
+  async (t) => {
+    const disk = new MemoryDisk({ wallMs: () => Date.now() })
+    const unsafe = watchRenames(disk)
+    const replaced = new Set<string>()
+    const watched = disk.hook!
+    disk.hook = (operation) => {
+      if (operation.kind === 'rename') replaced.add(operation.path.replace(/.*\//, ''))
+      return watched(operation)
     }
-    wire.close()
-    await broker.stop()
-  }
-  t.ok(replaced.has('leader-epoch-checkpoint.next.tmp'), 'leader epochs were replaced')
-  t.ok(replaced.has('quorum-state.next.tmp'), 'quorum-state was replaced')
-  t.strictSame(unsafe, [])
-})
+    for (let run = 0; run < 3; run++) {
+      const setup = setUp({
+        port: 0,
+        host: '127.0.0.1',
+        flags: { 'log.dirs': '/one,/two', 'log.flush.offset.checkpoint.interval.ms': '20' },
+        topics: [{ name: 't', partitions: 4, replicationFactor: 1, configs: { 'segment.bytes': '1048576' } }],
+      })
+      const broker = new Node({ ...createSystem(), disk }, setup, silentLogger, (error) => t.error(error))
+      await broker.start()
+      const wire = await Wire.open(broker.listeners[0]!.advertised.port)
+      for (let i = 0; i < 6; i++) {
+        const partitionData = [0, 1].map((index) => ({ index, records: batchOf(['x'.repeat(400_000)]) }))
+        const topicData = [{ name: 't', partitionData }]
+        const { responses } = await wire.send(API_KEY.PRODUCE, 9, { acks: -1, timeoutMs: 10_000, topicData })
+        t.strictSame(
+          responses[0]!.partitionResponses.map(({ errorCode }) => errorCode),
+          [0, 0],
+        )
+      }
+      wire.close()
+      await broker.stop()
+    }
+    t.ok(replaced.has('leader-epoch-checkpoint.next.tmp'), 'leader epochs were replaced')
+    t.ok(replaced.has('quorum-state.next.tmp'), 'quorum-state was replaced')
+    t.strictSame(unsafe, [])
+  },
+)
 
 t.test('a topic that was created right before a power failure keeps its id and its records', async (t) => {
   const disk = new MemoryDisk({ wallMs: () => Date.now() })

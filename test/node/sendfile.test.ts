@@ -96,18 +96,22 @@ t.test(
   },
 )
 
-t.test('a Fetch whose session has moved on to a later epoch releases the segment file', withSendfile, async (t) => {
-  const { wire, connect, files, replicas } = await start(t, 5)
-  const { sessionId } = await wire.send(API_KEY.FETCH, 11, { ...FETCH_ALL, sessionEpoch: 0 })
-  const waiting = { ...FETCH_ALL, sessionId, sessionEpoch: 1, minBytes: 550_000, maxWaitMs: 60_000 }
-  const overtaken = wire.send(API_KEY.FETCH, 11, waiting)
-  await until(() => replicas.fetches.size > 0)
-  const other = await connect()
-  await other.send(API_KEY.FETCH, 11, { ...FETCH_ALL, sessionId, sessionEpoch: 2 })
-  await produce(other)
-  t.equal((await overtaken).errorCode, ErrorCode.INVALID_FETCH_SESSION_EPOCH)
-  t.equal(files.leasedFiles, 0)
-})
+t.test(
+  'a waiting Fetch releases the segment file if a later Fetch in the same fetch session has superseded it',
+  withSendfile,
+  async (t) => {
+    const { wire, connect, files, replicas } = await start(t, 5)
+    const { sessionId } = await wire.send(API_KEY.FETCH, 11, { ...FETCH_ALL, sessionEpoch: 0 })
+    const waiting = { ...FETCH_ALL, sessionId, sessionEpoch: 1, minBytes: 550_000, maxWaitMs: 60_000 }
+    const overtaken = wire.send(API_KEY.FETCH, 11, waiting)
+    await until(() => replicas.fetches.size > 0)
+    const other = await connect()
+    await other.send(API_KEY.FETCH, 11, { ...FETCH_ALL, sessionId, sessionEpoch: 2 })
+    await produce(other)
+    t.equal((await overtaken).errorCode, ErrorCode.INVALID_FETCH_SESSION_EPOCH)
+    t.equal(files.leasedFiles, 0)
+  },
+)
 
 t.test('a Fetch that fails unexpectedly releases the files of the partitions that it has read', async (t) => {
   const { wire, files, logs } = await start(t, 5)

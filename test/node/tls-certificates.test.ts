@@ -102,7 +102,7 @@ t.test('a non-CA certificate in the trust store is accepted, but certificates si
 })
 
 t.test(
-  'a pinned certificate in the trust store does not lock out a CA-signed client that sends its chain out of order',
+  'a non-CA certificate in the trust store does not lock out a CA-signed client that sends its chain out of order',
   async (t) => {
     const upper = certificate('upper', { issuer: ca, extensions: ['ca'] })
     const lower = certificate('lower', { issuer: upper, extensions: ['ca'] })

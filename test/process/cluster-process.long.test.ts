@@ -11,7 +11,7 @@ const METRICS_PORT = 21_194
 t.test('start --brokers takes settings from a file and the environment', async (t) => {
   const dir = t.testdir()
   const file = join(dir, 'server.properties')
-  // The last three settings are from the server.properties of Apache Kafka, for a single node.
+  // The last three settings are based on the single-node server.properties that comes with Apache Kafka.
   writeFileSync(
     file,
     [

@@ -32,7 +32,7 @@ const load = makeDump(
 
 for (const [layout, flags] of Object.entries(LAYOUTS)) {
   t.test(
-    `if the process is killed while it loads a dump into ${layout}, the next start with --load loads the whole dump`,
+    `if the process is killed while it loads a dump of topics into ${layout}, the next start with --load loads the whole dump`,
     async (t) => {
       const data = path(layout.replaceAll(/\W/g, ''))
       const args = ['start', '-d', data, ...flags]

@@ -97,11 +97,14 @@ t.test(
   },
 )
 
-t.test('with fewer processes than before, the directories of the other nodes are listed as unused', async (t) => {
-  const formatted = () => ({ 'meta.properties': '' })
-  const dataDir = t.testdir({ 'node-1': formatted(), 'node-1001': formatted(), 'node-2001': formatted() })
-  t.same(machineNodes({ file: SETTINGS, dataDir }, 2).unused, ['node-2001'])
-})
+t.test(
+  'after a start with fewer processes than before, the directories of the nodes that no longer run are listed as unused',
+  async (t) => {
+    const formatted = () => ({ 'meta.properties': '' })
+    const dataDir = t.testdir({ 'node-1': formatted(), 'node-1001': formatted(), 'node-2001': formatted() })
+    t.same(machineNodes({ file: SETTINGS, dataDir }, 2).unused, ['node-2001'])
+  },
+)
 
 t.test('--processes without a number is a usage error', async (t) => {
   t.match(await run(['start', '--processes']), { code: 1, stderr: /^odradek: Not enough arguments.*\nUsage/ })

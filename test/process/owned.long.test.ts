@@ -17,7 +17,7 @@ async function owned(...args: string[]) {
 }
 
 t.test(
-  'with --owned, a broker prints its addresses, writes its seed records, and stops when standard input closes',
+  'with --owned, a broker prints its addresses, writes the records given with --seed, and stops when standard input closes',
   async (t) => {
     const dir = t.testdir({ 'seed.jsonl': '{"value":"a","partition":2}\n' })
     const data = ['--data-dir', join(dir, 'data')]

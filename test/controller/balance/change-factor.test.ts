@@ -83,7 +83,7 @@ t.test('removing replicas leaves the brokers balanced', async (t) => {
 })
 
 t.test(
-  'a plan changes only the named topic, and no plan is made if the replication factor exceeds the broker count',
+  'a plan to change the replication factor affects only the named topic, and no plan is made if the factor exceeds the broker count',
   async (t) => {
     t.same(planFactor(view([null, null], [[1]]), 'other', 2, inSync), [])
     t.same(planFactor(view([null, null], [[1, 2]]), 't', 2, inSync), [])

@@ -37,7 +37,7 @@ t.test('a member that keeps revoked partitions is removed after its rebalance ti
 })
 
 t.test(
-  'a member that confirms a revocation gets the partition back if a newer target assignment gives it to that member again',
+  'a member that confirms the revocation of a partition gets it back if a newer target assignment gives it to that member again',
   async (t) => {
     const g = await Harness.start({ config })
     await g.now(g.beat('a', 0))

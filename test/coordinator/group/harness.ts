@@ -92,7 +92,7 @@ export class Harness {
     this.log = log
     this.time = time
     this.#recordsSeen = this.allRecords().length
-    // As in a real broker, the hash of a topic is computed only once.
+    // As in a real broker, the hash of a topic's metadata is computed only once and then cached.
     const hashOf = memoized((key: string) => {
       const [topicId, name, partitions] = JSON.parse(key)
       return topicHash(topicId, name, new Array(partitions).fill([]))

@@ -66,7 +66,7 @@ t.test(
 )
 
 t.test(
-  'an empty classic group can become a consumer or streams group, or the reverse, and keeps its offsets',
+  'an empty group can be converted from classic to consumer or streams and back, and keeps its offsets',
   async (t) => {
     for (const first of KINDS) {
       for (const second of KINDS.filter((kind) => kind !== first)) {

@@ -2,7 +2,7 @@ import t from 'tap'
 import { LargeSearches } from '../../../src/coordinator/group/consumer/large-searches.ts'
 
 t.test(
-  'groups take turns to match topics against large regular expressions, and a turn lasts at most one second',
+  'only one group at a time may match topics against a large regular expression, and it must yield to a waiting group after one second',
   async (t) => {
     const searches = new LargeSearches()
     const mayRun = (nowMs: number, ...groupIds: string[]) => groupIds.filter((id) => searches.mayRun(id, nowMs))

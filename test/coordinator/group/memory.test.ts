@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  'members that subscribe to the same list of topics count once towards the limit on topic names of a group',
+  "a list of topics that several members subscribe to counts only once towards the group's limit on subscribed topic names",
   async (t) => {
     const lists = new TopicLists()
     const half = (name: string) => new Array<string>(MAX_TOPIC_NAMES / 2).fill(name)

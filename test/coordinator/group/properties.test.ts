@@ -65,8 +65,8 @@ class TestClients {
     const { g } = this
     switch (step.do) {
       case 'wait':
-        // Before a long wait, the delayed appends are committed, so that their requests do not time out. Other tests
-        // cover timeouts.
+        // Before the clock is advanced by a long time, the appends that the test has kept uncommitted are committed, so
+        // that their requests do not time out. Other tests cover timeouts.
         if (step.ms > 3000) this.#release()
         await g.time.run(step.ms)
         break

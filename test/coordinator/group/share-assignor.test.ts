@@ -5,7 +5,7 @@ import type { Partitions } from '../../../src/coordinator/group/modern/partition
 import { simpleAssignor } from '../../../src/coordinator/group/share/assignor.ts'
 
 t.test(
-  'the simple assignor gives every partition a member and every member a partition, and a second run changes nothing',
+  'the simple assignor gives every partition a member and every member a partition, and running it again changes nothing',
   async (t) => {
     const counts = fc.array(fc.integer({ min: 1, max: 6 }), { minLength: 2, maxLength: 2 })
     const subscriptions = fc.array(fc.subarray(['0', '1'], { minLength: 1 }), { minLength: 2, maxLength: 15 })

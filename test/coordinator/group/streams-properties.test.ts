@@ -54,7 +54,7 @@ t.test(
 )
 
 t.test(
-  'an unassigned task goes to the member with its standby task, or else to the member with the most state for it',
+  'an unassigned active task goes to the member that has it as a standby task, or else to the member with the most state for it',
   async (t) => {
     const ranges = [{ subtopologyId: '0', count: 1, isStateful: true }]
     const holding = (id: string, offset: bigint) => ({

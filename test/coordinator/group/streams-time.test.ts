@@ -115,7 +115,7 @@ t.test('a join that cannot be written leaves no group and no topology', async (t
 })
 
 t.test(
-  'a request to shut down the application does not affect later members if the join that carried it was not written',
+  'if a member asks to shut down the application while joining, but its join cannot be written, later members are not told to shut down',
   async (t) => {
     const g = await Harness.start({ config })
     await beat(g, 'a', 0)

@@ -185,7 +185,7 @@ t.test('writes during an append go into the next batch, which is appended before
   )
 })
 
-t.test('writes are collected for the linger time', async (t) => {
+t.test('writes are collected into one batch until the linger time has passed', async (t) => {
   const { log, time, runtime, write, batches } = setUp({ lingerMs: 10 })
   await runtime.onElection(0, 1)
   void write('a=1')
@@ -283,7 +283,7 @@ t.test('a batch does not time out while it only waits for the linger time to end
 })
 
 t.test(
-  'a write without records also times out if it waits for an earlier batch that has already timed out',
+  'a write operation that produces no records also times out if it waits for an earlier batch that has already timed out',
   async (t) => {
     const { log, time, runtime, write } = setUp()
     await runtime.onElection(0, 1)
@@ -458,7 +458,7 @@ t.test(
   },
 )
 
-t.test('a write without records is answered only when earlier writes are committed', async (t) => {
+t.test('a write operation that produces no records is answered only when earlier writes are committed', async (t) => {
   const { log, time, runtime, write } = setUp()
   await runtime.onElection(0, 1)
   const alone = watch(write())

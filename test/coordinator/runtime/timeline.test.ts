@@ -3,7 +3,7 @@ import t from 'tap'
 import { Timeline, TimelineMap } from '../../../src/coordinator/runtime/timeline.ts'
 
 t.test(
-  'a TimelineMap change outside a batch is committed at once, and a change inside a batch can be reverted',
+  'a change to a TimelineMap is committed at once, unless it follows timeline.begin(), in which case it can be reverted',
   async (t) => {
     const timeline = new Timeline()
     const map = new TimelineMap<string, number>(timeline)

@@ -13,7 +13,7 @@ import { Peer } from '../../../src/net/peer.ts'
 import { type Producer, partitionsOf } from './harness.ts'
 import type { TranscriptTarget } from './transcript-player.ts'
 
-/** The number of partitions of the topic that the transcripts use. */
+/** The number of partitions of the topic that the test scripts (transcripts) use. */
 const PARTITIONS = 3
 const TRANSACTION_COORDINATOR = 1
 

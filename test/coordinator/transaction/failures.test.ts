@@ -126,19 +126,22 @@ t.test('InitProducerId gets a retriable error while no producer id can be alloca
   t.equal((await h.init()).errorCode, NONE)
 })
 
-t.test('adding partitions is refused if they would not fit into the record that ends the transaction', async (t) => {
-  const h = await Harness.start()
-  const producer = await h.init()
-  const topic = 'x'.repeat(249)
-  let count = 0
-  const some = (length: number) => Array.from({ length }, () => `${topic.slice(0, 240)}${count++}-0`)
-  while ((await h.add(producer, some(500))) === NONE);
-  while ((await h.add(producer, some(1))) === NONE);
-  t.equal(await h.add(producer, some(1)), ErrorCode.UNKNOWN_SERVER_ERROR)
-  t.ok(count > 4000)
-  t.equal((await h.commit(producer)).errorCode, NONE)
-  t.equal(h.state(), 'CompleteCommit 1000:1')
-})
+t.test(
+  'adding partitions to a transaction is refused if their list would not fit into the __transaction_state record that ends it',
+  async (t) => {
+    const h = await Harness.start()
+    const producer = await h.init()
+    const topic = 'x'.repeat(249)
+    let count = 0
+    const some = (length: number) => Array.from({ length }, () => `${topic.slice(0, 240)}${count++}-0`)
+    while ((await h.add(producer, some(500))) === NONE);
+    while ((await h.add(producer, some(1))) === NONE);
+    t.equal(await h.add(producer, some(1)), ErrorCode.UNKNOWN_SERVER_ERROR)
+    t.ok(count > 4000)
+    t.equal((await h.commit(producer)).errorCode, NONE)
+    t.equal(h.state(), 'CompleteCommit 1000:1')
+  },
+)
 
 const commitOf = ({ producerId, producerEpoch }: { producerId: number; producerEpoch: number }) => ({
   transactionalId: 't',

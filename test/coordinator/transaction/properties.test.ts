@@ -112,8 +112,8 @@ async function commitInDoubt(
   const { log, partitions } = world
   log.isHeld = true
   partitions[partition]!.isReachable = false
-  // This write makes the log hold a record of another transaction, which will be committed, before the EndTxn record
-  // that stays uncommitted.
+  // Another producer writes first, so that the coordinator's log has a record of another transaction ahead of the
+  // EndTxn record. The earlier record will be committed, while the EndTxn record stays uncommitted.
   void clients[(who + 1) % CLIENTS]!.act('write', (partition + 1) % partitions.length)
   await world.time.settle()
   void clients[who]!.act('commit', partition)

@@ -169,7 +169,7 @@ t.test(
 )
 
 t.test(
-  'when the key table reaches its memory limit, the remaining keys are left for the next compaction',
+  "when the cleaner's table of keys and offsets reaches its memory limit, the remaining keys are left for the next compaction",
   async (t) => {
     const w = new LogWorld(COMPACT)
     put(w, 'a=1 b=1 a=2 b=2 c=1 d=1 e=1 c=2 d=2 e=2 a=3')
@@ -209,19 +209,22 @@ t.test('an older record is removed only when the newer record of its key has bee
   t.match(w.log.compaction.plan(), { from: 0, to: 2 })
 })
 
-t.test('a compaction plan reports the dirty ratio, and is overdue after max.compaction.lag.ms', async (t) => {
-  const w = new LogWorld({ ...COMPACT, 'max.compaction.lag.ms': 5000 })
-  put(w, 'a=1')
-  await compact(w)
-  const { sizeBytes } = w.log
-  t.match(w.log.compaction.plan(), { from: 1, to: 1, dirtyRatio: 0, isOverdue: false })
-  put(w, 'b=1')
-  t.match(w.log.compaction.plan(), { dirtyRatio: 0 }, 'the active segment does not count')
-  await endSegment(w)
-  t.match(w.log.compaction.plan(), { dirtyRatio: 1 - sizeBytes / w.log.sizeBytes, isOverdue: false })
-  await w.time.run(5001)
-  t.match(w.log.compaction.plan(), { from: 1, to: 2, isOverdue: true })
-})
+t.test(
+  'the compaction plan of a log reports its dirty ratio, and marks the compaction as overdue after max.compaction.lag.ms',
+  async (t) => {
+    const w = new LogWorld({ ...COMPACT, 'max.compaction.lag.ms': 5000 })
+    put(w, 'a=1')
+    await compact(w)
+    const { sizeBytes } = w.log
+    t.match(w.log.compaction.plan(), { from: 1, to: 1, dirtyRatio: 0, isOverdue: false })
+    put(w, 'b=1')
+    t.match(w.log.compaction.plan(), { dirtyRatio: 0 }, 'the active segment does not count')
+    await endSegment(w)
+    t.match(w.log.compaction.plan(), { dirtyRatio: 1 - sizeBytes / w.log.sizeBytes, isOverdue: false })
+    await w.time.run(5001)
+    t.match(w.log.compaction.plan(), { from: 1, to: 2, isOverdue: true })
+  },
+)
 
 t.test(
   'compaction removes aborted records at once, and their transaction marker after delete.retention.ms',
@@ -279,22 +282,25 @@ t.test(
   },
 )
 
-t.test('segments around a range of lost records are not compacted until the loss has been accepted', async (t) => {
-  const w = new LogWorld(COMPACT)
-  for (const text of ['a=1', 'a=2', 'a=3']) {
-    put(w, text)
-    put(w, text)
-    await endSegment(w)
-  }
-  const [first] = w.log.segments
-  w.disk.open(first!.path).truncate(first!.sizeBytes / 2)
-  w.reopenUnclean({ recoveryPoint: 0 })
-  await w.log.flush()
-  w.log.highWatermark = w.log.logEndOffset
-  t.match([w.log.holeOffset, w.log.compaction.plan()], [1, { dirtyRatio: 0 }])
-  w.log.acceptHoles()
-  t.match(w.log.compaction.plan(), { to: 6 })
-})
+t.test(
+  'the segments around a range of lost records are not compacted until acceptHoles() marks the loss as permanent',
+  async (t) => {
+    const w = new LogWorld(COMPACT)
+    for (const text of ['a=1', 'a=2', 'a=3']) {
+      put(w, text)
+      put(w, text)
+      await endSegment(w)
+    }
+    const [first] = w.log.segments
+    w.disk.open(first!.path).truncate(first!.sizeBytes / 2)
+    w.reopenUnclean({ recoveryPoint: 0 })
+    await w.log.flush()
+    w.log.highWatermark = w.log.logEndOffset
+    t.match([w.log.holeOffset, w.log.compaction.plan()], [1, { dirtyRatio: 0 }])
+    w.log.acceptHoles()
+    t.match(w.log.compaction.plan(), { to: 6 })
+  },
+)
 
 t.test('a running compaction is cancelled if the log is truncated, loses segments or is moved', async (t) => {
   const changes: ((w: LogWorld) => unknown)[] = [
@@ -373,7 +379,7 @@ t.test('a compaction that finds a damaged record leaves the log unchanged', asyn
 })
 
 t.test(
-  'an expired tombstone is kept if its key did not fit into the key table, since older records of that key may remain',
+  "an expired tombstone is kept if its key did not fit into the cleaner's table of keys, since older records of that key may remain",
   async (t) => {
     const w = new LogWorld(COMPACT)
     put(w, 'a=1 b=1 c=1')

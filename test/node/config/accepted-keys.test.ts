@@ -33,9 +33,12 @@ t.test(
   },
 )
 
-t.test('each config key is either used or listed as accepted without effect', async (t) => {
-  for (const [name, key] of Object.entries(acceptedKeys())) {
-    t.notOk(Object.hasOwn(brokerConfig, name), name)
-    t.ok(key.inert || name === 'broker.id', name)
-  }
-})
+t.test(
+  'each config key is either used by the broker, or listed among the keys that it accepts but ignores',
+  async (t) => {
+    for (const [name, key] of Object.entries(acceptedKeys())) {
+      t.notOk(Object.hasOwn(brokerConfig, name), name)
+      t.ok(key.inert || name === 'broker.id', name)
+    }
+  },
+)

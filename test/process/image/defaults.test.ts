@@ -110,7 +110,7 @@ t.test(
   },
 )
 
-t.test('the data of a cluster with ZooKeeper is refused', async (t) => {
+t.test('a data directory that was written by a ZooKeeper-based cluster is refused', async (t) => {
   const files = { '/var/lib/kafka/data/meta.properties': 'version=0\nbroker.id=1\n' }
   const refusal = /^\/var\/lib\/kafka\/data holds the data of a cluster with ZooKeeper.*Mount a new volume/
   t.throws(() => started({}, { files, mounts: ['/var/lib/kafka'] }), { message: refusal })
@@ -128,7 +128,7 @@ t.test(
 )
 
 t.test(
-  'CLUSTER_ID is ignored only if the data directory is already formatted and a script starts the broker',
+  'CLUSTER_ID is ignored only if the data directory is already formatted and the broker is started through the start script path of another Kafka image',
   async (t) => {
     const files = { [`${VOLUME}/meta.properties`]: KRAFT_META }
     const id = (situation: Situation) => started({ CLUSTER_ID: 'x' }, situation).environment?.CLUSTER_ID

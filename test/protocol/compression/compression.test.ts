@@ -106,7 +106,7 @@ for (const codec of CODECS) {
   })
 }
 
-t.test('a higher level compresses better', async (t) => {
+t.test('a higher compression level gives smaller output', async (t) => {
   t.ok(compress(Codec.GZIP, LARGE, { level: 1 }).length > compress(Codec.GZIP, LARGE, { level: 9 }).length)
   t.ok(compress(Codec.ZSTD, LARGE, { level: -50 }).length > compress(Codec.ZSTD, LARGE, { level: 19 }).length)
 })
@@ -261,7 +261,7 @@ t.test('concatenated zstd frames are decompressed, including frames from the Web
   t.ok(decompressZstd(Buffer.concat(frames), 1e9).equals(Buffer.concat([LARGE, TEXT])))
 })
 
-t.test('interleaved zstd streams stay separate, and an abandoned stream does not affect the next', async (t) => {
+t.test('interleaved zstd streams stay separate, and an abandoned stream does not affect the next stream', async (t) => {
   const [ones, twos] = [1, 2].map((byte) => compress(Codec.ZSTD, Buffer.alloc(3_000_000, byte)))
   const first = decompressInPieces(Codec.ZSTD, ones!)
   const piece: Buffer = first.next().value
