@@ -17,8 +17,8 @@ export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
   /**
-   * The first metadata image that this broker applied after it started. If this image assigns a replica to the broker,
-   * the broker may already have had a log for that replica before it started.
+   * The first version of the cluster metadata that this broker applied after it started. If this version assigns a
+   * replica to the broker, the broker may already have had a log for that replica before it started.
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
@@ -71,7 +71,8 @@ export class HostedPartitions {
   }
 
   /**
-   * Truncates the logs that have lost a range of records, so that they fetch it from their leaders again.
+   * Truncates each log that has lost a range of records, so that its replica fetches those records from the leader
+   * again.
    *
    * @param image a metadata image that already includes this broker's current registration
    * @returns the replicas that must be fetched again
@@ -87,12 +88,12 @@ export class HostedPartitions {
 
   /** Applies metadata changes. Returns the replicas that have a new leader epoch or were deleted. */
   apply(changes: LocalChanges, changedConfigs: ReadonlySet<string>, image: MetadataImage): Partition[] {
-    // The first metadata image after start-up is kept only if a log directory is offline. The replicas that this image
-    // assigns to the broker may have their logs in the offline directory.
+    // The broker remembers its first cluster metadata after start-up only if a log directory is offline. The replicas
+    // that this metadata assigns to the broker may have their logs in the offline directory.
     if (this.#atStart === undefined) this.#atStart = this.#logs.dirs.every(isOnline) ? EMPTY_IMAGE : image
     const restarted: Partition[] = []
-    // This set collects the changed partitions. The requests that wait on them are checked only after all changes, so
-    // that no request sees a half-applied state.
+    // This set collects the changed partitions. Requests that are waiting on these partitions are checked only after
+    // all changes have been applied, so that no request sees a half-applied state.
     const changed = new Set<Partition>()
     for (const { topic, index } of changes.deletes) this.#delete(topic, index, changed)
     restarted.push(...changed)
@@ -225,7 +226,9 @@ export class HostedPartitions {
 
 const isOnline = ({ isOnline }: DirInfo): boolean => isOnline
 
-/** Returns whether the error is a disk failure: the DiskError itself, or KAFKA_STORAGE_ERROR from a failed log. */
+/**
+ * Returns whether the error is a disk failure: either a DiskError, or KAFKA_STORAGE_ERROR from a log that has failed.
+ */
 function isStorageFailure(error: unknown): error is Error {
   return error instanceof DiskError || (error instanceof ProtocolError && error.code === ErrorCode.KAFKA_STORAGE_ERROR)
 }

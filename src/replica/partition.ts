@@ -17,7 +17,7 @@ import { LeaderState } from './leader-state.ts'
  */
 export type PartitionState = 'new' | 'leader' | 'follower' | 'offline' | 'deleted'
 
-/** Gives a partition the information that it needs from the broker and from the metadata image. */
+/** Gives a partition the information that it needs from the broker and from the cluster metadata. */
 export interface PartitionContext {
   readonly brokerId: number
   /** How long a follower may lag before it is removed from the ISR (`replica.lag.time.max.ms`). */
@@ -34,7 +34,10 @@ export interface PartitionContext {
   brokerEpochOf(brokerId: number): BrokerEpoch | undefined
 }
 
-/** Returns a key that is unique across deleted and recreated topics. */
+/**
+ * Returns a key for a partition. The key contains the topic id, so it changes if the topic is deleted and created
+ * again.
+ */
 export const partitionKey = ({ topicId, index }: { topicId: string; index: number }): string => `${topicId}:${index}`
 
 /**
@@ -355,7 +358,8 @@ export class Partition {
     const { log } = this
     const [oldHighWatermark, oldStart] = [log.highWatermark, log.logStartOffset]
     log.highWatermark = Math.min(highWatermark, this.#writtenEnd)
-    // If the log ends below the leader's log start offset, the next fetch restarts the log at that offset.
+    // If the log ends below the leader's log start offset, it is left alone here. After the next fetch, the log is
+    // emptied and begins again at that offset.
     if (logStartOffset <= log.logEndOffset) log.advanceLogStart(logStartOffset)
     return log.highWatermark !== oldHighWatermark || log.logStartOffset !== oldStart
   }

@@ -401,7 +401,10 @@ export class ReplicaManager {
     this.#hosted.logFailed(partition, error)
   }
 
-  /** Writes pending appends and answers all waiting requests. The log manager closes the logs. */
+  /**
+   * Writes pending appends and answers all waiting requests. This method leaves the logs open, because the log manager
+   * closes them.
+   */
   shutdown(): void {
     this.#hosted.close()
     this.fetchers?.close()

@@ -76,7 +76,10 @@ class ReplicationQuota {
     return listed[0] === '*' || listed.includes(`${index}:${this.#brokerId}`)
   }
 
-  /** Records replicated bytes. They are counted even without a limit, so that a new limit applies at once. */
+  /**
+   * Adds replicated bytes to the measured rate. They are counted even if no limit is set, so that a new limit applies
+   * at once.
+   */
   record(partition: Partition, bytes: number): void {
     if (bytes > 0 && this.isListed(partition)) this.#rate.record(bytes, this.#clock.monotonicMs())
   }

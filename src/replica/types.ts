@@ -140,8 +140,8 @@ export interface FetchPartitionResult extends PartitionName {
   lastStableOffset: number
   logStartOffset: number
   /**
-   * The aborted transactions among the returned records. It is null for read_uncommitted, after an error, and if no
-   * whole batch was read.
+   * The aborted transactions among the returned records. It is null if the isolation level is read_uncommitted, if
+   * there was an error, or if no whole batch was read.
    */
   abortedTransactions: readonly AbortedTransaction[] | null
   /** The replica that the consumer should read from instead, or -1 for none. */

@@ -6,8 +6,8 @@ import type { MapIndex } from '../metadata/map-follower.ts'
 const { PATTERN_TYPE, OPERATION, PERMISSION, WILDCARD } = ACL_CODES
 
 /**
- * For each operation, the other operations that imply it when they are allowed: READ implies DESCRIBE, for example.
- * Denying an operation denies no other operation (KIP-11, KIP-133).
+ * Maps an operation to the other operations whose permission includes it. For example, an ACL that allows READ also
+ * allows DESCRIBE. Denying an operation denies no other operation (KIP-11, KIP-133).
  */
 const ALLOWED_BY: ReadonlyMap<number, ReadonlySet<number>> = new Map([
   [OPERATION.DESCRIBE, new Set<number>([OPERATION.READ, OPERATION.WRITE, OPERATION.DELETE, OPERATION.ALTER])],

@@ -39,7 +39,7 @@ export function authorizerOf(config: SecurityConfig, acls: AuthorizerOptions['ac
   })
 }
 
-/** Authorizes requests by the ACLs in the metadata image, like Apache Kafka's StandardAuthorizer (KIP-801). */
+/** Authorizes requests by the ACLs in the cluster metadata, like Apache Kafka's StandardAuthorizer (KIP-801). */
 export class Authorizer {
   readonly #options: AuthorizerOptions
   readonly #follower = new MapFollower<Acl, AclIndex>(new AclIndex())

@@ -122,7 +122,7 @@ class Tokens {
     this.#text = text
   }
 
-  /** The line of the last token, counted from 1. */
+  /** The line of the most recently read token, counted from 1. */
   get line(): number {
     return this.#text.slice(0, this.#end).split('\n').length
   }

@@ -23,7 +23,10 @@ export const moduleOf = (mechanism: string): string =>
 /** Returns the sections of a JAAS file that can apply to a listener. Only the first one that exists is used. */
 export const serverSections = (listener: string): string[] => [`${listener.toLowerCase()}.KafkaServer`, 'KafkaServer']
 
-/** Parses the value of a sasl.jaas.config. @throws SaslConfigError */
+/**
+ * Parses the value of a sasl.jaas.config key, and returns the options of its login module. Throws a SaslConfigError if
+ * the text is invalid, or if it names a module that does not belong to the mechanism.
+ */
 export function loginInKey(mechanism: string, key: string, text: string): Login {
   let entry: JaasEntry
   try {

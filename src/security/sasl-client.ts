@@ -17,7 +17,10 @@ import { isSameSecret } from './secrets.ts'
  * would be cheap to brute-force.
  */
 const MIN_ITERATIONS = SCRAM_ITERATIONS.min
-/** The most SCRAM iterations that the client accepts. It limits the CPU time that a malicious server can cause. */
+/**
+ * The most SCRAM iterations that the client accepts. This limits the CPU time that a malicious server can make the
+ * client spend.
+ */
 const MAX_ITERATIONS = 1_000_000
 
 /** The client side of a SASL mechanism that uses a password, which is PLAIN or SCRAM. */

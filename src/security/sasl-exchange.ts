@@ -10,12 +10,13 @@ export interface Authenticated {
 export type SaslStep =
   /**
    * The server sends a challenge to the client. If `refusal` is set, that challenge reports a failed login, and
-   * `refusal` holds the reason for the broker's log.
+   * `refusal` holds the reason, which the broker logs.
    */
   | { readonly kind: 'challenge'; readonly token: Buffer; readonly refusal?: string }
   | ({ readonly kind: 'done'; readonly token: Buffer } & Authenticated)
   /**
-   * The login has failed. The client gets `message`, or a general message about invalid credentials if it is undefined.
+   * The login has failed. The client gets `message`. If `message` is undefined, the client gets a general message about
+   * invalid credentials.
    */
   | { readonly kind: 'failed'; readonly message?: string }
 

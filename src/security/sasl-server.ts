@@ -16,7 +16,7 @@ export interface SaslServerOptions {
   readonly system: Pick<System, 'clock' | 'timers' | 'random'>
   /** Settings of the listeners with SASL, by name. */
   readonly listeners: ReadonlyMap<string, SaslSettings>
-  /** Returns a SCRAM credential from the current metadata image. */
+  /** Returns a user's SCRAM credential from the current cluster metadata. */
   credential(mechanism: ScramMechanism, user: string): ScramCredential | undefined
   /** Looks up the SCRAM login of a delegation token. This property is undefined if delegation tokens are disabled. */
   readonly tokenLogin?:

@@ -70,7 +70,7 @@ export interface SaslSource {
   readonly validateToken?: TokenValidator | undefined
 }
 
-/** Returns the settings of a listener. @throws SaslConfigError */
+/** Returns the SASL settings of a listener. Throws a SaslConfigError if they are incomplete or invalid. */
 export function saslSettings(source: SaslSource, listener: string): SaslSettings {
   const enabled = settingOf(source, listener, 'sasl.enabled.mechanisms')
   if (enabled.length === 0) throw new SaslConfigError(`Listener ${listener}: sasl.enabled.mechanisms is empty.`)
@@ -113,7 +113,8 @@ function oauthOptions(source: SaslSource, listener: string): JaasEntry['options'
 }
 
 /**
- * Returns the credentials with which this node logs in to the given listener on other nodes. @throws SaslConfigError
+ * Returns the credentials with which this node logs in to the given listener on other nodes. Throws a SaslConfigError
+ * if they are missing or invalid.
  */
 export function ownCredentials(source: SaslSource, listener: string, key: MechanismKey): OwnCredentials {
   const mechanism = settingOf(source, listener, key)
@@ -130,7 +131,7 @@ export function ownCredentials(source: SaslSource, listener: string, key: Mechan
  * Returns a client's credentials from its properties (KIP-85). If the properties have no sasl.jaas.config, the
  * credentials are taken from the KafkaClient section of the JAAS file.
  *
- * @throws SaslConfigError
+ * @throws SaslConfigError if the SASL properties are incomplete or invalid
  */
 export function clientCredentials(properties: Readonly<Record<string, string>>, jaasFile?: JaasFile): OwnCredentials {
   const mechanism = properties['sasl.mechanism']?.trim()

@@ -14,7 +14,7 @@ export class ScramArgumentError extends Error {
 /**
  * Parses a credential in the format of `kafka-storage format --add-scram` (KIP-900):
  * `SCRAM-SHA-256=[name=alice,password=secret]`. `iterations` and `salt` are optional; `saltedpassword` can replace the
- * password. `salt` and `saltedpassword` are in base64. @throws ScramArgumentError
+ * password. `salt` and `saltedpassword` are in base64. Throws a ScramArgumentError if the text is invalid.
  */
 export function parseScramArgument(text: string, random: Random): MetadataRecord {
   const [, mechanism = '', list] = /^\s*([^=]+)=\[(.*)\]\s*$/s.exec(text) ?? []

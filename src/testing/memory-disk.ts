@@ -87,7 +87,10 @@ export class MemoryDisk implements Disk {
   readonly #journal: JournalEntry[] | undefined
   /** Counts the changes of file names and file sizes that have been made on this disk. */
   #changes = 0
-  /** Number of crashes; file handles from before the last one are invalid. */
+  /**
+   * The number of simulated crashes so far. Each crash begins a new life of the disk, and file handles from an earlier
+   * life are invalid.
+   */
   life = 0
   /** If true, paths that differ only in case refer to the same file, as on macOS and Windows. */
   ignoresCase = false
@@ -124,8 +127,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Simulates a power failure on a journaling file system. The file names return to a random moment since the last
-   * sync. Each file keeps the content of its last sync, and some of the bytes written since.
+   * Simulates a power failure on a journaling file system. The file names are reset to what they were at a random
+   * moment since the last sync. Each file keeps the content of its last sync, and some of the bytes written since.
    */
   losePower(below: Below): void {
     assert(this.#journal !== undefined, 'the disk has no journal')
@@ -572,8 +575,8 @@ export class MemoryFile implements DiskFile {
   }
 
   /**
-   * Returns a view of the file's bytes without copying them. A later write to the file changes the returned bytes, as
-   * it changes the cached pages that sendfile has queued on a real socket.
+   * Returns a view of the file's bytes without copying them, so a later write to the file changes the returned bytes.
+   * On a real system, a write likewise changes the cached pages that sendfile has queued on a socket.
    */
   pages(position: number, length: number): Buffer {
     this.#check()

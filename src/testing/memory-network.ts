@@ -103,7 +103,7 @@ export class MemoryNetwork {
 
   /**
    * Cuts the power of a host: its sockets disappear without notice to peers, and bytes sent to it are lost. After
-   * `restoreHost` it answers data for old connections with a reset.
+   * `restoreHost`, the host answers with a reset when data arrives on a connection from before the power cut.
    */
   loseHost(host: string): void {
     this.#down.add(host)

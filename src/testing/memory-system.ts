@@ -10,7 +10,10 @@ import { SeededRandom } from './seeded-random.ts'
  */
 export interface MemorySystem extends System {
   time: ManualTime
-  /** The simulated network that connects all hosts. The `network` property accesses it as the host `localhost`. */
+  /**
+   * The simulated network that connects all hosts. The `network` property is the view that the host `localhost` has of
+   * this network.
+   */
   wires: MemoryNetwork
   disk: MemoryDisk
   random: SeededRandom

@@ -70,7 +70,7 @@ t.test('Fetch: sizes and waiting', async (t) => {
     )
   })
 
-  t.test('the data starts with the batch that contains the fetch offset', async (t) => {
+  t.test('the returned records start with the batch that contains the fetch offset', async (t) => {
     await broker.produce('t', 1, batchOf(['x', 'y', 'z']))
     t.strictSame(valuesOf((await broker.fetch('t', 1, 3)).records), ['x', 'y', 'z'])
   })

@@ -31,7 +31,7 @@ t.test('ListOffsets', async (t) => {
     return { ...found, timestamp: Number(found.timestamp) }
   }
 
-  t.test('every version finds the first and the last offset', async (t) => {
+  t.test('every version returns the earliest and the latest offset of a partition', async (t) => {
     for (const version of versionsOf(API_KEY.LIST_OFFSETS)) {
       const latest = await ask(version, LATEST)
       const earliest = await ask(version, EARLIEST)

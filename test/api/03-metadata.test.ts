@@ -143,7 +143,7 @@ t.test('Metadata returns the advertised address of the listener that received th
 })
 
 t.test(
-  'if the controller does not answer, Metadata still describes existing topics and reports missing topics',
+  'if the controller does not answer, Metadata still describes existing topics, and returns UNKNOWN_TOPIC_OR_PARTITION for a missing topic',
   async (t) => {
     const image = withTopic(clusterOf(1, 2, 3), {})
     let asked = 0

@@ -9,7 +9,7 @@ t.test('DescribeGroups', async (t) => {
   const { memberId } = await joined(broker, 'g')
   for (const version of versionsOf(API_KEY.DESCRIBE_GROUPS)) {
     t.test(
-      `v${version} describes an existing group with its members, and also answers for a group that does not exist`,
+      `v${version} describes an existing group with its members, and reports a group that does not exist as Dead`,
       async (t) => {
         const { groups } = await broker.send(API_KEY.DESCRIBE_GROUPS, version, { groups: ['g', 'unknown'] })
         t.match(groups[0], {

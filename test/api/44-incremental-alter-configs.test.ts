@@ -199,27 +199,30 @@ t.test('IncrementalAlterConfigs', async (t) => {
     await alter(BROKER_LOGGER, '1', ['root', SET, 'ERROR'])
   })
 
-  t.test('group configs are checked against the limits of the broker', async (t) => {
-    const errorOf = async (key: string, value: string, operation = SET) =>
-      (await alter(GROUP, 'g', [key, operation, value])).errorCode
-    t.strictSame(await describe(GROUP, 'g', 'consumer.session.timeout.ms'), ['45000', 5])
-    t.equal(await errorOf('consumer.session.timeout.ms', '50000'), NONE)
-    t.strictSame(await describe(GROUP, 'g', 'consumer.session.timeout.ms'), ['50000', 8])
-    for (const [key, value] of [
-      ['consumer.session.timeout.ms', '1'],
-      ['consumer.session.timeout.ms', '60001'],
-      ['consumer.heartbeat.interval.ms', 'often'],
-      ['share.auto.offset.reset', 'by_duration:1h'],
-      ['share.delivery.count.limit', '11'],
-      ['streams.num.standby.replicas', '3'],
-      ['streams.assignor.name', 'fair'],
-      ['errors.deadletterqueue.topic.name', '__dlq'],
-      ['no.such.key', '1'],
-    ] as const)
-      t.equal(await errorOf(key, value), INVALID_CONFIG, `${key}=${value}`)
-    t.equal(await errorOf('share.auto.offset.reset', 'by_duration:PT1H30M'), NONE)
-    t.match(await alter(GROUP, '', ['consumer.session.timeout.ms', SET, '50000']), { errorCode: INVALID_REQUEST })
-  })
+  t.test(
+    'a group config is refused if its key is unknown, or if its value is invalid or outside the range that the broker allows',
+    async (t) => {
+      const errorOf = async (key: string, value: string, operation = SET) =>
+        (await alter(GROUP, 'g', [key, operation, value])).errorCode
+      t.strictSame(await describe(GROUP, 'g', 'consumer.session.timeout.ms'), ['45000', 5])
+      t.equal(await errorOf('consumer.session.timeout.ms', '50000'), NONE)
+      t.strictSame(await describe(GROUP, 'g', 'consumer.session.timeout.ms'), ['50000', 8])
+      for (const [key, value] of [
+        ['consumer.session.timeout.ms', '1'],
+        ['consumer.session.timeout.ms', '60001'],
+        ['consumer.heartbeat.interval.ms', 'often'],
+        ['share.auto.offset.reset', 'by_duration:1h'],
+        ['share.delivery.count.limit', '11'],
+        ['streams.num.standby.replicas', '3'],
+        ['streams.assignor.name', 'fair'],
+        ['errors.deadletterqueue.topic.name', '__dlq'],
+        ['no.such.key', '1'],
+      ] as const)
+        t.equal(await errorOf(key, value), INVALID_CONFIG, `${key}=${value}`)
+      t.equal(await errorOf('share.auto.offset.reset', 'by_duration:PT1H30M'), NONE)
+      t.match(await alter(GROUP, '', ['consumer.session.timeout.ms', SET, '50000']), { errorCode: INVALID_REQUEST })
+    },
+  )
 
   t.test('subscriptions to client metrics are validated and listed (KIP-714)', async (t) => {
     const subscribe = (...values: [string, string][]) =>

@@ -158,7 +158,7 @@ t.test('only controllers serve Envelope, and only brokers serve Produce', (t) =>
 })
 
 t.test(
-  'a broker forwards only the config resources that pass its own checks, and merges its errors into the response',
+  'a broker forwards only the config resources that pass its own checks, and adds errors for the other resources to the response',
   async (t) => {
     const ALTER = API_KEY.INCREMENTAL_ALTER_CONFIGS
     const configs = [{ name: 'retention.ms', configOperation: 0, value: '1' }]

@@ -43,7 +43,7 @@ t.test('if the streams protocol is disabled, the error says how to enable it', a
 })
 
 t.test(
-  'internal topics are created with their configs, and a failed creation is reported in the heartbeat status',
+  'the internal topics of a streams topology are created with their configs, and a failed creation is reported in the heartbeat status',
   async (t) => {
     const broker = await TestBroker.start(t, { topics: ['orders'], logLevel: 'error' })
     const topology = '0:orders,>by-key,@counts;1:<by-key*2/3'

@@ -448,7 +448,8 @@ export const CASES: readonly Case[] = [
     of(API_KEY.RENEW_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), renewPeriodMs: -1 }, { on }),
     of(API_KEY.EXPIRE_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), expiryTimePeriodMs: -1 }, { on }),
   ]),
-  // This case must come before that of DeleteGroups: the broker checks no topic ACLs for a group that does not exist.
+  // This case must come before the DeleteGroups case, which deletes the group. The broker checks no topic ACLs for a
+  // group that does not exist.
   of(
     API_KEY.OFFSET_DELETE,
     0,

@@ -64,7 +64,7 @@ t.test('every API refuses clients that lack the needed permissions, and serves c
   }
 })
 
-t.test('every served API has an authorization case in this file', async (t) => {
+t.test('every served API has a test case in authorization-cases.ts', async (t) => {
   for (const kind of ['broker', 'controller'] as const) {
     const { served } = new Dispatcher({ logger: silentLogger } as unknown as Services, kind)
     const missing = served.filter(
@@ -114,27 +114,30 @@ t.test(
   },
 )
 
-t.test('DescribeTransactions and ListTransactions omit what a client may not describe', async (t) => {
-  const { node } = await seenAndHidden(t)
-  const ids = ['mine', 'other']
-  await node.allow(onTopic('WRITE', 'seen'), onTopic('WRITE', 'hidden'))
-  await node.allow(...ids.map((id) => onTransactionalId('WRITE', id)))
-  for (const id of ids) {
-    const producer = await TestProducer.start({ send: (...request) => node.ask(...request) }, id)
-    for (const topic of ['seen', 'hidden']) await producer.add(topic)
-  }
-  await node.allowNothing()
-  await node.allow(onTransactionalId('DESCRIBE', 'mine'), onTopic('DESCRIBE', 'seen'))
-  const described = await node.ask(API_KEY.DESCRIBE_TRANSACTIONS, 0, { transactionalIds: ids })
-  t.match(described.transactionStates, [
-    { transactionalId: 'mine', errorCode: NONE, transactionState: 'Ongoing' },
-    { transactionalId: 'other', errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, transactionState: '' },
-  ])
-  t.strictSame(described.transactionStates[0]!.topics, [{ topic: 'seen', partitions: [0] }])
-  const listed = await node.ask(API_KEY.LIST_TRANSACTIONS, 0, { stateFilters: [], producerIdFilters: [] })
-  t.match(listed.transactionStates, [{ transactionalId: 'mine' }])
-  t.equal(listed.transactionStates.length, 1)
-})
+t.test(
+  'DescribeTransactions and ListTransactions reveal only the transactions and topics that a client may describe',
+  async (t) => {
+    const { node } = await seenAndHidden(t)
+    const ids = ['mine', 'other']
+    await node.allow(onTopic('WRITE', 'seen'), onTopic('WRITE', 'hidden'))
+    await node.allow(...ids.map((id) => onTransactionalId('WRITE', id)))
+    for (const id of ids) {
+      const producer = await TestProducer.start({ send: (...request) => node.ask(...request) }, id)
+      for (const topic of ['seen', 'hidden']) await producer.add(topic)
+    }
+    await node.allowNothing()
+    await node.allow(onTransactionalId('DESCRIBE', 'mine'), onTopic('DESCRIBE', 'seen'))
+    const described = await node.ask(API_KEY.DESCRIBE_TRANSACTIONS, 0, { transactionalIds: ids })
+    t.match(described.transactionStates, [
+      { transactionalId: 'mine', errorCode: NONE, transactionState: 'Ongoing' },
+      { transactionalId: 'other', errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, transactionState: '' },
+    ])
+    t.strictSame(described.transactionStates[0]!.topics, [{ topic: 'seen', partitions: [0] }])
+    const listed = await node.ask(API_KEY.LIST_TRANSACTIONS, 0, { stateFilters: [], producerIdFilters: [] })
+    t.match(listed.transactionStates, [{ transactionalId: 'mine' }])
+    t.equal(listed.transactionStates.length, 1)
+  },
+)
 
 t.test(
   'a topic that a client may not describe is omitted by DescribeTopicPartitions, or refused if requested by name',

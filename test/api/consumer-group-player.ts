@@ -36,8 +36,9 @@ const CONFIG = { 'broker.rack': RACK, 'offsets.topic.num.partitions': 1, 'group.
 
 /**
  * Replays the transcripts in a folder, which hold the responses and records of Apache Kafka 4.4.0, and compares this
- * broker's results with them. To record the transcripts again, start a new Apache Kafka with CONFIG and `config`, and
- * set the environment variable APACHE_KAFKA to its port on 127.0.0.1.
+ * broker's results with them. To record the transcripts again, start a new Apache Kafka broker on 127.0.0.1 with the
+ * settings from both the constant CONFIG and the parameter `config`. Then set the environment variable APACHE_KAFKA to
+ * that broker's port.
  */
 export async function compareTranscripts(t: Test, name: string, commands: Commands, config: object): Promise<void> {
   const folder = new URL(`../../../test/api/${name}/`, import.meta.url)

@@ -14,8 +14,8 @@ import { controllerOver, ImmediateLog } from '../controller/harness.ts'
 const connection = { listener: 'CONTROLLER', remote: { host: '127.0.0.1', port: 1 }, principal: ANONYMOUS }
 
 /**
- * Returns a controller's request handlers for a test, which calls them with encoded requests. The controller has the
- * metadata `image`.
+ * Returns a controller's request handlers for a test, which calls them with encoded requests. `image` is the cluster
+ * metadata with which the controller starts.
  */
 export function controllerApi(image: MetadataImage, { active = true } = {}) {
   const controller = controllerOver(new ImmediateLog(), { image })

@@ -319,7 +319,7 @@ export function batchOf(
   return buildBatch({ records, ...rest })
 }
 
-/** Returns the values of the records of v2 batches. */
+/** Returns the value of each record in the given batches, which must be in message format v2. */
 export function valuesOf(records: Buffer | null): (string | null)[] {
   const values: (string | null)[] = []
   for (const batch of batches(records ?? Buffer.alloc(0)))

@@ -5,8 +5,9 @@ import { batchOf, TestBroker, valuesOf } from './harness.ts'
 import { TestProducer } from './test-producer.ts'
 
 /**
- * These are the Produce versions under test. v10 lacks TRANSACTION_ABORTABLE. v11 is the last version in which clients
- * add partitions to a transaction. In v12 the leader adds them. v13 adds topic ids.
+ * These are the Produce versions under test. v10 lacks the error TRANSACTION_ABORTABLE. v11 is the last version in
+ * which the client adds partitions to a transaction and the leader only verifies them. In v12 the leader adds them. v13
+ * identifies topics by id.
  */
 const [OLD, VERIFIED, ADDED, BY_ID] = [10, 11, 12, 13]
 

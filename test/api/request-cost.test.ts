@@ -40,7 +40,7 @@ t.test('a request with too many array elements is refused, and the message names
 })
 
 t.test(
-  "a request with too many array elements is accepted only if it can be split or is a follower's Fetch",
+  "a request with too many array elements is accepted only if the broker can split it into smaller requests, or if it is a follower's Fetch",
   async (t) => {
     const broker = await TestBroker.start(t)
     const numbers = (count: number) => Array.from({ length: count }, (_, index) => index)
@@ -66,18 +66,21 @@ t.test(
   },
 )
 
-t.test('for every API, decoding a request in steps gives the same result as decoding it at once', async (t) => {
-  for (const [key, versions] of Object.entries(SERVED)) {
-    const { request } = apiByKey(Number(key) as ApiKey)
-    for (const version of versions) {
-      const [longArray = ''] = arraysOf(request.struct, version)
-      const body = extremeRequest(request, version, { longArray, length: 3, isDistinct: true })
-      const bytes = requestBytes(request.key as ApiKey, version, body as never)
-      const stepwise = runSteps(decodeInSteps(request.layout(version), decodeRequestHeader(bytes.subarray(4)).body))
-      t.ok(isDeepStrictEqual(stepwise, decode(bytes)), `${request.name} v${version}`)
+t.test(
+  'for every API, decoding a request incrementally gives the same result as decoding it all at once',
+  async (t) => {
+    for (const [key, versions] of Object.entries(SERVED)) {
+      const { request } = apiByKey(Number(key) as ApiKey)
+      for (const version of versions) {
+        const [longArray = ''] = arraysOf(request.struct, version)
+        const body = extremeRequest(request, version, { longArray, length: 3, isDistinct: true })
+        const bytes = requestBytes(request.key as ApiKey, version, body as never)
+        const stepwise = runSteps(decodeInSteps(request.layout(version), decodeRequestHeader(bytes.subarray(4)).body))
+        t.ok(isDeepStrictEqual(stepwise, decode(bytes)), `${request.name} v${version}`)
+      }
     }
-  }
-})
+  },
+)
 
 t.test('docs/limits.md documents every limit on requests', async (t) => {
   const page = readFileSync('docs/limits.md', 'utf8')
@@ -172,7 +175,7 @@ t.test(
 )
 
 t.test(
-  "a follower's large Fetch request is served even while client requests have reached the limit on array elements that the broker handles at once",
+  "a follower's large Fetch request is served even while the broker is handling the maximum number of array elements for clients",
   async (t) => {
     let answer!: (response: string) => void
     const answered = new Promise<string>((resolve) => {

@@ -150,7 +150,7 @@ t.test('a topic config takes its default from the first of its broker-level syno
   t.equal(defaultsFromSynonyms(topic, {})['remote.storage.enable'], false)
 })
 
-t.test('the message for an unknown key suggests the nearest known one', async (t) => {
+t.test('the error message for an unknown config key suggests the most similar valid key', async (t) => {
   t.same(parseConfig(table, { 'log.segmnt.bytes': '1' }).unknown, ['log.segmnt.bytes'])
   t.match(unknownKey(table, 'log.segmnt.bytes'), 'did you mean log.segment.bytes?')
   t.equal(nearestKey(table, 'auto.create.topic.enable'), 'auto.create.topics.enable')

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { nearestName } from '../../src/base/nearest-name.ts'
 
-t.test('a misspelt name is corrected to the nearest known one', async (t) => {
+t.test('for a misspelt name, the most similar of the valid names is suggested', async (t) => {
   const known = ['list', 'describe', 'create', 'delete']
   t.equal(nearestName(known, 'creat'), 'create')
   t.equal(nearestName(known, 'Descripe'), 'describe')

@@ -14,7 +14,7 @@ t.test('matching finishes for a pattern on which a backtracking engine needs exp
   t.same([`${'a'.repeat(5000)}!`, 'a'.repeat(5000)].map(compilePattern('(a+)+')), [false, true])
 })
 
-t.test('a pattern whose repetitions would compile to a huge program is refused', async (t) => {
+t.test('a regular expression is refused if its repetitions would make its compiled form huge', async (t) => {
   t.ok(compilePattern('[a-z]{1,249}(-\\d{2}){3}')('orders-01-02-03'))
   t.throws(() => compilePattern('a{1000}'.repeat(100)), { ...invalid, message: /size is above 40000/ })
   t.throws(() => compilePattern(`(${'ab?'.repeat(100)}){1000}`), invalid)

@@ -76,33 +76,38 @@ t.test('a file with a byte-order mark, CRLF or UTF-16 gives the same records as 
   for (const [name, content] of Object.entries(saved)) t.strictSame(records(content), records(clean), name)
 })
 
-t.test('a broken line is reported with file, line and cause', async (t) => {
-  const broken = {
-    '{"value":"a"': ' is not JSON: ',
-    '{': 'write each record on one line',
-    '"a"': 'a record is an object',
-    '{"key":"a"}': '"value" is missing',
-    '{"Key":"a","value":""}': 'unknown field "Key"; did you mean "key"?',
-    '{"id":1}': 'put the document under "value", as in {"value":{"id":1}}',
-    '{"id":1,"timestamp":5}': 'put the document under "value"',
-    '{"valeu":1}': 'unknown field "valeu"; did you mean "value"?',
-    '{"id":1,"value":""}': 'unknown field "id"; the fields are key, value',
-    '{"value":"a b","valueEncoding":"base64"}': '"value" is not base64',
-    '{"value":"00","valueEncoding":"hex"}': '"valueEncoding" must be "base64"',
-    '{"value":"\\ud800"}': 'half of a surrogate pair',
-    '{"value":{"id":1e999}}': 'has the number 1e999, which is too large',
-    '{"value":"","partition":-1}': '"partition" must be a whole number',
-    '{"value":"","timestamp":"2026-02-31T00:00Z"}': '"timestamp" must be',
-    '{"value":"","timestamp":"2026-01-31T00:00"}': '"timestamp" must be',
-    '{"value":"","headers":["a","b"]}': '"headers[0]" must be an object',
-  }
-  for (const [line, message] of Object.entries(broken)) {
-    const error = t.throws(() => read(`{"value":"fine"}\r\n\r\n${line}`), { message: /^seed\.jsonl, line 3\b/ }, line)
-    t.match(error, { message })
-  }
-  t.throws(() => read('[{"value":1},{}]'), { message: 'seed.jsonl, record 2: "value" is missing' })
-  t.throws(() => read(Buffer.from('{"value":"ä"}', 'latin1')), { message: 'seed.jsonl cannot be read: it is neither' })
-})
+t.test(
+  'the error for an invalid line in a file of JSON records names the file, the line number and the cause',
+  async (t) => {
+    const broken = {
+      '{"value":"a"': ' is not JSON: ',
+      '{': 'write each record on one line',
+      '"a"': 'a record is an object',
+      '{"key":"a"}': '"value" is missing',
+      '{"Key":"a","value":""}': 'unknown field "Key"; did you mean "key"?',
+      '{"id":1}': 'put the document under "value", as in {"value":{"id":1}}',
+      '{"id":1,"timestamp":5}': 'put the document under "value"',
+      '{"valeu":1}': 'unknown field "valeu"; did you mean "value"?',
+      '{"id":1,"value":""}': 'unknown field "id"; the fields are key, value',
+      '{"value":"a b","valueEncoding":"base64"}': '"value" is not base64',
+      '{"value":"00","valueEncoding":"hex"}': '"valueEncoding" must be "base64"',
+      '{"value":"\\ud800"}': 'half of a surrogate pair',
+      '{"value":{"id":1e999}}': 'has the number 1e999, which is too large',
+      '{"value":"","partition":-1}': '"partition" must be a whole number',
+      '{"value":"","timestamp":"2026-02-31T00:00Z"}': '"timestamp" must be',
+      '{"value":"","timestamp":"2026-01-31T00:00"}': '"timestamp" must be',
+      '{"value":"","headers":["a","b"]}': '"headers[0]" must be an object',
+    }
+    for (const [line, message] of Object.entries(broken)) {
+      const error = t.throws(() => read(`{"value":"fine"}\r\n\r\n${line}`), { message: /^seed\.jsonl, line 3\b/ }, line)
+      t.match(error, { message })
+    }
+    t.throws(() => read('[{"value":1},{}]'), { message: 'seed.jsonl, record 2: "value" is missing' })
+    t.throws(() => read(Buffer.from('{"value":"ä"}', 'latin1')), {
+      message: 'seed.jsonl cannot be read: it is neither',
+    })
+  },
+)
 
 t.test(
   "if a record's key, value or header is given as JSON, the notation of its numbers and the order of its properties are preserved",

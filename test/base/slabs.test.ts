@@ -99,7 +99,7 @@ t.test('trim() frees the pooled buffers that were not needed since its last call
 })
 
 t.test(
-  'before a request body arrives, the pool reserves only buffers that are already free, and only up to a byte limit',
+  'for a request whose body has not arrived yet, the pool reserves only buffers that are already free, and only up to a byte limit',
   async (t) => {
     const pool = new SlabPool({ maxAheadBytes: 150 * KIB })
     t.equal(pool.takeAhead(64 * KIB), undefined, 'none is allocated')

@@ -134,7 +134,7 @@ t.test('records that a consumer may have fetched before the chaos run began are 
 })
 
 t.test(
-  'a group is reported as stalled only if records written before the failures ended stay unconsumed for the whole time limit',
+  'a group is reported as stalled only if records written before the injected failures ended stay unconsumed for longer than the configured stall timeout',
   async (t) => {
     for (const stallMs of [60_000, 20]) {
       const scene = await Scene.open(t, { stallMs })
@@ -175,7 +175,7 @@ t.test(
 )
 
 t.test(
-  'keys expected in the output topic are reported as missing if no consumer reads the input topic within the time limit',
+  'keys expected in the output topic are reported as missing if no consumer reads the input topic within the configured stall timeout',
   async (t) => {
     for (const stallMs of [60_000, 20]) {
       const scene = await Scene.open(t, { expect: true, stallMs })

@@ -244,7 +244,7 @@ t.test('a chaos run is inconclusive unless an injected failure affects a partiti
 })
 
 t.test(
-  'once the history of a chaos run is full, the report keeps the problems found so far, adds no later ones, and says what was not checked',
+  'once a chaos run has recorded as much traffic as it can hold, the report keeps the problems found so far, adds no later ones, and says what was not checked',
   async (t) => {
     const scene = await Scene.open(t, { maxRecords: 4, expect: true })
     await scene.sendUnanswered(['a'], SAME_TIME)

@@ -204,7 +204,10 @@ export class Scene {
     await this.cluster.observed!.view.transactionsEnded()
   }
 
-  /** Fetches from an offset: the first batch, or with `maxBytes` as many batches as fit. */
+  /**
+   * Fetches records from an offset. By default only one batch is fetched. If `maxBytes` is given, as many batches are
+   * fetched as fit in that size.
+   */
   async fetch(fetchOffset: number, { maxBytes = 1, clientId = 'reader' } = {}): Promise<void> {
     const topics = [{ topic: this.topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: maxBytes }] }]
     const request = { maxWaitMs: 0, minBytes: 0, maxBytes, topics, forgottenTopicsData: [] }

@@ -27,7 +27,7 @@ t.test('the same seed gives the same failures and targets, and another seed give
 })
 
 t.test(
-  'with every seed, the first 15 seconds include the loss of a leader, a lost response and a kill of the application',
+  'with every seed, the first 15 seconds of a chaos run include the loss of a leader, a lost response and a kill of the application',
   async (t) => {
     const lacking = Array.from({ length: 500 }, (_, seed) => seed).filter((seed) => {
       const kinds = kindsOf(seed, 15_000, true)

@@ -74,7 +74,7 @@ t.test(
 )
 
 t.test(
-  'on Ctrl+C, odradek chaos terminates the command and its descendant processes, and gives no verdict',
+  'on Ctrl+C, odradek chaos terminates the command and its descendant processes, and reports neither a pass nor a failure',
   async (t) => {
     const program = new Program({ args: [...CHAOS, ...node(inGrandchild(`${SEND}; setInterval(() => {}, 1000)`))] })
     await program.waitFor('the first failure', ({ stdout }) => / s {2}/.test(stdout))
@@ -87,7 +87,7 @@ t.test(
 )
 
 t.test(
-  '--seeds tries consecutive seeds, and stops with exit code 2 at the first run that finds a problem',
+  'odradek chaos --seeds tries consecutive seeds, and stops with exit code 2 at the first seed with which it finds a problem',
   async (t) => {
     const reportsOf = async (exitCode: number) => {
       const script = `${SEND}; sent.then(() => process.exit(${exitCode}))`

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { runCommand } from './command.ts'
 
-t.test('odradek chaos refuses wrong flags before it starts a cluster', async (t) => {
+t.test('odradek chaos refuses invalid flags before it starts a cluster', async (t) => {
   const cases: [flags: string, message: RegExp][] = [
     ['--topic orders', /Missing command to run: write it after --/],
     ['--seed x -- app', /--seed x: give a whole number, or topic=file/],

@@ -89,7 +89,7 @@ t.test('commands for a single broker', async (t) => {
     fine(t, await odradek(['topics', 'delete', 'lonely']), /^$/)
   })
 
-  t.test('produce and consume pass piped lines on unchanged', async (t) => {
+  t.test('lines piped into odradek produce are printed unchanged by odradek consume', async (t) => {
     const odradek = (args: string[], input = '') => run([...args, ...server], { input })
     await broker.createTopic('piped', 1)
     const lines = Array.from({ length: 5000 }, (_, index) => `line ${index} ${'x'.repeat(index % 200)}`)
@@ -324,7 +324,7 @@ t.test('consume fails with a message when the broker stops', async (t) => {
   t.notMatch(consumer.stderr, /^ +at /m)
 })
 
-t.test('the program starts from a directory with a blank and a percent sign in its name', async (t) => {
+t.test('the program starts from a directory with a space and a percent sign in its name', async (t) => {
   const place = join(home, 'a b%20c')
   cpSync('bin', join(place, 'bin'), { recursive: true })
   mkdirSync(join(place, 'dist', 'program'), { recursive: true })

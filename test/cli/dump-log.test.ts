@@ -88,7 +88,7 @@ function asOtherUser(): () => void {
 }
 
 t.test(
-  '--verify checks the cluster metadata, and the files that all partitions of a log directory share',
+  'dump-log --verify checks the cluster metadata, and the files that all partitions of a log directory share',
   async (t) => {
     const cases: [file: string, problem: RegExp][] = [
       ['recovery-point-offset-checkpoint', /it is damaged: offset checkpoint/],
@@ -109,14 +109,17 @@ t.test(
   },
 )
 
-t.test('--verify reports unexpected files and missing segments, and still checks the remaining files', async (t) => {
-  const home = t.testdir()
-  createLog(home)
-  copyFileSync(join(home, SEGMENT), join(home, 'copy.log'))
-  writeFileSync(join(home, '00000000000000000007.index'), '')
-  const { code, stdout, stderr } = await runCommand(['dump-log', '--verify', home])
-  t.equal(code, 1)
-  t.match(stdout, /copy\.log: it does not belong to a log/)
-  t.match(stdout, /7\.index: its segment 00000000000000000007\.log is missing/)
-  t.equal(stderr, 'odradek: Found 2 problems.\n')
-})
+t.test(
+  'dump-log --verify reports unexpected files and missing segments, and still checks the remaining files',
+  async (t) => {
+    const home = t.testdir()
+    createLog(home)
+    copyFileSync(join(home, SEGMENT), join(home, 'copy.log'))
+    writeFileSync(join(home, '00000000000000000007.index'), '')
+    const { code, stdout, stderr } = await runCommand(['dump-log', '--verify', home])
+    t.equal(code, 1)
+    t.match(stdout, /copy\.log: it does not belong to a log/)
+    t.match(stdout, /7\.index: its segment 00000000000000000007\.log is missing/)
+    t.equal(stderr, 'odradek: Found 2 problems.\n')
+  },
+)

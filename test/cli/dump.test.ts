@@ -23,7 +23,10 @@ const T = Date.now() - 60_000
 const dump = ({ bootstrapServers }: { bootstrapServers: string }, dir: string, ...args: string[]) =>
   runCommand(['dump', '-b', bootstrapServers, '-o', dir, ...args])
 
-/** Returns the offsets of all records in the files of a dump, including transaction markers. */
+/**
+ * Returns the offsets of all records, including transaction markers, in the files that `odradek dump` has written to
+ * `dir`.
+ */
 async function offsetsInFiles(dir: string): Promise<number[]> {
   const opened = await Dump.open(dir)
   const offsets: number[] = []
@@ -32,7 +35,7 @@ async function offsetsInFiles(dir: string): Promise<number[]> {
   return offsets
 }
 
-t.test('dump copies topics and groups', async (t) => {
+t.test('odradek dump copies the topics and groups of a cluster to files', async (t) => {
   const path = pathsOf(t)
   const batches = [
     batchAt([7, 9, 10], { timestamp: T, codec: Codec.GZIP }),
@@ -55,7 +58,7 @@ t.test('dump copies topics and groups', async (t) => {
   }
 
   t.test(
-    'without --topic and --group, the dump includes all groups and all non-internal topics, and a broker that loads it has the same records',
+    'without --topic and --group, all groups and all non-internal topics are copied, and a broker that loads the files has the same records',
     async (t) => {
       t.same(await dump(source, path('all')), { code: 0, stdout: '7 records, 2 groups, 0 schemas\n', stderr: '' })
       t.same(await contentOf(path('all')), ['audit', 'billing', 'orders', 'other'])
@@ -69,7 +72,7 @@ t.test('dump copies topics and groups', async (t) => {
     },
   )
 
-  t.test('only the owner may read the files', { skip: withoutFileModes }, async (t) => {
+  t.test('the written files can be read only by their owner', { skip: withoutFileModes }, async (t) => {
     const files = ['', ...readdirSync(path('all'), { recursive: true, encoding: 'utf8' })]
     t.same(new Set(files.map((file) => statSync(path('all', file)).mode & 0o777)), new Set([0o700, 0o600]))
   })
@@ -95,11 +98,14 @@ t.test('dump copies topics and groups', async (t) => {
     },
   )
 
-  t.test('if --until falls into a gap in the offsets, the loaded partition ends at the end of that gap', async (t) => {
-    await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
-    const { broker } = await start(t, {}, { load: path('gap') })
-    t.same(await rangesOf(broker.bootstrapServers, 'orders'), ['7..20', '4..4'])
-  })
+  t.test(
+    'if --until falls into a gap in the offsets, a partition restored from the files ends at the end of that gap',
+    async (t) => {
+      await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
+      const { broker } = await start(t, {}, { load: path('gap') })
+      t.same(await rangesOf(broker.bootstrapServers, 'orders'), ['7..20', '4..4'])
+    },
+  )
 
   t.test(
     'records below the log start offset are not dumped, even if later records of the same batch are',
@@ -154,7 +160,7 @@ t.test('dump copies topics and groups', async (t) => {
 })
 
 t.test(
-  'dump needs only the documented ACLs, and if access to a topic is denied, it fails and leaves no files behind',
+  'odradek dump needs only the documented ACLs, and if access to a topic is denied, it fails and leaves no files behind',
   async (t) => {
     const path = pathsOf(t)
     const config = {
@@ -193,39 +199,42 @@ t.test(
   },
 )
 
-t.test('dump leaves out aborted records and open transactions, and changes nothing in the source', async (t) => {
-  const path = pathsOf(t)
-  const { broker: source, kafka } = await start(t, ['a'])
-  const producer = kafka.producer({ transactionalId: 'tx' })
-  await producer.connect()
-  for (const end of ['commit', 'abort', 'open'] as const) {
-    const transaction = await producer.transaction()
-    await transaction.send({ topic: 'a', messages: [{ value: end }, { value: end }] })
-    if (end !== 'open') await transaction[end]()
-  }
-  await producer.disconnect()
-  const before = source.activity.requests().length
-  t.match(await dump(source, path('dump')), {
-    stdout: /^2 records, 0 groups/,
-    stderr: /a-0 ends at offset 6, where an open/,
-  })
-  const sent = new Set(
-    source.activity
-      .requests()
-      .slice(before)
-      .map(({ api }) => api),
-  )
-  t.same([...sent].sort(), ['ApiVersions', 'DescribeConfigs', 'Fetch', 'ListGroups', 'ListOffsets', 'Metadata'])
-  t.same(await offsetsInFiles(path('dump')), [0, 1, 2, 5], 'the files have two records and two markers')
-  t.match(await dump(source, path('none'), '--topic', 'new'), { code: 1 })
-  await t.rejects(source.messages('new'), /there is no topic new/)
-  const { broker } = await start(t, {}, { load: path('dump') })
-  t.same(await offsetsIn(broker, 'a'), [0, 1])
-  t.same(await rangesOf(broker.bootstrapServers, 'a'), ['0..6'])
-})
+t.test(
+  'odradek dump leaves out aborted records and open transactions, and changes nothing in the cluster that it reads',
+  async (t) => {
+    const path = pathsOf(t)
+    const { broker: source, kafka } = await start(t, ['a'])
+    const producer = kafka.producer({ transactionalId: 'tx' })
+    await producer.connect()
+    for (const end of ['commit', 'abort', 'open'] as const) {
+      const transaction = await producer.transaction()
+      await transaction.send({ topic: 'a', messages: [{ value: end }, { value: end }] })
+      if (end !== 'open') await transaction[end]()
+    }
+    await producer.disconnect()
+    const before = source.activity.requests().length
+    t.match(await dump(source, path('dump')), {
+      stdout: /^2 records, 0 groups/,
+      stderr: /a-0 ends at offset 6, where an open/,
+    })
+    const sent = new Set(
+      source.activity
+        .requests()
+        .slice(before)
+        .map(({ api }) => api),
+    )
+    t.same([...sent].sort(), ['ApiVersions', 'DescribeConfigs', 'Fetch', 'ListGroups', 'ListOffsets', 'Metadata'])
+    t.same(await offsetsInFiles(path('dump')), [0, 1, 2, 5], 'the files have two records and two markers')
+    t.match(await dump(source, path('none'), '--topic', 'new'), { code: 1 })
+    await t.rejects(source.messages('new'), /there is no topic new/)
+    const { broker } = await start(t, {}, { load: path('dump') })
+    t.same(await offsetsIn(broker, 'a'), [0, 1])
+    t.same(await rangesOf(broker.bootstrapServers, 'a'), ['0..6'])
+  },
+)
 
 t.test(
-  'a dump includes the schemas that its records use, with their references and compatibility levels',
+  'odradek dump also copies the schemas that the copied records use, with their references and compatibility levels',
   async (t) => {
     const path = pathsOf(t)
     const money = { type: 'record', name: 'Money', fields: [] }
@@ -261,7 +270,7 @@ t.test(
   },
 )
 
-t.test('dump handles failures of its source while it reads', async (t) => {
+t.test('odradek dump handles failures of the source cluster while it is reading from that cluster', async (t) => {
   const path = pathsOf(t)
   const offsets = Array.from({ length: 8 }, (_, i) => 10 * i)
   const load = makeDump(path('made'), [
@@ -270,7 +279,7 @@ t.test('dump handles failures of its source while it reads', async (t) => {
   const hasBegun = (dir: string) => until(() => existsSync(join(dir, 'a-0')))
 
   t.test(
-    'the dump continues after the broker that is both the partition leader and the bootstrap server is killed',
+    'the command continues after the broker that is both the partition leader and the bootstrap server is killed',
     async (t) => {
       const cluster = await startCluster({ load })
       t.teardown(() => cluster.stop())
@@ -284,7 +293,7 @@ t.test('dump handles failures of its source while it reads', async (t) => {
     },
   )
 
-  t.test('the dump warns if the coordinator of some groups is down and has no replacement', async (t) => {
+  t.test('the command warns if the coordinator of some groups is down and has no replacement', async (t) => {
     const config = { 'offsets.topic.replication.factor': 1, 'offsets.topic.num.partitions': 3 }
     const cluster = await startCluster({ load, config })
     t.teardown(() => cluster.stop())
@@ -296,7 +305,7 @@ t.test('dump handles failures of its source while it reads', async (t) => {
     })
   })
 
-  t.test('the dump fails when its source goes away', async (t) => {
+  t.test('the command fails when the source cluster becomes unreachable', async (t) => {
     const { broker } = await start(t, {}, { load })
     const dumping = dump(broker, path('gone'), '--rate', '50K', '--timeout', '1s')
     await hasBegun(path('gone'))
@@ -305,7 +314,7 @@ t.test('dump handles failures of its source while it reads', async (t) => {
     t.notOk(existsSync(path('gone')))
   })
 
-  t.test('the dump reports the records that the source deletes before they are read', async (t) => {
+  t.test('the command reports the records that the source cluster deletes before they are read', async (t) => {
     const { broker } = await start(t, {}, { load })
     const dumping = dump(broker, path('late'), '--rate', '20K')
     await hasBegun(path('late'))
@@ -315,30 +324,36 @@ t.test('dump handles failures of its source while it reads', async (t) => {
   })
 })
 
-t.test('a dump of many Fetch responses with small and large batches has the same records as its source', async (t) => {
-  const path = pathsOf(t)
-  const paddings = [0, 8000, 8200, 700_000, 1, 65_536]
-  const batches = Array.from({ length: 48 }, (_, at) => batchAt([at], { padding: paddings[at % paddings.length]! }))
-  const { broker } = await start(t, {}, { load: makeDump(path('made'), [{ name: 'a', partitions: [batches] }]) })
-  t.match(await dump(broker, path('dump')), { code: 0, stderr: '' })
-  t.same(await offsetsInFiles(path('dump')), [...batches.keys()])
-})
+t.test(
+  'odradek dump copies all records unchanged when they arrive in many Fetch responses with small and large batches',
+  async (t) => {
+    const path = pathsOf(t)
+    const paddings = [0, 8000, 8200, 700_000, 1, 65_536]
+    const batches = Array.from({ length: 48 }, (_, at) => batchAt([at], { padding: paddings[at % paddings.length]! }))
+    const { broker } = await start(t, {}, { load: makeDump(path('made'), [{ name: 'a', partitions: [batches] }]) })
+    t.match(await dump(broker, path('dump')), { code: 0, stderr: '' })
+    t.same(await offsetsInFiles(path('dump')), [...batches.keys()])
+  },
+)
 
-t.test('a failed write ends the dump, even if an earlier Fetch has failed with a retriable error', async (t) => {
-  const path = pathsOf(t)
-  const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([0])], [batchAt([0])]] }])
-  const { broker } = await start(t, {}, { load })
-  broker.faults.error('Fetch', 'NOT_LEADER_OR_FOLLOWER', { topic: 'a', partition: 1, times: 1 })
-  let failures = 1
-  const { append } = PartitionWriter.prototype
-  t.capture(PartitionWriter.prototype, 'append', function (this: PartitionWriter, batches: readonly BatchView[]) {
-    if (failures-- > 0) throw new DumpError('the disk is full')
-    append.call(this, batches)
-  })
-  t.match(await dump(broker, path('dump')), { code: 1, stderr: /the disk is full/ })
-})
+t.test(
+  'odradek dump stops when it cannot write a file, even if an earlier Fetch has failed with a retriable error',
+  async (t) => {
+    const path = pathsOf(t)
+    const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([0])], [batchAt([0])]] }])
+    const { broker } = await start(t, {}, { load })
+    broker.faults.error('Fetch', 'NOT_LEADER_OR_FOLLOWER', { topic: 'a', partition: 1, times: 1 })
+    let failures = 1
+    const { append } = PartitionWriter.prototype
+    t.capture(PartitionWriter.prototype, 'append', function (this: PartitionWriter, batches: readonly BatchView[]) {
+      if (failures-- > 0) throw new DumpError('the disk is full')
+      append.call(this, batches)
+    })
+    t.match(await dump(broker, path('dump')), { code: 1, stderr: /the disk is full/ })
+  },
+)
 
-t.test('dump reads the groups of a source that has the APIs of Kafka 2.8', async (t) => {
+t.test('odradek dump reads the groups of a cluster that has only the APIs of Kafka 2.8', async (t) => {
   const path = pathsOf(t)
   const groups = [groupAt('audit', 'a', 4), groupAt('billing', 'a', 3)]
   const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([3])]] }], { groups })
@@ -348,7 +363,7 @@ t.test('dump reads the groups of a source that has the APIs of Kafka 2.8', async
 })
 
 t.test(
-  'the start offsets of a share group are unchanged after a dump is loaded into a broker and that broker is dumped',
+  'the start offsets of a share group are unchanged after a broker loads the output of odradek dump and is then dumped itself',
   async (t) => {
     const path = pathsOf(t)
     const groups = [
@@ -361,7 +376,7 @@ t.test(
   },
 )
 
-t.test('dump logs in with TLS and SCRAM', async (t) => {
+t.test('odradek dump connects with TLS and logs in with SCRAM', async (t) => {
   const path = pathsOf(t)
   const { broker } = await start(t, { a: { seed: ['x'] } }, { tls: true, sasl: { users: { ann: 'secret' } } })
   writeFileSync(path('ca.pem'), broker.tls!.ca)
@@ -379,15 +394,18 @@ t.test('dump logs in with TLS and SCRAM', async (t) => {
   })
 })
 
-t.test('a compressed message set of an old format becomes a batch with the same offsets', async (t) => {
-  const records = ['a', 'b', 'c'].map((value, i) => ({
-    offset: 5 + i,
-    timestamp: T,
-    key: null,
-    value: Buffer.from(value),
-  }))
-  const old = BatchView.at(buildMessageSet({ magic: 1, codec: Codec.GZIP, records }))
-  const files = new DumpWriter(pathsOf(t)('dump')).partition('a', 0)
-  const [batch] = new PartitionCopy({ topic: 'a', partition: 0, leaderId: 1, offset: 6, end: 8 }, files).write([old])
-  t.match([...readRecords(batch!)], [{ offset: 6, timestamp: T }, { offset: 7 }])
-})
+t.test(
+  'odradek dump converts a compressed message set of an old format to a batch with the same offsets',
+  async (t) => {
+    const records = ['a', 'b', 'c'].map((value, i) => ({
+      offset: 5 + i,
+      timestamp: T,
+      key: null,
+      value: Buffer.from(value),
+    }))
+    const old = BatchView.at(buildMessageSet({ magic: 1, codec: Codec.GZIP, records }))
+    const files = new DumpWriter(pathsOf(t)('dump')).partition('a', 0)
+    const [batch] = new PartitionCopy({ topic: 'a', partition: 0, leaderId: 1, offset: 6, end: 8 }, files).write([old])
+    t.match([...readRecords(batch!)], [{ offset: 6, timestamp: T }, { offset: 7 }])
+  },
+)

@@ -35,9 +35,9 @@ export function truncationAtStart(log: FollowerLog): Truncation {
 
 /**
  * Returns how a follower must truncate its log when a Fetch response reports a diverging epoch. The response names the
- * last epoch of the leader's log that is not newer than the follower's epoch, and the offset at which it ends. The
- * follower keeps those records of that epoch that both logs have. If the follower lacks the epoch, it truncates to the
- * end of its previous epoch, and the next fetch continues the comparison.
+ * newest epoch in the leader's log that is not newer than the last epoch in the follower's log, and the offset at which
+ * the named epoch ends. The follower keeps those records of the named epoch that both logs have. If the follower lacks
+ * that epoch, it truncates to the end of its previous epoch, and the next fetch continues the comparison.
  */
 export function truncationForDivergence(
   log: FollowerLog,
@@ -53,9 +53,9 @@ export function truncationForDivergence(
 }
 
 /**
- * Returns the truncation after OFFSET_OUT_OF_RANGE. A log that is longer than the leader's, after an unclean election,
- * is truncated to the leader's end. A log that ends before the leader's log start offset restarts at that offset. Any
- * other log stays as it is.
+ * Returns how a follower must truncate its log after OFFSET_OUT_OF_RANGE. A log that is longer than the leader's, which
+ * can happen after an unclean election, is truncated to the leader's log end offset. A log that ends before the
+ * leader's log start offset is emptied and begins again at that offset. Any other log stays as it is.
  */
 export function truncationOutOfRange(log: FollowerLog, leader: { start: Offset; end: Offset }): Truncation {
   if (leader.end < log.logEndOffset) return { kind: 'cut', to: leader.end }

@@ -9,8 +9,8 @@ import type { IsrDecision, IsrProposal } from './isr.ts'
 /** The errors which mean that the controller did not make the change, so that the ISR stays as it was. */
 const NOT_DONE: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED])
 /**
- * The errors which mean that this broker's metadata is outdated. It proposes the next change only after it has newer
- * metadata.
+ * The errors which mean that this broker's metadata is outdated. After such an error, the broker proposes the next ISR
+ * change only when it has newer metadata.
  */
 const OUTDATED: ReadonlySet<number> = new Set([
   ErrorCode.FENCED_LEADER_EPOCH,
@@ -123,7 +123,8 @@ export class IsrUpdates {
       return
     }
     const isCommitted = partition.commitIsr(proposal, outcome)
-    // An accepted change counts as a success even if the metadata with that change arrived before the response.
+    // An accepted change counts as a failure only if the response is for another leader epoch. It counts as a success
+    // even if the metadata with that change arrived before the response.
     if (outcome.leaderEpoch !== partition.leaderEpoch) this.failures += 1
     else if (proposal.kind === 'expand') this.expands += 1
     else this.shrinks += 1

@@ -1,7 +1,10 @@
 import type { BrokerEpoch, Offset } from '../../base/brand.ts'
 import type { Purge } from '../../log/purge.ts'
 
-/** Stands for an unknown log end offset. It is below every real offset, so the high watermark cannot advance. */
+/**
+ * Stands for an unknown log end offset. It is below every real offset, so the high watermark cannot advance while an
+ * ISR member has this value.
+ */
 const UNKNOWN_OFFSET = -1
 
 /** Progress of a follower, as its Fetch request reports it. */

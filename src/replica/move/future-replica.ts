@@ -43,7 +43,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.partition = partition
     this.log = log
     this.directory = directory
-    // If the copy has lost a range of records, it is truncated there, and all later records are copied again.
+    // If the copy has lost a range of records, it is truncated at the first missing offset, and all records from that
+    // offset on are copied again.
     this.#truncatedTo = log.holeOffset ?? Number.POSITIVE_INFINITY
     // The copy of a compacted log starts again from scratch. While its directory was offline, compaction may have
     // removed tombstones or transaction markers that the copy needs.
@@ -177,7 +178,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     if (this.#state === undefined || this.#state.leaderEpoch !== this.leaderEpoch) this.#state = new FetchState(this)
     while (this.#truncate(this.#state)) {
       // The loop body is empty because `#truncate` does the work. Each call removes at most one leader epoch from the
-      // end of the copied log.
+      // end of the copy.
     }
     return this.#state
   }

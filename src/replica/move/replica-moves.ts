@@ -55,7 +55,7 @@ export interface ReplicaMovesOptions {
 export class ReplicaMoves {
   readonly #options: ReplicaMovesOptions
   readonly #quota: MoveQuota
-  /** All unfinished moves by partition, whether they are being copied or wait to be copied. */
+  /** All unfinished moves by partition, both those that are running and those that are waiting to run. */
   readonly #moves = new Map<Partition, FutureReplica>()
   readonly #running = new Set<FutureReplica>()
   readonly #pauses = new Set<Timer>()
@@ -100,7 +100,7 @@ export class ReplicaMoves {
   changed(partition: Partition): void {
     const move = this.#moves.get(partition)
     if (move === undefined) return
-    // The copy's files stay, so that the next start can resume the move.
+    // The copy's files are not deleted here, so that the broker can resume the move after a restart.
     if (partition.state === 'offline' || partition.state === 'deleted') this.#end(move)
     else move.wake()
   }
@@ -191,14 +191,14 @@ export class ReplicaMoves {
   }
 
   /**
-   * Returns whether the controller's metadata allows a move to complete. It does if it assigns the replica to the
-   * target directory, or if it does not track log directories at all.
+   * Returns whether a move is allowed to complete. That is the case if the metadata assigns the replica to the target
+   * directory, or if the controller does not track log directories at all.
    */
   #isAgreed({ partition, directory }: FutureReplica): boolean {
     return directory === undefined || this.#options.reports() === undefined || partition.directory === directory
   }
 
-  /** Syncs the copied log to disk, and then asks the controller to assign the replica to the target directory. */
+  /** Syncs the copy to disk, and then asks the controller to assign the replica to the target directory. */
   async #requestAssignment(move: FutureReplica): Promise<void> {
     await move.log.flush()
     if (move.hasEnded) return

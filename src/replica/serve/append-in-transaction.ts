@@ -64,9 +64,10 @@ function operationOf(apiVersion: number): TransactionOperation {
 }
 
 /**
- * Asks the transaction coordinator to verify or add the partitions of a write. The coordinator refuses to add
- * partitions for a few milliseconds while the producer's previous transaction is ending. This function then retries, so
- * that the client need not send its records again. The backoff starts short, and doubles up to the configured value.
+ * Asks the transaction coordinator to verify or add the partitions of a write. While the producer's previous
+ * transaction is ending, which takes a few milliseconds, the coordinator refuses to add partitions. This function
+ * retries after such a refusal, so that the client need not send its records again. The backoff starts short, and
+ * doubles up to the configured value.
  */
 async function verify(manager: ReplicaManager, write: TransactionalWrite): Promise<readonly VerifiedPartition[]> {
   const { config, clock, timers, verifier } = manager

@@ -83,8 +83,8 @@ export class ProduceOperation implements WriteWaiter {
   readonly #results: ProduceResult[] = []
   #appended: Appended[] = []
   /**
-   * The number of steps that this request is still waiting for. Each log write and each validation of a large batch is
-   * one step.
+   * The number of unfinished operations that this request is waiting for: writes to a log, and validations of large
+   * batches that have yet to be written.
    */
   #unwritten = 0
   readonly #work = new RequestWork()

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 
-/** Records and bytes that clients wrote to and read from one topic. */
+/** Counters of the traffic that clients have caused by writing to and reading from one topic. */
 export interface TopicTraffic {
   messagesIn: number
   bytesIn: number

@@ -21,8 +21,9 @@ interface Deletion {
 }
 
 /**
- * Deletes records by raising log start offsets (KIP-107). Resolves when all live replicas have done so; after
- * `timeoutMs` the remaining partitions get REQUEST_TIMED_OUT. The caller rejects internal topics.
+ * Deletes records by raising log start offsets (KIP-107). Resolves when all live replicas have raised theirs.
+ * Partitions that are still waiting after `timeoutMs` get REQUEST_TIMED_OUT. The caller is responsible for rejecting
+ * internal topics.
  */
 export async function deleteRecords(
   manager: ReplicaManager,

@@ -3,13 +3,13 @@ import { type ConversionBudget, downConvert } from '../../../protocol/records/co
 import { buffersOf, bytesOf } from '../../base/chunks.ts'
 import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../types.ts'
 
-/** First Fetch version that reads magic 1 (KIP-32). Magic 2 needs v4. */
+/** The first Fetch version whose responses may use message format 1 (magic 1, KIP-32). Format 2 needs Fetch v4. */
 const MAGIC_1_SINCE = 2
 
 /**
  * Converts records to the old message format that clients below Fetch v4 need. If only part of a batch was read, the
- * client gets a truncated message of the same size. That is how such clients learn that a message exceeds their size
- * limit. Once the request's size limit is reached, the remaining partitions get no records.
+ * client gets a truncated message that is as large as that part. That is how such clients learn that a message exceeds
+ * their size limit. Once the request's size limit is reached, the remaining partitions get no records.
  */
 export function downConvertResult(
   result: FetchPartitionResult,

@@ -17,8 +17,8 @@ export const MIN_CONSUMER_BYTES = 256 * 1024
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
- * The size that a response to Fetch v0 to v2 may have even when memory is short. Such clients treat a truncated message
- * as one that exceeds their own size limit.
+ * The size that a response to Fetch v0 to v2 may have even when memory is short. If the broker truncated a message to
+ * save memory, a client of these versions would conclude that the message exceeds the client's own size limit.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 

@@ -43,7 +43,7 @@ export const READ_COMMITTED = 1
 
 type Slice = FetchSlice<Buffer | FileRange>
 
-/** Result of reading the partitions of a fetch once. */
+/** The result of one pass over the partitions of a Fetch request, in which each partition is read. */
 export interface ReadOutcome {
   results: FetchPartitionResult[]
   /**
@@ -59,9 +59,10 @@ export interface ReadOutcome {
    */
   isUrgent: boolean
   /**
-   * Describes each read that went to disk. `bytes` is how many bytes the read found, and `upTo` is the offset up to
-   * which it was allowed to read. A fetch that waits for min_bytes counts these bytes without reading them again. A
-   * read is not listed if it was cut short by a size limit other than partition_max_bytes.
+   * Describes each partition whose records were read from disk. `bytes` is the size of those records, and `upTo` is the
+   * offset up to which the client was allowed to read. A fetch that waits for min_bytes uses this size, so that it need
+   * not read the records again just to count them. A partition is left out if its read was given less room than
+   * partition_max_bytes and filled all of that room.
    */
   fromDisk: Map<FetchPartition, { bytes: number; upTo: Offset }> | undefined
 }
@@ -329,8 +330,8 @@ class ReadPass {
       this.#manager.fetchMemory.take(maxBytes)
       const { truncations } = partition
       const arrived = (slice: Slice): FetchPartitionResult => {
-        // Discard the records if the log was truncated during the read. They may then come from a new leader, and the
-        // offset limit and leader epoch that were checked before the read no longer apply.
+        // Discard the records if the log was truncated during the read. They may then come from a new leader. Also, the
+        // leader epoch and the highest readable offset, which were both determined before the read, no longer apply.
         if (partition.truncations !== truncations) {
           giveBack(slice.records)
           return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -352,9 +353,9 @@ class ReadPass {
   }
 
   /**
-   * Checks whether compaction has removed tombstones or transaction markers that the fetching follower has not seen
-   * (ADR 14). If that may be so, it returns a result without records, to be sent instead. Otherwise it returns
-   * undefined.
+   * Checks whether compaction may have removed tombstones or transaction markers that the fetching follower has not
+   * seen (ADR 14). If so, this method returns a result without records, which the caller sends in place of the records
+   * that it read. Otherwise the method returns undefined.
    */
   #checkDeletions(
     partition: Partition,
@@ -391,7 +392,10 @@ class ReadPass {
   }
 }
 
-/** Lets a follower get its file ranges from the page cache without the pauses that slow down consumers. */
+/**
+ * Marks those records for a follower that will be sent directly from a segment file. If marked records are in the page
+ * cache, they are sent at full speed even while other clients are active.
+ */
 function markUrgent(records: FetchPartitionResult['records']): void {
   for (const part of records) if (isFileRange(part)) part.isUrgent = true
 }

@@ -13,15 +13,18 @@ import type { Partition } from '../partition.ts'
 type Check = Steps<CheckedRecords>
 
 /**
- * The most bytes and milliseconds that the validation of a large batch may use in one turn of the event loop. Smaller
- * batches, which are validated in a single step, have a larger budget.
+ * The most bytes and milliseconds that the validation of a large batch may use in one turn of the event loop. A
+ * separate, higher limit applies to batches that are small enough to be validated within one turn.
  */
 const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 1024, turnMs: 5 }
 
 /** Tracks the work that validating the batches of one Produce request has taken. */
 export class RequestWork {
   bytes = 0
-  /** Called with the time that a deferred check has taken in a later turn of the event loop. */
+  /**
+   * Called when the validation of a batch was deferred to a later turn of the event loop, with the time that it took in
+   * that turn.
+   */
   onLaterWork: ((durationMs: number) => void) | undefined
 }
 

@@ -8,8 +8,8 @@ import type { Partition } from '../partition.ts'
 import type { FetchPartition } from '../types.ts'
 
 /**
- * Notes that a follower with an empty log is starting to copy the leader's log. It saves how far compaction has removed
- * tombstones so far, so that later removals can be detected. Call it before the records are read.
+ * Notes that a follower with an empty log is starting to copy the leader's log. The function remembers the latest
+ * compaction that removed tombstones, so that later removals can be detected. Call it before the records are read.
  */
 export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: number, asked: FetchPartition): void {
   if (asked.fetchOffset > Math.max(0, asked.logStartOffset)) return

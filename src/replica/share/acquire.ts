@@ -75,8 +75,8 @@ class Acquisition {
   readonly #lockedUntilMs: number
   #count = 0
   /**
-   * The offset range of the original delivery to which the most recently locked records belong. It is used to redeliver
-   * records together if they were first delivered together.
+   * The offset range with which the most recently locked records were delivered for the first time. Records that were
+   * first delivered together are also redelivered together.
    */
   #delivery: OffsetRange | undefined
 

@@ -100,8 +100,8 @@ export class InFlightRecords {
   }
 
   setState(run: Run, deliveryState: number, pending?: number): void {
-    // Offsets below the start offset are no longer counted. A run can lie below the start offset if it was dropped
-    // while its state was being written to the share coordinator.
+    // Offsets below the start offset are no longer counted. This range of offsets (`run`) can lie below the start
+    // offset if it was dropped while its state was being written to the share coordinator.
     const size = run.lastOffset < this.#startOffset ? 0 : sizeOf(run)
     this.#count(stateOf(run), -size)
     Object.assign(run, { deliveryState, pending })
@@ -184,7 +184,10 @@ export class InFlightRecords {
     else this.#runs = runs.slice(0, start).concat(parts, runs.slice(end))
   }
 
-  /** Merges adjacent offset ranges that have the same final delivery state, as the share coordinator does. */
+  /**
+   * Merges adjacent runs (ranges of consecutive offsets) that have the same final delivery state, as the share
+   * coordinator does.
+   */
   joinDoneRuns(): void {
     const joined: Run[] = []
     for (const run of this.#runs) {
@@ -210,7 +213,10 @@ export class InFlightRecords {
     this.advance()
   }
 
-  /** Returns the fields of the request that stores the changed delivery states at the share coordinator. */
+  /**
+   * Returns the group's progress in this partition, as fields for the request that stores the changed delivery states
+   * at the share coordinator.
+   */
   progress(changed: readonly Run[]): Progress {
     return {
       startOffset: this.#startOffset,

@@ -35,7 +35,7 @@ export interface DeadLetterTopics {
   produce(topic: string, sourcePartition: number, batch: Buffer): Promise<void>
 }
 
-/** Counters for the metrics of share groups. They count from the start of this node. */
+/** Counters for the metrics of share groups. They hold totals since this node started. */
 interface ShareCounters {
   /** The number of acknowledged offsets, indexed by ACKNOWLEDGE_TYPE. */
   readonly acknowledged: number[]

@@ -233,7 +233,8 @@ export class ShareFetch {
       if (!(await read.read(Math.max(1, Math.min(guess, room - read.bytes)), this.#settings.isReadCommitted))) break
       share.bytesPerRecord = read.bytes / (read.nextOffset - read.batches[0]!.firstOffset)
     }
-    // Only the first batch of a response may exceed the request's maximum response size (KIP-74).
+    // Only the first batch of a response may exceed the request's maximum response size (KIP-74). So one batch is
+    // guaranteed only while the response is still empty.
     const fewest = this.#bytes === 0 ? 1 : 0
     while (read.bytes > room && read.batches.length > fewest) read.bytes -= read.batches.pop()!.view.sizeInBytes
   }

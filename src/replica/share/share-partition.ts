@@ -29,7 +29,10 @@ const failureOf = ({ errorCode, errorMessage }: StateResult): Failure =>
 export interface SharePartitionOwner {
   /** Called whenever `isIdle` may have become true. */
   onIdle(share: SharePartition): void
-  /** Returns how many offset ranges all share partitions of this broker track together. */
+  /**
+   * Returns how many runs (ranges of consecutive offsets in the same delivery state) all share partitions of this
+   * broker track together.
+   */
   runCount(): number
 }
 
@@ -46,7 +49,7 @@ export class SharePartition {
    * they would read the same records.
    */
   reader: object | undefined
-  /** Average size of the records that were last read, to choose the size of the next read. */
+  /** The average size of the most recently read records. It is used to choose the size of the next read. */
   bytesPerRecord = 128
   readonly #context: ShareContext
   readonly #leaderEpoch: number
@@ -124,8 +127,8 @@ export class SharePartition {
   }
 
   /**
-   * Ends this share partition after its state has failed to load. The Java client throws from `poll` if a fetch gets
-   * COORDINATOR_NOT_AVAILABLE, so that error is replaced with an error that the client retries.
+   * Stops serving this share partition because its state could not be loaded. The Java client throws from `poll` if a
+   * fetch gets COORDINATOR_NOT_AVAILABLE, so that error is replaced with an error that the client retries.
    */
   #endLoading(problem: Failure): void {
     if (this.ended || problem.errorCode !== ErrorCode.COORDINATOR_NOT_AVAILABLE) {

@@ -49,8 +49,8 @@ export class SharePartitions {
     partitions: readonly SessionPartition[],
     options: ShareFetchOptions,
   ): Promise<SharedRecords[]> {
-    // When the limit on share partitions is reached, drop those that have ended. Otherwise share partitions whose state
-    // has failed to load could use up the limit.
+    // When the limit on share partitions is reached, drop those that have stopped serving. Otherwise share partitions
+    // whose state has failed to load could use up the limit.
     if (this.#size >= MAX_SHARE_PARTITIONS && partitions.some(({ isUnreported }) => isUnreported)) this.dropEnded()
     const shares = partitions.map((id) => this.#loaded(session.groupId, id))
     return new ShareFetch(this.context, session, shares, options).run()
@@ -77,7 +77,10 @@ export class SharePartitions {
     this.#groups.get(groupId)?.get(idOf(id))?.unacquire(memberId, acquiredRecords)
   }
 
-  /** Forgets the share partitions that have ended, for example because their leader has changed. */
+  /**
+   * Forgets the share partitions that have ended, which means that they have stopped serving, for example because their
+   * leader has changed.
+   */
   dropEnded(): void {
     for (const share of this.all()) if (share.ended) this.#drop(share)
   }

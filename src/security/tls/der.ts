@@ -1,5 +1,5 @@
-// Reads and writes the part of ASN.1 (X.690) that certificates and key stores need. Each value that is read keeps its
-// original bytes.
+// This file reads and writes the subset of ASN.1 (X.690) that certificates and key stores need. Each value that is read
+// keeps its original bytes.
 
 export const TAG = {
   BOOLEAN: 0x01,
@@ -57,7 +57,10 @@ function readValues(bytes: Buffer): DerValue[] {
   return values
 }
 
-/** Returns the value at the start of the bytes, and ignores what follows it. @throws RangeError */
+/**
+ * Parses the ASN.1 value at the start of the bytes, and ignores what follows it. Throws a RangeError if the value is
+ * malformed.
+ */
 export function readValue(bytes: Buffer, depth = 0): DerValue {
   const [tag, first] = [bytes.readUInt8(0), bytes.readUInt8(1)]
   if (first === INDEFINITE) {
@@ -99,7 +102,10 @@ export function octetsOf(value: DerValue | undefined, depth = 0): Buffer {
   return Buffer.concat(readValues(content).map((piece) => octetsOf(piece, depth + 1)))
 }
 
-/** Decodes an ASN.1 integer, which must be non-negative and at most six bytes long. @throws RangeError */
+/**
+ * Decodes an ASN.1 integer, which must be non-negative. Throws a RangeError if it is missing, empty or longer than six
+ * bytes.
+ */
 export function integerOf(value: DerValue | undefined): number {
   const { content } = present(value)
   return content.readUIntBE(0, content.length)
@@ -113,7 +119,7 @@ export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   return Buffer.concat([Buffer.of(tag, ...size), content])
 }
 
-/** Returns the dotted form of an object identifier. @throws RangeError */
+/** Returns the dotted form of an object identifier. Throws a RangeError if the identifier is missing or too long. */
 export function oidOf(value: DerValue | undefined): string {
   const { content } = present(value)
   if (content.length > MAX_OID_BYTES) throw new RangeError('an object identifier is too long')

@@ -1,4 +1,5 @@
-// The password-based encryption and integrity checks of PKCS12 stores and PKCS #8 keys (RFC 7292 and RFC 8018).
+// This file implements the password-based decryption and the integrity checks for PKCS12 stores and PKCS #8 keys (RFC
+// 7292 and RFC 8018).
 import { createDecipheriv, createHash, createHmac, createPrivateKey, type KeyObject, pbkdf2Sync } from 'node:crypto'
 import { createRequire } from 'node:module'
 import type Forge from 'node-forge'
@@ -205,8 +206,8 @@ function pkcs12Key(hash: string, password: Buffer, salt: Buffer, iterations: num
   while (key.length < checkedLength(length)) {
     const digest = repeatedHash(hash, Buffer.concat([Buffer.alloc(blockBytes, purpose), input]), iterations)
     key = Buffer.concat([key, digest])
-    // As RFC 7292 prescribes, the digest is repeated to the length of a block. That value plus 1 is then added to each
-    // block of the input, with all of them read as big-endian numbers.
+    // As RFC 7292 prescribes, the digest is repeated until it fills one block. The repeated digest plus 1 is then added
+    // to each block of the input. For this addition, blocks are treated as big-endian numbers.
     const addend = inBlocks(digest)
     for (let at = input.length - 1, carry = 0; at >= 0; at--) {
       const sum = input[at]! + addend[at % blockBytes]! + ((at + 1) % blockBytes === 0 ? 1 : carry)

@@ -10,7 +10,7 @@ import { TlsConfigError } from './tls-config-error.ts'
  * `key`, which takes precedence over the default. An empty value unsets a key that has no default.
  *
  * @param texts the unparsed settings, which may contain secrets such as passwords
- * @throws TlsConfigError
+ * @throws TlsConfigError if a setting is invalid
  */
 export function tlsSettings(texts: ReadonlyMap<string, string>, prefix = ''): TlsConfig {
   const values: Record<string, unknown> = {}

@@ -1,5 +1,5 @@
-// Checks of key stores and trust stores that warn an operator before an outage. They do not decide which peers are
-// accepted: OpenSSL verifies each handshake.
+// This file checks key stores and trust stores, so that an operator is warned before they cause an outage. The checks
+// do not decide which peers are accepted: OpenSSL verifies each handshake.
 import { certificateName } from './certificate-problems.ts'
 import type { TlsConfig } from './config.ts'
 import { subjectOf } from './distinguished-name.ts'

@@ -27,8 +27,8 @@ export interface StoreAccess {
 }
 
 /**
- * The maximum length of a certificate chain, which bounds the search for issuers. The limit excludes no usable chain,
- * since the limits of TLS implementations are far lower.
+ * The maximum length of a certificate chain, which bounds the search for issuers. It excludes no usable chain, since
+ * TLS implementations accept only far shorter chains.
  */
 const MAX_CHAIN_LENGTH = 16
 

@@ -19,7 +19,7 @@ export function readStore(bytes: Buffer, access: StoreAccess): StoreContent {
   if (magic === JCEKS_MAGIC) throw new Error('it is a JCEKS store; convert it to PKCS12 with keytool -importkeystore')
   if (magic === JKS_MAGIC) return unlessDamaged('JKS', () => readJks(bytes, access))
   // A binary store begins with the ASN.1 tag for a sequence, which is also the ASCII character "0". The second byte
-  // tells it from text: it is above 0x7f only in a binary store.
+  // distinguishes a binary store from text, because it is above 0x7f only in a binary store.
   if (bytes[0] === TAG.SEQUENCE && bytes[1]! >= 0x80) return unlessDamaged('PKCS12', () => readDer(bytes, access))
   if (bytes.toString('latin1').replaceAll('\0', '').includes('-----BEGIN '))
     return readPem(decodeTextFile(bytes, 'latin1'), access)
@@ -34,8 +34,8 @@ function readDer(bytes: Buffer, access: StoreAccess): StoreContent {
 }
 
 /**
- * Runs `read`, and reports a RangeError as a damaged store. The binary readers throw it for a field that is missing or
- * that runs past the end of the file.
+ * Runs `read`, and reports a RangeError as a damaged store. The readers of binary stores throw a RangeError for a field
+ * that is missing or that runs past the end of the file.
  */
 function unlessDamaged(format: string, read: () => StoreContent): StoreContent {
   try {

@@ -32,7 +32,7 @@ function abandoned(tmp: string, name = 'odradek-AbC123'): string {
   return dir
 }
 
-t.test('only temporary directories of killed processes are removed', async (t) => {
+t.test('cleanup removes the temporary directories of killed processes, and no other directories', async (t) => {
   const tmp = t.testdir({
     'odradek-photos': { 'me.png': '', '.lock': '' },
     'odradek-file': '',

@@ -22,17 +22,20 @@ async function connected(stepBytes = MIN_STEP_BYTES) {
   return { socket, writer: new SocketWriter(socket, () => stepBytes, descriptorOf(socket)), received }
 }
 
-t.test('a large socket write is sent in steps, counts as queued meanwhile, and ends with a drain event', async (t) => {
-  const { writer, received } = await connected()
-  t.equal(writer.write([CONTENT]), false)
-  t.equal(writer.queuedBytes, CONTENT.length - MIN_STEP_BYTES)
-  await new Promise<void>((resolve) => {
-    writer.onDrain = resolve
-  })
-  t.equal(writer.queuedBytes, 0)
-  writer.end()
-  t.ok((await received).equals(CONTENT))
-})
+t.test(
+  'a large socket write is sent in several chunks, counts as queued until all of them are sent, and ends with a drain event',
+  async (t) => {
+    const { writer, received } = await connected()
+    t.equal(writer.write([CONTENT]), false)
+    t.equal(writer.queuedBytes, CONTENT.length - MIN_STEP_BYTES)
+    await new Promise<void>((resolve) => {
+      writer.onDrain = resolve
+    })
+    t.equal(writer.queuedBytes, 0)
+    writer.end()
+    t.ok((await received).equals(CONTENT))
+  },
+)
 
 t.test('writes of any size arrive in order, and a buffer may be changed once its write callback has run', async (t) => {
   const size = fc.oneof(fc.constantFrom(0, 1, MIN_STEP_BYTES, 3 * MIN_STEP_BYTES), fc.nat(400_000))

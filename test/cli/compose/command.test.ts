@@ -45,18 +45,21 @@ t.test('odradek compose does not change a file that it has already converted', a
   t.same([stdout, stderr.split('\n')[0]], [sample('stack.odradek'), 'The file already uses Odradek.'])
 })
 
-t.test('--write keeps CRLF, a byte-order mark and UTF-16', async (t) => {
-  const encodings = [
-    (text: string) => Buffer.from(text.replaceAll('\n', '\r\n')),
-    (text: string) => Buffer.from(`\ufeff${text}`),
-    (text: string) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le'),
-    (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
-  ]
-  for (const encode of encodings) {
-    const { stdout, file } = await compose(t, encode(sample('stack')), '--write')
-    t.same([stdout, file], ['', encode(sample('stack.odradek'))])
-  }
-})
+t.test(
+  'odradek compose --write preserves the CRLF line endings, byte-order mark and UTF-16 encoding of a file',
+  async (t) => {
+    const encodings = [
+      (text: string) => Buffer.from(text.replaceAll('\n', '\r\n')),
+      (text: string) => Buffer.from(`\ufeff${text}`),
+      (text: string) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le'),
+      (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
+    ]
+    for (const encode of encodings) {
+      const { stdout, file } = await compose(t, encode(sample('stack')), '--write')
+      t.same([stdout, file], ['', encode(sample('stack.odradek'))])
+    }
+  },
+)
 
 t.test(
   'a file that is not valid YAML or has no Kafka broker is refused with a line number, and is left unchanged',
