@@ -55,7 +55,10 @@ export async function lookUpTopics(
   return topics.map((topic) => ({ ...topicOutcome(topic), partitionCount: topic.partitions.length }))
 }
 
-/** Creates topics. An internal topic is refused unless its configs keep it from deleting records. */
+/**
+ * Creates topics. Unless `options` allows it, this function refuses to create an internal topic with retention or
+ * cleanup configs under which the broker could delete records that are still needed.
+ */
 export async function createTopics(
   sender: Sender,
   wanted: readonly NewTopic[],

@@ -41,16 +41,16 @@ export interface TransactionListing {
 export interface TransactionFilters {
   readonly producerIds?: readonly bigint[]
   /**
-   * Lists only the ids whose last transaction began more than this many milliseconds ago, or that have no transaction.
-   * A negative value lists all ids.
+   * Restricts the list to the transactional ids whose latest transaction began more than this many milliseconds ago, or
+   * that have no transaction. A negative value turns this filter off.
    */
   readonly openForMs?: number | undefined
   readonly idPattern?: string | undefined
 }
 
 /**
- * Lists the transactions that match the filters on all brokers, sorted by transactional id. Throws ClientError if the
- * request to any broker fails.
+ * Asks all brokers for the transactions that match the filters, and returns them sorted by transactional id. Throws
+ * ClientError if the request to any broker fails.
  */
 export async function listTransactions(
   client: Client,

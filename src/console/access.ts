@@ -10,18 +10,18 @@ const REALM = 'Odradek console'
 const MAX_OPERATORS = 100
 
 /**
- * Authenticates requests to the console, and decides who may use the test controls. With SASL, each user logs in to the
- * cluster. Without SASL, all users share one connection to the cluster, so the console must either ask for a password
- * or listen only on a loopback address.
+ * Authenticates requests to the web console, and decides who may use the test controls (the endpoints that inject
+ * faults or stop nodes, for example). With SASL, each user logs in to the cluster. Without SASL, all users share one
+ * connection to the cluster, so the console must either ask for a password or listen only on a loopback address.
  */
 export class Access {
   readonly sessions: Sessions
   readonly guard: Guard
   readonly #hasUsers: boolean
   /**
-   * Remembers the logins that were authorized to use the test controls, so that such a user can start a node even when
-   * all brokers are down. Each login maps to a hash of the user's permissions. An entry becomes invalid when that hash
-   * changes.
+   * Remembers the logins that were authorized to use the test controls (the endpoints that stop and start nodes, for
+   * example), so that such a user can start a node even when all brokers are down. Each login maps to a hash of the
+   * user's permissions. An entry becomes invalid when that hash changes.
    */
   readonly #operators = new Map<string, string>()
   readonly #images: () => NodeImages
@@ -61,8 +61,9 @@ export class Access {
   }
 
   /**
-   * Returns whether the user may use the test controls. The controls bypass all ACLs, so the user needs the ALTER
-   * permission on the cluster. A user with that permission could grant any other permission anyway.
+   * Returns whether the user may use the test controls, such as the endpoints that inject faults. These endpoints
+   * bypass all ACLs, so the user needs the ALTER permission on the cluster. A user with that permission could grant any
+   * other permission anyway.
    */
   async mayControl(request: HttpRequest): Promise<boolean> {
     const login = this.loginOf(request)

@@ -5,8 +5,9 @@ import { type QuorumInfo, quorumInfo } from '../client/quorum-info.ts'
 const WAIT_MS = 500
 
 /**
- * The quorum state and the running reassignments, which only the active controller knows. The data is empty if there is
- * no active controller, or if the user is not authorized to read it.
+ * The state of the metadata quorum and the running partition reassignments (`moves`), which only the active controller
+ * knows. `quorum` is undefined and `moves` is empty if there is no active controller, or if the user is not authorized
+ * to read them.
  */
 export interface ControllerView {
   readonly quorum: QuorumInfo | undefined

@@ -9,8 +9,8 @@ const TOPIC_OF = { groups: '__consumer_offsets', transactions: '__transaction_st
 type Kind = keyof typeof TOPIC_OF
 
 /**
- * Collects the groups or transactions from all brokers. The result's `unchecked` holds messages for the user that say
- * which items may be missing.
+ * Collects the groups or transactions from all brokers. The field `unchecked` of the result holds messages that tell
+ * the user which groups or transactions may be missing.
  */
 export async function fromCoordinators<Item>(
   client: Client,

@@ -48,7 +48,7 @@ export async function openNodeConsole(
     throw new ConfigError(
       `${KEY}: the console uses the broker's own certificate on listener ${listener}, so it needs a login. Set odradek.console.password.`,
     )
-  // A console without a login must not change the schemas of a registry that has a login.
+  // If the schema registry requires a login, the console may change schemas only if it requires a login too.
   const mayChangeSchemas = hasLogin || config['odradek.schema.registry.users'] === null
   const registry =
     nodes[0]!.registry &&
@@ -68,7 +68,8 @@ export async function openNodeConsole(
     isReadOnly: config['odradek.console.read.only'],
     registry,
     registryUrl: nodes[0]!.registry?.url,
-    // A console without a login must not offer test controls that are protected by a token.
+    // If the endpoints for tests (fault injection, for example) are protected by a token, the console offers them only
+    // if it requires a login.
     controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
     images,
     thread,

@@ -15,7 +15,10 @@ const TIMELINE = endpointsOf<Controlled, unknown>()({
   run: ({ timeline }) => ({ run: timeline?.() ?? null }),
 })
 
-/** The endpoints for controlling tests (for example, by injecting faults) that a user can call from the web page. */
+/**
+ * The endpoints with which a test controls the cluster, for example by injecting faults. A user can also call them from
+ * the web page.
+ */
 export const CONTROLS: readonly ControlEndpoint[] = [...ROUTES, TIMELINE]
   .filter(({ path }) => /^\/(faults|clock|reset|nodes|timeline)\b/.test(path))
   .map((route) => ({

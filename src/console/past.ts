@@ -4,13 +4,19 @@ import { partitionKey } from '../client/topic-partitions.ts'
 import type { Past } from './answers.ts'
 
 export interface PastScope {
-  /** The topics whose high watermarks are summed up. */
+  /** The topics whose high watermarks are added up to give the number of records written. */
   readonly topics: ReadonlySet<string>
-  /** The group whose offsets and lag are summed up, or undefined for all groups. */
+  /**
+   * The consumer group for which the total committed offsets and the total lag are computed. If it is undefined, the
+   * totals cover all groups.
+   */
   readonly groupId: string | undefined
 }
 
-/** Joins the offset samples of all brokers. The result covers only the time for which every broker has samples. */
+/**
+ * Each broker samples its high watermarks and committed offsets at regular intervals. This function combines the
+ * samples of all brokers into one history, which covers only the time for which every broker has samples.
+ */
 export function pastOf(brokers: readonly Trends[], { topics, groupId }: PastScope, nowMs: number): Past {
   if (brokers.length === 0 || brokers.some(({ samples }) => samples === null)) return []
   const first = Math.max(...brokers.map(({ samples }) => samples!.first))

@@ -2,7 +2,10 @@ import { createHash } from 'node:crypto'
 import { ACL_CODES, aclKey, aclsOf } from '../metadata/acls.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 
-/** The metadata images of the nodes in this process. For a node that is down, this is the last image that it had. */
+/**
+ * The cluster metadata (`image`) as each node in this process knows it. For a node that is down, this is the metadata
+ * that the node had when it stopped.
+ */
 export type NodeImages = readonly { readonly image: MetadataImage; readonly isRunning: boolean }[]
 
 export interface Rights {
@@ -16,8 +19,8 @@ export interface Rights {
 }
 
 /**
- * Returns a hash of a user's credentials and cluster permissions, taken from the newest metadata image. It sends no
- * request, so it works while all brokers are down.
+ * Returns a hash of a user's credentials and cluster permissions, taken from the newest cluster metadata that any of
+ * the nodes has. This function sends no request, so it works while all brokers are down.
  */
 export function rightsOf(user: string, nodes: NodeImages): Rights {
   const newestFirst = nodes.toSorted((one, other) => other.image.offset - one.image.offset)
@@ -27,8 +30,8 @@ export function rightsOf(user: string, nodes: NodeImages): Rights {
 }
 
 /**
- * Caches the ACLs of the cluster resource, keyed by the collection of all ACLs in a metadata image. Finding them
- * requires a scan of all ACLs, of which there may be very many.
+ * Caches the ACLs of the cluster resource, because finding them requires a scan of all ACLs, of which there may be very
+ * many. The key is the object that holds all ACLs in one version of the cluster metadata.
  */
 const clusterAcls = new WeakMap<object, ReturnType<typeof aclsOnCluster>>()
 
@@ -41,8 +44,9 @@ function digestOf(user: string, image: MetadataImage): string {
   clusterAcls.set(acls, onCluster)
   const own = onCluster.filter(({ principal }) => principal === `User:${user}` || principal === 'User:*')
   const credentials = [...scram].filter(([key]) => key.slice(key.indexOf(':') + 1) === user).sort()
-  // The hash also covers whether the cluster resource has any ACL. With allow.everyone.if.no.acl.found, adding the
-  // first such ACL removes the access of all other users.
+  // The hash of the user's rights also covers whether the cluster resource has any ACL at all. With
+  // allow.everyone.if.no.acl.found, adding the first such ACL takes access away from every user whom that ACL does not
+  // allow.
   const facts = [onCluster.length > 0, own.map(aclKey).sort(), credentials]
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex')
 }

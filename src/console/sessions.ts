@@ -14,8 +14,8 @@ import { saslClient } from '../security/sasl-client.ts'
 
 const MAX_SESSIONS = 200
 /**
- * How long the console uses a Kafka client before it must log in again. The limit makes a changed password take effect,
- * and closes the connections of an idle console.
+ * How long the console uses a Kafka client before it replaces the client and logs in again. Because of this limit, a
+ * changed password takes effect and an idle console closes its connections.
  */
 const SESSION_MS = 60_000
 const TIMEOUT_MS = 10_000
@@ -129,8 +129,8 @@ export class Sessions {
     }
     for (const each of login ? logins : [security.login]) {
       let isRefused = false
-      // This callback is also called when a TLS handshake fails. Such a failure must not be reported as wrong
-      // credentials.
+      // This callback is called not only when the broker refuses the login, but also when a TLS handshake fails. A
+      // failed handshake must not be reported as wrong credentials.
       const onRefused = (reason: string) => {
         isRefused ||= reason.startsWith('cannot authenticate')
       }

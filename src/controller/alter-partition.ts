@@ -57,7 +57,8 @@ export function alterPartition(
         const { record, after } = accept(image, topic, partition, wanted, isr, config)
         if (record) records.push(record)
         changed.set(before, after)
-        // If the leader has changed, the new ISR has completed a reassignment that removes the requesting leader.
+        // The partition's leader changes here only if the new ISR completes a reassignment that removes the leader that
+        // sent this request.
         return after.leader === partition.leader ? accepted(after) : refused(wanted, ErrorCode.NEW_LEADER_ELECTED)
       }),
     }
@@ -91,8 +92,8 @@ function problemOf(
     return ErrorCode.INVALID_REQUEST
   if (!isr.every((member) => isEligible(image, member))) return ErrorCode.INELIGIBLE_REPLICA
   // A replica on a new disk may join the ISR only after it has been assigned to a log directory on that disk. Without
-  // that assignment, the controller could not tell its log from an outdated copy, and could not elect it if it were the
-  // last ISR member.
+  // that assignment, the controller could not tell the replica's log from an outdated copy. It then could not elect the
+  // replica if the replica became the only remaining ISR member.
   const joining = ids.filter((id) => !partition.isr.includes(id))
   return joining.every((id) => isAcceptable(image, partition, id)) ? ErrorCode.NONE : ErrorCode.INELIGIBLE_REPLICA
 }

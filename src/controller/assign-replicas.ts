@@ -75,8 +75,9 @@ function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: str
 }
 
 /**
- * Returns the directories of a partition's replicas. A directory that a live broker has lost is replaced by another
- * directory of that broker, in which the replica starts empty. Returns undefined if no directory is lost.
+ * Returns the log directory of each replica of a partition. If a replica is assigned to a directory that is no longer
+ * online on its live broker, the result names another directory of that broker instead, in which the replica starts
+ * empty. Returns undefined if no directory has to be replaced.
  */
 export function withoutLostDirectories(image: MetadataImage, partition: PartitionImage): string[] | undefined {
   const { replicas, directories } = partition

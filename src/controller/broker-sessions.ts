@@ -32,8 +32,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Starts a session for each broker that is not fenced, so that it has one session timeout to contact the new
-   * controller.
+   * Called when this node becomes the active controller. Starts a session for each unfenced broker, so that the broker
+   * has one session timeout in which to contact this controller.
    */
   activate(image: MetadataImage, nowMs: number, exceptBroker: number | undefined): void {
     for (const broker of image.cluster.brokers.values()) {
@@ -88,8 +88,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Ends the session of a broker whose process was found to have ended by a check that began at `askedMs`. Does nothing
-   * and returns false if the broker has sent a heartbeat or registered again since then.
+   * Ends a broker's session after a check has found that the broker's process has ended. `askedMs` is the time at which
+   * that check began. Does nothing and returns false if the broker has sent a heartbeat or registered again since then.
    */
   endStale({ id, epoch }: BrokerImage, askedMs: number): boolean {
     const session = this.#sessions.get(id)
@@ -99,9 +99,9 @@ export class BrokerSessions {
   }
 
   /**
-   * Keeps a suspension of this process from expiring broker sessions. It must be called every `intervalMs`, before the
-   * check for expired sessions. If much more time has passed, heartbeats may be waiting unread, so that time is not
-   * counted against the brokers.
+   * Prevents broker sessions from expiring merely because this process was suspended. This method must be called every
+   * `intervalMs`, before the check for expired sessions. If much more than `intervalMs` has passed since the previous
+   * call, heartbeats may be waiting unread, so that time is not counted against the brokers.
    */
   discountSuspension(nowMs: number, intervalMs: number): void {
     const lateMs = nowMs - (this.#checkedMs ?? nowMs) - intervalMs

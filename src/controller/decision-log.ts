@@ -89,8 +89,9 @@ export class DecisionLog {
     this.#options.counters.operationsStarted++
     const { records, response, mayBeSplit, onAppended } = this.#decide(decide, access)
     const batches = batchesOf(records)
-    // Only a single batch is appended atomically. So an operation that needs several batches is refused unless it may
-    // be split. An operation is also refused if one of its batches is too large. Nothing has been written yet.
+    // The metadata log appends only a single batch atomically. So an operation that needs several batches is refused
+    // unless it is marked as `mayBeSplit`. An operation is also refused if one of its batches exceeds MAX_BATCH_BYTES.
+    // At this point, none of the operation's records has been written.
     const isRefused = (batches.length > 1 && !mayBeSplit) || batches.some((batch) => sizeOf(batch) > MAX_BATCH_BYTES)
     if (isRefused) throw new ProtocolError(ErrorCode.POLICY_VIOLATION)
     if (batches.length > 0) this.#lastAppend = this.#append(batches)

@@ -76,8 +76,8 @@ function elect(
     return ErrorCode.ELECTION_NOT_NEEDED
   let record = change(image, topic, partition, election, config)
   let leader = leaderAfter(partition, record)
-  // If an unclean election has found no leader, try again with the replicas whose log directory is lost. Such a replica
-  // starts empty in another directory, so its data is lost.
+  // If an unclean election has found no leader, try again, and this time include the replicas whose log directory has
+  // failed or disappeared. Such a replica starts empty in another directory of its broker, so its data is lost.
   const directories = preferred || leader !== NO_LEADER ? undefined : withoutLostDirectories(image, partition)
   if (directories !== undefined) {
     record = change(image, topic, partition, election, config, directories)
@@ -112,8 +112,9 @@ function change(
 }
 
 /**
- * The result of one periodic run of leader elections: the metadata records to write, and `more`, which is true if the
- * run hit its limit and the next run should follow at once.
+ * The result of one periodic round of leader elections. It holds the metadata records to write, and the flag `more`.
+ * The flag is true if the round stopped after MAX_ELECTIONS elections, in which case the next round should follow at
+ * once.
  */
 export interface Elections {
   readonly records: readonly MetadataRecord[]

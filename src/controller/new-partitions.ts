@@ -14,7 +14,10 @@ interface WantedTopic {
   readonly assignments: readonly { readonly partitionIndex: number; readonly brokerIds: readonly number[] }[]
 }
 
-/** Returns new partitions for a request without manual assignments, for which the controller chooses the brokers. */
+/**
+ * Returns the new partitions for a request that has no manual replica assignments. The controller chooses the brokers
+ * for these partitions.
+ */
 export function automaticPartitions(
   image: MetadataImage,
   { numPartitions, replicationFactor }: WantedTopic,

@@ -165,7 +165,8 @@ class TargetState {
       this.recovery = LEADER_RECOVERY.RECOVERING
     } else if (this.elr.includes(leader)) {
       this.isr = [leader]
-      // The other eligible replicas have all committed records too, so they stay eligible.
+      // Only the new leader leaves the list of eligible leader replicas (ELR). The other members of the list still have
+      // all committed records, so they stay eligible.
       this.elr = this.elr.filter((id) => id !== leader)
     }
     // The election may have reduced the ISR to the new leader alone. If that completes a reassignment, the partition

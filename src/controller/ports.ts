@@ -15,7 +15,7 @@ export interface RecordLog {
   append(records: readonly MetadataRecord[]): Promise<Offset>
 }
 
-/** Config of a topic in responses of CreateTopics and DescribeConfigs. */
+/** One config of a topic, in the form in which CreateTopics and DescribeConfigs responses show it. */
 interface ShownConfig {
   readonly name: string
   readonly value: string | null

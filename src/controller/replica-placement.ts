@@ -12,9 +12,9 @@ export interface PlacementProblem {
 /**
  * Chooses brokers for `count` new partitions of `factor` replicas each. The first replica of each partition is placed
  * round-robin over the racks, and over the brokers within each rack. A fenced broker gets a replica of a partition only
- * if all other brokers already have one, and is never the preferred leader. Each time as many partitions have been
- * placed as there are live brokers, the brokers are shuffled again, so that the same brokers do not always share
- * partitions. All brokers without a rack are treated as one rack.
+ * if all other brokers already have one, and is never the preferred leader. With N live brokers, the brokers are
+ * shuffled again after every N partitions, so that the same brokers do not always share partitions. All brokers without
+ * a rack are treated as one rack.
  */
 export function placeReplicas(
   cluster: ClusterImage,

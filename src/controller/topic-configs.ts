@@ -29,8 +29,9 @@ export function isUncleanElectionEnabled(image: MetadataImage, topic: string, co
 }
 
 /**
- * Returns the records that change overrides of a resource. A change of min.insync.replicas clears the ELRs, which were
- * computed with the old value (KIP-966).
+ * Returns the metadata records that change the dynamic configs of a resource, such as a topic. A change of
+ * min.insync.replicas also clears the lists of eligible leader replicas (KIP-966), because they were computed with the
+ * old value.
  */
 export function configRecords(
   image: MetadataImage,

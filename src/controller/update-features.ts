@@ -215,7 +215,8 @@ function recordsOf(
   context: UpdateFeaturesContext,
 ): MetadataRecord[] {
   if (feature === FEATURE.KRAFT_VERSION) {
-    // The quorum has already appended its control records, so committing a no-op record after them commits them too.
+    // If kraft.version is raised, the Raft quorum has already appended the control records for the new level.
+    // Committing a no-op record after those records commits them too.
     return level > context.kraftVersion ? [record('NoOpRecord', 0, {})] : []
   }
   const change = record('FeatureLevelRecord', 0, { name: feature, featureLevel: level })

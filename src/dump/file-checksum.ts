@@ -31,8 +31,9 @@ function combine(first: number, second: number, secondBytes: number): number {
 }
 
 /**
- * Continues the CRC-32C `sofar` over batches that follow each other in one buffer. The batches must have record format
- * 2, and the caller must have verified their own checksums.
+ * Extends a CRC-32C to cover more batches, which follow each other in one buffer. `sofar` is the checksum of the data
+ * before them. The batches must have record format 2, and the caller must have verified the checksum that each batch
+ * carries.
  */
 export function checksumOfBatches(batches: readonly BatchView[], sofar: number): number {
   const { buffer, start } = batches[0]!

@@ -1,5 +1,6 @@
-// The manifest of a dump lists its topics, segment files, groups and schemas. docs/dump.md describes the format.
-// A dump is stored data: every later release must load every earlier format.
+// A dump is a directory that holds an export of topics, consumer groups and schemas, which a broker can import (load).
+// The dump's manifest lists its topics, segment files, groups and schemas. docs/dump.md describes the format. Users
+// keep their dumps, so every release must be able to load the formats of all earlier releases.
 import { join } from 'node:path'
 import { crc32c } from '../../protocol/checksum.ts'
 import { ExpectedError } from '../../protocol/expected-error.ts'
@@ -18,13 +19,16 @@ export const MANIFEST_FILE = 'manifest.json'
 export const MAX_MANIFEST_BYTES = 256 * 1024 * 1024
 const FORMAT = 1
 
-/** The error that is thrown when a dump cannot be written, read or loaded. Its message names the file or the topic. */
+/**
+ * The error that is thrown when a dump (an export of topics to a directory) cannot be written, read or imported into a
+ * broker. Its message names the file or the topic.
+ */
 export class DumpError extends ExpectedError {
   override name = 'DumpError'
 }
 
 export interface DumpedSegment {
-  /** The base offset of the first batch, which is also the name of the file. */
+  /** The base offset of the first batch in the segment file. The file is named after this offset. */
   readonly baseOffset: number
   readonly bytes: number
   /** The CRC-32C of the whole file, as eight hexadecimal digits. */
@@ -33,10 +37,14 @@ export interface DumpedSegment {
 
 export interface DumpedPartition {
   /**
-   * The log start offset that the partition gets when the dump is loaded. The first batch may begin before this offset.
+   * The log start offset that the partition gets when a broker imports it. The partition's first batch may begin before
+   * this offset.
    */
   readonly startOffset: number
-  /** The log end offset that the partition gets when the dump is loaded. The last batch ends exactly at this offset. */
+  /**
+   * The log end offset that the partition gets when a broker imports it. The partition's final batch ends exactly at
+   * this offset.
+   */
   readonly endOffset: number
   readonly segments: readonly DumpedSegment[]
 }
@@ -56,7 +64,7 @@ export interface DumpedGroup {
 }
 
 export interface DumpContent {
-  /** When the dump began, in ISO 8601. */
+  /** The time at which the export began, in ISO 8601 format. */
   readonly createdAt: string
   readonly topics: readonly DumpedTopic[]
   readonly groups: readonly DumpedGroup[]
@@ -68,8 +76,8 @@ export interface DumpContent {
 export interface Manifest extends DumpContent {
   readonly format: number
   /**
-   * The checksum of all other fields of the manifest. It also serves as the dump's id, by which a data directory
-   * remembers that it has loaded this dump.
+   * The checksum of all other fields of the manifest. It also identifies the dump (the exported data as a whole), so
+   * that a broker can record in its data directory that it has already imported this dump.
    */
   readonly crc32c: string
 }
@@ -83,8 +91,8 @@ export const checksumText = (crc: number): string => crc.toString(16).padStart(8
 const checksumOf = (fields: object): string => checksumText(crc32c(Buffer.from(sortedJson(fields))))
 
 /**
- * Returns the path of a segment file in a dump. The manifest stores no paths, so the path is derived from the topic,
- * the partition and the base offset.
+ * Returns the path of an exported segment file below the directory `dir`. The manifest stores no paths, so the path is
+ * derived from the topic, the partition and the base offset.
  */
 export const segmentPath = (dir: string, topic: string, partition: number, baseOffset: number): string =>
   segmentFile(join(dir, partitionDirName({ topic, partition })), baseOffset, LOG_SUFFIX)
@@ -165,8 +173,8 @@ function checkShape(value: unknown, shape: Shape, place: string): void {
 }
 
 /**
- * Checks that each topic name is valid, and therefore safe to use as a file name. Also checks that the groups refer
- * only to partitions that are in the dump.
+ * Checks that each topic name in the manifest is valid, and therefore safe to use as a file name. Also checks that the
+ * manifest's groups refer only to partitions that the manifest lists.
  */
 function checkNames({ topics, groups }: Manifest): void {
   const partitionCounts = new Map<string, number>()
@@ -185,7 +193,7 @@ function checkNames({ topics, groups }: Manifest): void {
   }
 }
 
-/** Summarizes the contents of a dump for the user, for example as `41,200 records, 1 group, 3 schemas`. */
+/** Summarizes exported data for the user, for example as `41,200 records, 1 group, 3 schemas`. */
 export function contentText(records: number, groups: number, schemas: number): string {
   const counted = (number: number, noun: string) =>
     `${number.toLocaleString('en-US')} ${noun}${number === 1 ? '' : 's'}`

@@ -17,7 +17,7 @@ import {
 
 const READ_BYTES = 1024 * 1024
 
-/** Statistics about the records of a topic. They are collected while the topic's files in the dump are verified. */
+/** Statistics about the records of an exported topic. They are collected while the topic's files are verified. */
 export interface TopicFacts {
   records: number
   /**
@@ -29,11 +29,11 @@ export interface TopicFacts {
   partitionBytes: number
 }
 
-/** A dump on disk, all of whose files have been verified. */
+/** A dump: a directory of exported topics, groups and schemas. All of its files have been verified. */
 export class Dump {
   readonly dir: string
   readonly manifest: Manifest
-  /** The facts about each topic, by its name. */
+  /** Statistics about the records of each topic, keyed by topic name. */
   readonly facts = new Map<string, TopicFacts>()
   readonly #realDir: string
 
@@ -113,7 +113,10 @@ function refusal(file: string, cause: unknown): DumpError {
   return new DumpError(`${file} cannot be loaded: ${code === 'ENOENT' ? 'the file is missing' : message}.`, { cause })
 }
 
-/** Returns the size of a file. Throws if it is not a regular file, or if a symbolic link leads out of the dump. */
+/**
+ * Returns the size of a file. Throws if it is not a regular file, or if a symbolic link leads out of the directory
+ * `realDir`.
+ */
 async function sizeInside(realDir: string, file: string): Promise<number> {
   const real = await realpath(file)
   if (!real.startsWith(join(realDir, sep))) throw new Error('a symbolic link leads out of the directory of the dump')

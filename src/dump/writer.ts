@@ -23,25 +23,28 @@ import {
   segmentPath,
 } from './manifest.ts'
 
-/** A dump holds production data, so only its owner may read its directories and files. */
+/** Exported records may be production data, so only the owner may read the directories and files that hold them. */
 const DIRECTORY_MODE = 0o700
 const FILE_MODE = 0o600
 const SEGMENT_BYTES = 128 * 1024 * 1024
 /** In Apache Kafka's segments, every offset must be within this distance of the base offset. */
 const MAX_RELATIVE_OFFSET = 2 ** 31 - 1
 
-/** Creates the directory of a dump and writes its manifest. Every method throws a DumpError if the disk fails. */
+/**
+ * Creates the directory of a dump (an export of topics, groups and schemas), and writes the manifest that lists its
+ * contents. Every method throws a DumpError if the disk fails.
+ */
 export class DumpWriter {
   readonly #dir: string
-  /** The files and directories that this dump has created, which `discard` removes. */
+  /** The files and directories that this writer has created. `discard` removes them. */
   readonly #created: string[] = []
   readonly #segmentFiles: string[] = []
-  /** The directories in which this dump has created a file or another directory. */
+  /** The directories in which this writer has created a file or another directory. */
   readonly #changedDirs = new Set<string>()
 
   /**
-   * Creates the dump's directory. Throws a DumpError if it exists and is not empty, so that a dump never replaces other
-   * files or mixes with them.
+   * Creates the output directory. Throws a DumpError if it exists and is not empty, so that the exported files never
+   * replace other files or mix with them.
    */
   constructor(dir: string) {
     this.#dir = dir
@@ -59,7 +62,10 @@ export class DumpWriter {
     })
   }
 
-  /** Writes the manifest, which completes the dump. A dump that is interrupted before this step cannot be loaded. */
+  /**
+   * Writes the manifest, which completes the export. If an export is interrupted before the manifest is written, its
+   * files cannot be imported.
+   */
   finish(content: DumpContent): void {
     const file = join(this.#dir, MANIFEST_FILE)
     const unfinished = `${file}.tmp`
@@ -73,14 +79,17 @@ export class DumpWriter {
     })
   }
 
-  /** Syncs the files and directories of the finished dump to disk, so that they survive a power failure. */
+  /** Syncs the files and directories of the finished export to disk, so that they survive a power failure. */
   sync(): void {
     // Windows syncs only files that are open for writing, and it cannot sync directories.
     for (const file of [...this.#segmentFiles, join(this.#dir, MANIFEST_FILE)]) syncPath(file, 'r+')
     if (process.platform !== 'win32') for (const dir of this.#changedDirs) syncPath(dir, 'r')
   }
 
-  /** Removes what a failed dump has written, which also frees a disk that the dump has filled. */
+  /**
+   * Removes the files and directories of a failed export. If the export has filled the disk, this frees the space
+   * again.
+   */
   discard(): void {
     for (const path of this.#created) writing(path, () => rmSync(path, { recursive: true, force: true }))
   }
@@ -117,7 +126,10 @@ interface OpenSegment {
   crc: number
 }
 
-/** Writes the segment files of one partition. It keeps no file open, since a dump can have thousands of partitions. */
+/**
+ * Writes the segment files of one partition. It keeps no file open, since thousands of partitions may be exported
+ * together.
+ */
 export class PartitionWriter {
   readonly #fileFor: (baseOffset: number) => string
   readonly #segments: OpenSegment[] = []

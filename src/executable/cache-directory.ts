@@ -16,7 +16,7 @@ const OTHERS_WRITE = 0o002
  * new directory that is removed at exit.
  *
  * @param name the name of this build's directory inside a cache
- * @throws with the reason for each directory, and what to do
+ * @throws if all three directories fail. The message gives the reason for each one, and tells the user what to do.
  */
 export function unpackSomewhere(name: string, unpackInto: (directory: string) => void): string {
   const problems = new Set<string>()
@@ -63,7 +63,8 @@ function privateDirectory(parent: string, name: string): string {
   const directory = join(fs.realpathSync(parent), name)
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 })
   const stats = fs.lstatSync(directory)
-  // Windows needs no such check, because a user's cache directory and temporary directory are already private there.
+  // On Windows, the directory's type, owner and permissions are not checked, because a user's cache directory and
+  // temporary directory are already private there.
   if (!IS_WINDOWS && (!stats.isDirectory() || stats.uid !== process.getuid!() || othersMayWrite(stats)))
     throw sharedDirectory(directory)
   return directory

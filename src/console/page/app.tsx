@@ -21,7 +21,10 @@ import { FindingCount, MOST_STATE_MS, StateLine, useWatch, WatchContext } from '
 import { ThemeChoice } from './parts/theme.tsx'
 import { Toasts } from './parts/toasts.tsx'
 
-/** The sections of the navigation, each with its pages by path. The navigation links to the first page of a section. */
+/**
+ * The sections of the navigation menu. Each section maps URL paths to the components of its pages. The menu links to
+ * the first page of each section.
+ */
 const SECTIONS: Readonly<Record<string, Readonly<Record<string, ComponentType>>>> = {
   Overview: { '': OverviewPage },
   Topics: { topics: TopicsPage, topic: TopicPage },

@@ -6,7 +6,10 @@ type Settings = (readonly [key: string, value: string])[]
 const quoted = (text: string): string => JSON.stringify(text)
 const userOf = ({ user }: Cluster): string => user ?? 'USER'
 
-/** Returns the settings that Java clients and librdkafka have in common, followed by `login` if the cluster has SASL. */
+/**
+ * Returns the connection settings that Java clients and librdkafka have in common. If the cluster uses SASL, the
+ * client-specific settings in `login` are appended.
+ */
 function settingsOf({ bootstrapServers, usesTls, saslMechanism }: Cluster, login: Settings): Settings {
   const protocol = `${saslMechanism ? 'SASL_' : ''}${usesTls ? 'SSL' : 'PLAINTEXT'}`
   const settings: Settings = [['bootstrap.servers', bootstrapServers]]

@@ -11,9 +11,14 @@ import type { Filter } from './filter/filter.ts'
 import { type Hit, marksOf } from './filter/marks.ts'
 import { type KeptRecord, kept, VIEWS } from './kept.ts'
 
-/** The number of bytes that each step of a backward (newest first) scan aims to read. */
+/**
+ * A backward (newest first) scan reads a partition one range of offsets at a time. It aims to read this many bytes for
+ * each range.
+ */
 const WINDOW_BYTES = 2 * 1024 * 1024
-/** If a backward step would read more bytes than this, it starts again with a smaller range of offsets. */
+/**
+ * If a range of offsets holds more bytes than this, a backward (newest first) scan tries again with a smaller range.
+ */
 const MAX_WINDOW_BYTES = 4 * WINDOW_BYTES
 
 interface Match {
@@ -25,7 +30,7 @@ export interface ScanOptions {
   readonly client: Client
   readonly filter: Filter | undefined
   readonly isBackward: boolean
-  /** The maximum number of records that one step of the scan returns. */
+  /** The maximum number of records that one call of `PartitionScan.step` returns. */
   readonly limit: number
   readonly reader: BatchReader
   readonly fetchBytes: number
@@ -69,8 +74,8 @@ export class PartitionScan {
   }
 
   /**
-   * Rewinds the scan, so that its next steps return the record at this offset again, and the records that were returned
-   * after it.
+   * Rewinds the scan to a record that it has already returned. Later calls of `step` return that record again, as well
+   * as the records that followed it.
    */
   putBack(offset: number): void {
     if (this.#options.isBackward) this.high = Math.max(this.high, offset + 1)

@@ -26,8 +26,9 @@ const FILTERED_MS = 250
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * The `after` parameter lists an end offset for each partition, and may include partitions that are not being searched.
- * The console reads one entry per searched partition plus this many extra entries, and ignores the rest.
+ * The `after` parameter of a search request lists an end offset for each partition, and may include partitions that are
+ * not being searched. The console reads one entry per searched partition plus this many extra entries, and ignores the
+ * rest.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
@@ -156,8 +157,9 @@ const shortened = (problems: readonly string[]): readonly string[] =>
     : problems
 
 /**
- * Decodes a search's cursor into the offset ranges that remain to be searched. It decodes up to one range more than
- * there are partitions, so that a cursor from another search can be detected.
+ * Decodes a cursor, the text with which a client continues a search, into the offset ranges that remain to be searched.
+ * It decodes at most one range more than there are partitions. That is enough to detect a cursor that has too many
+ * ranges, and so belongs to another search.
  */
 const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => ({
   ranges: unpacked('cursor', cursor, 3, partitions.length + 1),

@@ -74,8 +74,8 @@ async function withLeaders(client: Client, partitions: readonly CommittedOffset[
   const wanted = new Set(partitions.map(partitionKey))
   const topics = [...new Set(partitions.map(({ topic }) => topic))]
   const all = () => client.topics(null)
-  // Falls back to the metadata of all topics if the request by name fails, as it does when one of the topics has been
-  // deleted.
+  // If the Metadata request for the named topics fails, as it does when one of them has been deleted, request the
+  // metadata of all topics instead.
   const found = await (topics.length > partSize(client) ? all() : client.topics(topics).catch(all))
   return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
 }

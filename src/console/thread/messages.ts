@@ -11,8 +11,8 @@ export interface ThreadData {
 }
 
 /**
- * An HTTP request that the main thread passes to the worker thread, after checking its access rights and validating its
- * input.
+ * An HTTP request that the main thread passes to the worker thread. The main thread has already checked the user's
+ * access rights and validated the request's input.
  */
 export interface RouteRequest {
   readonly path: string
@@ -22,7 +22,10 @@ export interface RouteRequest {
   readonly login: Login | undefined
 }
 
-/** A message with which the worker thread asks the main thread to call a method of the schema lookup. */
+/**
+ * A message with which the worker thread asks the main thread to look something up in the schema registry, by calling a
+ * method of `SchemaLookup`.
+ */
 export interface SchemaQuestion {
   readonly method: keyof SchemaLookup
   readonly args: readonly unknown[]

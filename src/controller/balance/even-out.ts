@@ -11,7 +11,10 @@ export interface EvenOutOptions {
   load(member: PlannedBroker): number
   /** Returns whether one unit of load can move from one broker to the other. */
   canMove(from: PlannedBroker, to: PlannedBroker): boolean
-  /** Moves one unit of load between two brokers. Returns false if earlier steps have made that impossible. */
+  /**
+   * Moves one unit of load between the two brokers that `step` names. Returns false if earlier moves have made that
+   * impossible.
+   */
   take(step: Step): boolean
   undo(): void
   /**
@@ -64,7 +67,8 @@ function findPath(work: EvenOutOptions, blocked: ReadonlySet<string>): Step[] | 
 }
 
 /**
- * Searches breadth first for a path to a less loaded broker. At equal distance, the least loaded broker is found first.
+ * Searches breadth first for a chain of brokers along which one unit of load can pass from `source` to a less loaded
+ * broker. Among chains of equal length, the one that ends at the least loaded broker is found first.
  */
 function pathFrom(work: EvenOutOptions, source: PlannedBroker, blocked: ReadonlySet<string>): Step[] | undefined {
   const { members, load } = work

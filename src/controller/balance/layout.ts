@@ -72,8 +72,8 @@ export class Layout {
   }
 
   /**
-   * Moves a replica to another broker. It keeps its position in the replica list, so a preferred leader stays
-   * preferred.
+   * Moves a replica to another broker. The new broker takes the old broker's position in the replica list, so if the
+   * old broker was the preferred leader, the new broker becomes the preferred leader.
    */
   move(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): void {
     partition.replicas[partition.replicas.indexOf(from.id)] = to.id

@@ -63,8 +63,9 @@ export function unthrottleOf(brokers: readonly number[], topics: readonly string
 }
 
 /**
- * Returns the config changes that remove the replication throttles of exactly this rate, including throttles that an
- * earlier controller has set.
+ * Returns the config changes that remove replication throttles, including those that an earlier controller has set.
+ * They remove the rates from the brokers whose rates equal `bytesPerSecond`, and the lists of throttled replicas from
+ * all topics. If no broker has that rate, nothing is changed.
  */
 export function unthrottle(image: MetadataImage, bytesPerSecond: number): ConfigChange[] {
   const rate = String(bytesPerSecond)

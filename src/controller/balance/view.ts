@@ -41,7 +41,10 @@ export interface PlanView {
   readonly partitions: readonly PlanPartition[]
 }
 
-/** One reassignment. If `from` and `to` have the same brokers only their order changes and no data is copied. */
+/**
+ * The reassignment of one partition. If `from` and `to` list the same brokers, only the order of the replicas changes
+ * and no data is copied.
+ */
 export interface Move {
   readonly topic: string
   readonly index: number

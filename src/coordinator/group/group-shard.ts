@@ -210,13 +210,14 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     }
     this.#stored.delete(groupId)
     const group = this.#live.get(groupId)
-    // A classic group that is deleted with members is being converted to a consumer group, so its members must rejoin.
+    // A classic group that is deleted while it still has members is being converted to a consumer group, so its members
+    // must rejoin.
     if (group) this.#fail(group, ErrorCode.REBALANCE_IN_PROGRESS)
   }
 
   /**
-   * Replays a record of a consumer, share or streams group. The first record creates the group. Tombstones for another
-   * group type are ignored.
+   * Replays a record of a consumer, share or streams group. A record with a value creates the group if no group of the
+   * record's type has this id yet. A tombstone is ignored in that case.
    */
   #replayModern(record: ModernRecord): void {
     const { type, groupId, part, value } = record

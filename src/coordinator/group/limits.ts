@@ -1,6 +1,6 @@
 /**
- * The most topic names in all subscriptions of one group, including the matches of regular expressions. Equal
- * subscriptions count once. The time to compute an assignment grows with this number.
+ * The maximum total number of topic names in the subscriptions of one group, including the topics that match regular
+ * expressions. Equal subscriptions are counted only once. The time to compute an assignment grows with this total.
  */
 export const MAX_TOPIC_NAMES = 250_000
 

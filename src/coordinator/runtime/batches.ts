@@ -13,8 +13,8 @@ export interface TimedRecord extends EncodedRecord {
 }
 
 /**
- * The most bytes that a record takes besides its key and value: its length, attributes, timestamp delta, offset delta,
- * key length, value length and header count.
+ * The maximum number of bytes that a record takes in addition to its key and value. These bytes hold its length,
+ * attributes, timestamp delta, offset delta, key length, value length and header count.
  */
 const RECORD_OVERHEAD_BYTES = 5 + 1 + 10 + 5 + 5 + 5 + 1
 

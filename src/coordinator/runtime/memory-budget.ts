@@ -4,8 +4,8 @@ import type { Clock } from '../../base/time.ts'
 const MIB = 1024 * 1024
 const WARNING_INTERVAL_MS = 60_000
 /**
- * The fraction of the budget that only small requests may use, so that one client with large requests cannot lock out
- * the others.
+ * The fraction of a coordinator's memory limit that only small requests may use, so that one client with large requests
+ * cannot lock out the other clients.
  */
 const RESERVE = 1 / 4
 /** A request that adds more than this many bytes cannot use the memory that is reserved for small requests. */
@@ -18,7 +18,8 @@ export interface MemoryBudgetOptions {
    */
   readonly subject: string
   /**
-   * Advice for the error message on what an operator can do besides enlarging the heap, such as "Delete unused groups".
+   * Tells an operator what to do besides enlarging the heap, such as "Delete unused groups". This advice appears in the
+   * error message when the memory limit is reached.
    */
   readonly advice: string
   limitBytes(): number

@@ -138,8 +138,9 @@ export interface Outcome<Record, Response> {
 
 /**
  * The in-memory state that a coordinator keeps for one partition of its internal topic. State that is stored in records
- * may change only in `replay` and `endTransaction`, and must be kept in maps of the shard's Timeline so that it can be
- * rolled back. Other state, such as waiting requests, exists only on the leader, and operations change it directly.
+ * may change only in `replay` and `endTransaction`. It must be kept in maps that use the partition's Timeline (an undo
+ * log), so that it can be rolled back. Other state, such as waiting requests, exists only on the leader, and operations
+ * change it directly.
  */
 export interface CoordinatorState<Record> {
   replay(record: Record, origin: RecordOrigin): void
@@ -168,8 +169,8 @@ export interface CoordinatorState<Record> {
   /** Called each time that records are committed, before their responses are sent. */
   committed?(): void
   /**
-   * Called when the shard is closed, after its timers were cancelled. It must answer all waiting requests with the
-   * error `code`.
+   * Called when the coordinator unloads this partition's state, after the state's timers have been cancelled. The
+   * implementation must answer all waiting requests with the error `code`.
    */
   unloaded(code: ErrorCode): void
 }

@@ -39,8 +39,9 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   }
 
   /**
-   * Runs an operation on the state of a partition, and resolves with its response once its records are committed. If
-   * the shard is not active or the records cannot be written, it resolves with the result of calling `refused`.
+   * Runs an operation on the state of a partition, and resolves with the operation's response once its records are
+   * committed. If this node is not serving the partition, or if the records cannot be written, the promise resolves
+   * with the result of calling `refused`.
    */
   write<T>(
     partition: number,
@@ -62,8 +63,8 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   }
 
   /**
-   * Calls `look` with the state of a shard. That function decides whether to read the committed or the latest values
-   * (see TimelineMap).
+   * Calls `look` with the in-memory state of one partition of the internal topic. `look` itself decides whether to read
+   * the committed or the latest values (see TimelineMap).
    */
   read<T>(partition: number, look: (state: State) => T, refused: (code: ErrorCode) => T): T {
     const shard = this.#shards.get(partition)
@@ -72,8 +73,8 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   }
 
   /**
-   * Yields the partition number of each shard that is loading or active. `availability` is NONE for an active shard,
-   * and otherwise the error code that its requests get.
+   * Yields each partition of the internal topic that this node is loading or serving. `availability` is NONE if the
+   * partition is being served, and otherwise the error code that its requests get.
    */
   *shards(): Iterable<{ partition: number; availability: ErrorCode }> {
     for (const { partition, availability, status } of this.#shards.values()) {

@@ -32,7 +32,10 @@ import { WriteQueue } from './write-queue.ts'
  */
 export type ShardStatus = 'initial' | 'loading' | 'active' | 'failed' | 'closed'
 
-/** The services that the coordinator runtime provides to the state of a shard. */
+/**
+ * The services that the coordinator runtime provides to the in-memory state of one partition of the coordinator's
+ * topic.
+ */
 export interface ShardContext<Record> {
   readonly partition: number
   readonly timeline: Timeline
@@ -59,7 +62,10 @@ export interface ShardOptions<State extends CoordinatorState<Record>, Record> {
   writeTimeoutMs: number
 }
 
-/** Holds the objects that are created when a shard starts loading, and are dropped when it is unloaded. */
+/**
+ * Holds the objects that are created when the coordinator starts to load a partition of its topic, and that are dropped
+ * when it unloads the partition.
+ */
 interface Life<State, Record> {
   readonly state: State
   readonly timeline: Timeline
@@ -81,7 +87,7 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   #status: ShardStatus = 'initial'
   #leaderEpoch = -1
   #life: Life<State, Record> | undefined
-  /** Resolves when the latest load has ended. */
+  /** Resolves when the most recent attempt to load the partition's records into memory has ended. */
   #loading: Promise<void> = Promise.resolve()
 
   constructor(partition: number, options: ShardOptions<State, Record>) {
@@ -93,7 +99,9 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
     return this.#status
   }
 
-  /** NONE if the shard can serve requests, and otherwise the error code with which requests must be answered. */
+  /**
+   * NONE if requests for this partition can be served, and otherwise the error code with which they must be answered.
+   */
   get availability(): ErrorCode {
     if (this.#status === 'active') return ErrorCode.NONE
     return this.#status === 'loading' ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR
@@ -108,8 +116,9 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Loads the shard when this node becomes leader. If the node is re-elected, the existing state is kept, since no
-   * records were lost. Resolves when the shard is loaded or loading has ended without success.
+   * Loads the partition's records into memory when this node becomes the partition's leader. If the node is re-elected,
+   * the existing state is kept, since no records were lost. Resolves when loading has ended, whether or not it has
+   * succeeded.
    */
   async elect(leaderEpoch: number): Promise<void> {
     if (leaderEpoch < this.#leaderEpoch) return
@@ -120,8 +129,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Closes the shard when this node no longer leads its partition. The call is ignored if `leaderEpoch` is older than
-   * the shard's current leader epoch.
+   * Stops serving the partition when this node no longer leads it. The call is ignored if `leaderEpoch` is older than
+   * the newest leader epoch known here.
    */
   resign(leaderEpoch?: number): void {
     if (leaderEpoch !== undefined) {
@@ -133,7 +142,10 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
     this.#end(ErrorCode.NOT_COORDINATOR)
   }
 
-  /** Runs an operation on an active shard. Calls `reply` once, with NONE and the response or with an error. */
+  /**
+   * Runs an operation on the partition's state, provided that the partition is being served. Calls `reply` once: either
+   * with NONE and the operation's response, or with an error code.
+   */
   run<T>(
     operation: (state: State) => Outcome<Record, T>,
     reply: (code: ErrorCode, response: T | undefined) => void,

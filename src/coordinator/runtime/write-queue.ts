@@ -50,8 +50,8 @@ interface Batch {
 
 const BATCH_HEADER_BYTES = 61
 /**
- * Limits the number and total size of a shard's batches that have been appended but are not committed yet. Further
- * batches stay queued until earlier ones are committed.
+ * Limits the number and total size of the batches that have been appended to one partition but are not committed yet.
+ * Further batches stay queued until earlier ones are committed.
  */
 export const IN_FLIGHT_LIMITS = { batches: 1000, bytes: 16 * 1024 * 1024 } as const
 /** Append errors that leave it unknown whether the batch was written to the log. */
@@ -69,7 +69,7 @@ const OF_PRODUCER: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ])
 
 /**
- * Collects the writes of one shard into batches and appends them.
+ * Collects the writes to one partition of a coordinator's topic into batches, and appends them.
  *
  * As in Apache Kafka, a batch is appended without waiting for the batches before it to be committed. Its changes to the
  * in-memory state are recorded in an undo log (see Timeline) until the high watermark has passed the batch.

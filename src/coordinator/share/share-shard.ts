@@ -24,7 +24,7 @@ export interface ShareEnvironment {
 /** The stored state of one share partition. */
 export interface StoredState {
   readonly key: ShareKey
-  /** The last snapshot, with all later updates applied to it. */
+  /** The most recent snapshot of the share partition's state, with all later updates applied to it. */
   readonly value: ShareSnapshotValue
   /**
    * The highest leader epoch in any record of this share partition. A reset of the offsets sets the leader epoch in
@@ -107,8 +107,8 @@ export class ShareShard implements CoordinatorState<ShareRecord> {
   endTransaction(): void {}
 
   /**
-   * Does nothing after a failed write: the shard's state is rolled back automatically, and no request waits in the
-   * shard.
+   * Called after a failed write. It has nothing to do, because the stored state is rolled back automatically and this
+   * object holds no waiting requests.
    */
   reverted(): void {}
 

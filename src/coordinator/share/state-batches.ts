@@ -2,7 +2,8 @@ import { placeOf, type StateBatch } from '../../../protocol/share/state.ts'
 
 /**
  * Compares two delivery states of the same offset to find the more advanced one, since writes may arrive out of order.
- * A higher delivery count is more advanced. For equal counts, the state with the higher number is more advanced.
+ * The state with the higher delivery count is more advanced. If the counts are equal, the state with the higher numeric
+ * code in `deliveryState` is more advanced.
  */
 const compare = (one: StateBatch, other: StateBatch): number =>
   one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState

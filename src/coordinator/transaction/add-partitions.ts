@@ -19,7 +19,8 @@ export function addPartitions(
   const isOngoing = state === 'Ongoing'
   if (isOngoing && request.partitions.every((partition) => before.has(partition))) return { response: ErrorCode.NONE }
   const partitions = before.with(request.partitions)
-  // The size check leaves room for the larger records that end the transaction, since writing them must not fail.
+  // Compute an upper bound for the size of the transaction's record. The bound also covers the larger records that
+  // later end the transaction, since writing those must not fail.
   const bytes = partitions.encodedBytes + Buffer.byteLength(request.transactionalId) + OTHER_FIELDS_BYTES
   if (bytes > maxRecordBytes) return { response: ErrorCode.UNKNOWN_SERVER_ERROR }
   const next = changed(transaction!, {

@@ -50,7 +50,10 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
    * CompleteAbort record is committed.
    */
   readonly #written = new Set<string>()
-  /** Whether all loaded records are committed. The log of a new leader may end with records that its followers lack. */
+  /**
+   * Whether all records that were read from `__transaction_state` when this node became leader are known to be
+   * committed. The log of a new leader may end with records that its followers lack.
+   */
   #isConfirmed = false
   #isConfirming = false
 
@@ -67,8 +70,9 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * The error code that requests to this shard get. After loading, the shard writes a no-op record to confirm that the
-   * loaded records are committed. The code is NONE while that write is in flight, and after it has succeeded.
+   * The error code that requests for this partition of `__transaction_state` get. After reading the partition's log,
+   * the coordinator writes a no-op record to confirm that the records it has read are committed. The code is NONE while
+   * that write is in flight and after it has succeeded. Otherwise it is COORDINATOR_NOT_AVAILABLE.
    */
   get availability(): ErrorCode {
     return this.#isConfirmed || this.#isConfirming ? ErrorCode.NONE : ErrorCode.COORDINATOR_NOT_AVAILABLE
@@ -201,8 +205,8 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * Writes a no-op record. Once it is committed, all loaded records are committed too, and the coordinator may act on
-   * them.
+   * Writes a no-op record. Once it is committed, all records that were in the log when this node became leader are
+   * committed too, and the coordinator may act on them.
    */
   #confirm(): void {
     if (this.#isConfirmed || this.#isConfirming) return

@@ -16,8 +16,9 @@ interface Fault {
 }
 
 /**
- * The injectable faults for which the page has an on/off switch. A switch is shown as on if the broker lists an
- * injected fault with the same description.
+ * The injectable faults for which the page has an on/off switch. Each entry holds the switch's label, the broker's
+ * description of the fault, and the fault itself. A switch is shown as on if the broker's list of injected faults
+ * contains that description.
  */
 const COMMON_FAULTS = [
   ['Writes fail', 'Produce: NOT_ENOUGH_REPLICAS', { api: 'Produce', error: 'NOT_ENOUGH_REPLICAS' }],

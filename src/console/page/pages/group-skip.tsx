@@ -6,7 +6,8 @@ import { ActionDialog } from '../parts/action.tsx'
 import { Notice, Show, Unchecked } from '../parts/layout.tsx'
 
 /**
- * A dialog that moves a group past its next record in one partition.
+ * A dialog that makes a consumer group skip its next record in one partition, by advancing the group's committed
+ * offset.
  *
  * @param place the partition, such as `orders:0`
  */

@@ -56,8 +56,8 @@ function SubjectList() {
   const contains = useAddress().query.q?.trim()
   const [limit, setLimit] = useState(FIRST_SUBJECTS)
   const loaded = useLoad<Subjects>(withQuery('subjects/latest', { contains, limit }))
-  // Remembers the previously loaded list, which stays on the page while a new list is loading after a change of the
-  // filter or the limit.
+  // Remembers the previously loaded list. When the user changes the filter or asks for more rows, that list stays on
+  // the page until the new list has loaded.
   const last = useRef(loaded)
   if (loaded.data || loaded.error) last.current = loaded
   return (

@@ -35,8 +35,8 @@ export function ConfigTable({ path, action }: { path: string; action?(config: Co
 }
 
 /**
- * Formats a large config value in milliseconds or bytes with a larger, more readable unit. Returns undefined for other
- * values.
+ * Converts a config value that is a large number of milliseconds or bytes to a more readable unit. Returns undefined
+ * for all other values.
  */
 function readable({ name, value }: Config): string | undefined {
   if (value === '9223372036854775807') return 'no limit'

@@ -124,7 +124,8 @@ export function useTabs<const Name extends string>(names: readonly Name[], reset
 }
 
 /**
- * Returns the filter's input field, and a function that tests a text against the filter. The filter is kept in the URL.
+ * Returns an input field in which the user types a filter for a list, and a function that tests a text against that
+ * filter. The filter is kept in the URL.
  */
 export function useFilter(label: string) {
   const { q = '' } = useAddress().query

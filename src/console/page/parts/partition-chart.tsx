@@ -37,8 +37,8 @@ const changesOf = (samples: readonly PartitionSample[], stateOf: (sample: Partit
   samples.filter((sample, index) => index === 0 || stateOf(sample) !== stateOf(samples[index - 1]!))
 
 /**
- * Plots the offsets of one partition during a chaos run. Below the plot, each replica has a bar that shows its state
- * over time.
+ * Plots the offsets of one partition during a chaos run, which is a test that injects faults into a cluster. Below the
+ * plot, each replica has a bar that shows its state over time.
  */
 export function PartitionChart({ run, timeline }: { run: ChaosTimeline; timeline: PartitionTimeline }) {
   const { topic, partition, replicas, samples, lost } = timeline

@@ -16,8 +16,8 @@ const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
 const series = new Map<string, Sample[]>()
 
 /**
- * Merges the history from the brokers (`past`) and the newest value into a plot's samples, and returns the samples.
- * They are kept in the browser, so they survive the failure of a broker.
+ * Merges the history that the brokers report (`past`) and the newest value into a plot's samples, and returns the
+ * samples. The samples are kept in the browser, so they survive the failure of a broker.
  */
 function sampled(
   id: string,

@@ -30,7 +30,10 @@ interface Watched {
 export const WatchContext = createContext<Watched>({ state: {}, findings: {} })
 export const useWatched = (): Watched => useContext(WatchContext)
 
-/** Loads the cluster's state and the findings. When the state changes, all data on the page is reloaded at once. */
+/**
+ * Loads the cluster's state and the problems that have been detected in the cluster. When the state changes, all data
+ * on the page is reloaded at once.
+ */
 export function useWatch(): Watched {
   const state = useLoad<State>('state', { mostMs: MOST_STATE_MS })
   const findings = useLoad<Findings>('findings', { leastMs: LEAST_FINDINGS_MS })

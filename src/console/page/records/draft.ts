@@ -88,7 +88,10 @@ function lineOf({ key, value }: ShownRecord['headers'][number]): string | undefi
   return isPlain ? `${key}=${content.text}` : undefined
 }
 
-/** Returns the draft of a record, updated with the values that the user has entered in the dialog. */
+/**
+ * Returns a copy of `draft` (the content of the dialog that produces a record), updated with the values that the user
+ * has entered.
+ */
 export const filledIn = (draft: Draft, values: Values): Draft => ({
   key: { text: values.key ?? '', format: values.keyFormat! },
   value: { text: values.value ?? '', format: values.valueFormat! },

@@ -24,8 +24,8 @@ import { subjectOf, useSubjects } from './subjects.tsx'
 import { TargetTopic, targetOf, UncommittedNotice, useOrigin } from './target.tsx'
 
 /**
- * The last content of the produce dialog for each topic. It is kept only in memory, and not in the browser's storage,
- * since records may be confidential.
+ * The most recent content of the produce dialog for each topic. It is kept only in memory, and not in the browser's
+ * storage, since records may be confidential.
  */
 const lastDrafts = new Map<string, Draft>()
 

@@ -112,7 +112,8 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
 
 /**
  * Tracks which records the user has selected, and returns them with a table column of checkboxes. A record stays
- * selected when newer records push it out of the live view. The selection is cleared when the search changes.
+ * selected even if newly written records push it out of the displayed list. The selection is cleared when the search
+ * changes.
  */
 function useSelection(records: readonly ShownRecord[], search: string) {
   const [selected, setSelected] = useState<ReadonlyMap<string, ShownRecord>>(new Map())

@@ -67,8 +67,8 @@ export function Replay({ topic, records, label, style = '', onWritten }: ReplayP
 }
 
 function ReplayFields({ topic, records }: Pick<ReplayProps, 'topic' | 'records'>) {
-  // Load the first record in full, since listed records lack their headers. If the record is in a dead-letter topic, a
-  // header may name its original topic.
+  // Load the first of the records to replay in full, since the records in a list lack their headers. If the record is
+  // in a dead-letter topic, a header may name its original topic.
   const [first] = useState(records[0]!)
   const whole = useLoad<ShownRecord>(withQuery(topicPath(topic, '/record'), { place: placeOf(first) }), { once: true })
   const origin = useOrigin(topic, whole.data ?? (whole.error && first))

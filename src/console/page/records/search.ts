@@ -5,7 +5,7 @@ import type { Found, ShownRecord } from '../../answers.ts'
 import { type ApiError, call, topicPath } from '../api.ts'
 
 const PAGE_RECORDS = 50
-/** The live view keeps this many records, and drops older ones. */
+/** The live view, which shows records as they are written, keeps this many records and drops older ones. */
 const LIVE_RECORDS = 200
 const LIVE_POLL_MS = 500
 const RETRY_MS = 1500
@@ -30,7 +30,10 @@ export interface Progress {
   readonly state: 'searching' | 'paused' | 'stopped' | 'done' | 'live' | 'failed'
   readonly searched: number
   readonly remaining: number
-  /** Number of offsets that the live view skipped, because records arrived faster than it can show them. */
+  /**
+   * The live view shows records as they are written. This is the number of offsets that it has skipped because records
+   * arrived faster than it could show them.
+   */
   readonly skipped: number
   readonly problems: readonly string[]
   readonly leftOut: readonly number[]

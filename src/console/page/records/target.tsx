@@ -23,7 +23,10 @@ const DEAD_LETTER_NAME =
   /[._-](?:dl[tq]|dead[._-]?letters?(?:[._-](?:topic|queue))?)$|^(?:dl[tq]|dead-letters?(?:-topic)?)[._-]/i
 
 interface Origin {
-  /** The preselected target topic. It is empty for a record of a dead-letter topic whose original topic is unknown. */
+  /**
+   * The preselected target topic. It is empty if the record is in a dead-letter topic and the record's original topic
+   * is unknown.
+   */
   readonly topic: string
   /** All topics that can be chosen, or undefined if they could not be listed. */
   readonly topics: readonly string[] | undefined

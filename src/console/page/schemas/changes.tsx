@@ -1,4 +1,4 @@
-// The actions that register and delete schemas.
+// The buttons and dialogs with which the user registers and deletes schemas.
 import type { Registered, Subject } from '../../answers.ts'
 import { change, go, link, withQuery } from '../address.ts'
 import { call } from '../api.ts'

@@ -19,8 +19,8 @@ const WINDOW_BYTES = 256 * 1024
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
 /**
- * The number of bytes on each side of a match that are decoded to text. This is more than the excerpt on the page
- * needs.
+ * The number of bytes on each side of a match that are decoded to text. The page shows an excerpt around each match,
+ * and this is more text than such an excerpt needs.
  */
 const CONTEXT_BYTES = 1024
 

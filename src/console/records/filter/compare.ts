@@ -20,8 +20,9 @@ export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|
 export const anyCase = (text: string): RegExp => new RegExp(escaped(text), 'iu')
 
 /**
- * Returns all values that a field path selects in a JSON value. If the path meets an array where it has a field name,
- * the name is looked up in every item. If the path ends at an array, the array's items are returned.
+ * Returns all values that a field path selects in a JSON value. If the next part of the path is a field name but the
+ * current value is an array, the name is looked up in every item of the array. If the path ends at an array, the
+ * array's items are returned.
  */
 export function valuesAt(json: Json | undefined, path: Comparison['path'], depth = 0, values: Json[] = []): Json[] {
   if (json === undefined) return values
@@ -33,7 +34,9 @@ export function valuesAt(json: Json | undefined, path: Comparison['path'], depth
   return values
 }
 
-/** Returns the function that tests one value of a field. */
+/**
+ * Turns a comparison from a filter, such as `cents > 100`, into a function that tests one value of the compared field.
+ */
 export function testOf({ operator, value, isQuoted }: Comparison): (field: Json) => boolean {
   if (operator === 'contains') {
     const pattern = anyCase(value)

@@ -59,7 +59,7 @@ export function textOf({ bytes, decoded }: Content): string {
 }
 
 /**
- * Returns the content as JSON, in which a filter can look up fields.
+ * Returns a record's key, value or header value (its "content") as JSON, in which a filter can look up fields.
  *
  * @param hasFields true if the filter names a field within the content, and false if it compares the whole content as
  *   a text or a number

@@ -12,8 +12,8 @@ const MAX_MARKED = 300
 /** A place in a record where a criterion has matched. */
 export interface Hit extends Omit<Mark, 'pieces'> {
   /**
-   * Finds the position of the match in the displayed text. It is called only for matching records that are candidates
-   * for the search's response.
+   * Finds the position of the match in the displayed text. It is called only for those matching records that the search
+   * may include in its response.
    */
   locate(): Place
 }
@@ -34,8 +34,8 @@ export function marksOf(hits: readonly Hit[]): Mark[] {
     const isSame = (other: Omit<Mark, 'pieces'>) => other.part === part && other.header === header
     if (marks.some(isSame)) continue
     const places = hits.filter(isSame).map((hit) => hit.locate())
-    // Only matches that were located in the same text are combined. A match in the raw bytes comes with just an
-    // excerpt, so its position cannot be compared with the others.
+    // Combine only those matches whose positions refer to the same text. The position of a match that was found in the
+    // raw bytes refers to a short excerpt around that match, so it cannot be compared with other positions.
     marks.push({ part, header, pieces: piecesOf(places.filter(({ text }) => text === places[0]!.text)) })
   }
   return marks

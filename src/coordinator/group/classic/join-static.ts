@@ -41,7 +41,8 @@ export function joinStatic(
         return rebalanceOrComplete(env, group, `${restarted} with other protocols`)
       break
     case 'CompletingRebalance':
-      // Start a new rebalance, because the group leader may already be assigning partitions to the member's former id.
+      // The restarted static member has a new member id, but the group leader may already be assigning partitions to
+      // its former id. So start a new rebalance.
       return prepareRebalance(env, group, `${restarted} while partitions were assigned`)
     case 'PreparingRebalance':
       return completeIfAllJoined(env, group)
@@ -53,7 +54,8 @@ export function joinStatic(
     records: [groupRecord(group)],
     response: undefined,
     settled: (code) => {
-      // Do nothing if the member has left during the write, or if a rebalance has already answered its JoinGroup.
+      // Do nothing if the member has left while the group's record was being written, or if a rebalance has already
+      // answered the member's JoinGroup.
       if (group.members.get(newMemberId) !== member || !member.join) return undefined
       if (code === ErrorCode.NONE) {
         group.answerJoin(member, keepAssignment(group, member, command.canSkipAssignment, formerLeader))

@@ -23,9 +23,10 @@ import { checkSubscription, updateMember } from './subscribe.ts'
 import { maybeAssign } from './target.ts'
 
 /**
- * Serves members of the classic protocol in a consumer group. The coordinator takes the role of the group leader:
- * JoinGroup moves a member towards its target assignment, SyncGroup returns its partitions, and Heartbeat makes it join
- * again for the next step. The member's generation is its member epoch.
+ * Serves the members of a consumer group (KIP-848) that still use the classic protocol. The coordinator takes the role
+ * of the group leader. A JoinGroup moves the member closer to its target assignment, and a SyncGroup returns the
+ * member's partitions. The Heartbeat response tells the member to join again when its assignment can change further.
+ * The member epoch serves as the member's generation id.
  */
 
 const PROTOCOL_TYPE = 'consumer'

@@ -16,7 +16,7 @@ import { awaitRevocation, renewSession } from './sessions.ts'
 
 /** Describes the most recent search for topics that match the regular expressions of a group. */
 interface RegexSearch {
-  /** Number of topics that had been created when the search began. */
+  /** The number of topics that had been created when this search for matching topics began. */
   readonly topicCreations: number
   readonly endedMs: number
   readonly tookMs: number
@@ -31,8 +31,8 @@ export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
   readonly newMember = NEW_MEMBER
   readonly regexes: TimelineMap<string, ResolvedRegex>
   /**
-   * Describes the last search for topics that match the group's regular expressions. This is kept only in memory, so a
-   * new coordinator searches again.
+   * Describes the most recent search for topics that match the group's regular expressions. This information is kept
+   * only in memory, so a new coordinator searches again.
    */
   lastSearch: RegexSearch | undefined
   readonly #timeline: Timeline

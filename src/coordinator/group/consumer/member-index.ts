@@ -3,8 +3,8 @@ import { TopicLists } from '../modern/topic-lists.ts'
 import type { CurrentAssignment, Member, MemberMetadata } from './member.ts'
 
 /**
- * The index counts members in several ways, such as by subscribed regular expression. For each way, this table has a
- * function that returns the keys under which a member is counted.
+ * A MemberIndex counts the members of a group in several ways, such as by subscribed regular expression. For each way,
+ * this table has a function that returns the keys under which a member is counted.
  */
 export const KEYS_OF = {
   regexes: ({ topicRegex }) => (topicRegex === '' ? [] : [topicRegex]),

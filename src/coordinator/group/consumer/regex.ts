@@ -84,7 +84,8 @@ function isDue({ env, group }: GroupChange, regexCount: number): boolean {
   const ageMs = Math.abs(env.nowMs() - last.endedMs)
   if (ageMs < Math.min(last.tookMs * PAUSE_FACTOR, MAX_PAUSE_MS)) return false
   if (regexCount !== group.regexes.size || last.topicCreations !== env.counters.topicCreations) return true
-  // The search is repeated at intervals, since ACLs may have changed which topics the group may see.
+  // Topics are matched against the regular expressions again at regular intervals, since a change of ACLs may have
+  // changed which topics the group may see.
   return ageMs > env.config['group.consumer.regex.refresh.interval.ms']
 }
 
@@ -103,7 +104,8 @@ function* searchTopics(
     if (typeof test !== 'function') continue
     for (const name of directory.names()) {
       yield
-      // Calling `hashOf` here also caches each topic's hash, which spreads the cost of hashing over the whole search.
+      // Calling `hashOf` here also caches the hash of each matching topic's metadata. The hashes are thus computed
+      // gradually while the topics are searched, and not all at once afterwards.
       if (test(name) && mayDescribe(name) && directory.hashOf(name) !== undefined) topics.add(name)
     }
   }

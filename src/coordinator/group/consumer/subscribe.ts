@@ -6,8 +6,8 @@ import { type MemberMetadata, sameMetadata } from './member.ts'
 import { checkRegex } from './regex.ts'
 
 /**
- * This module stores a member's subscription when the member joins or changes it. It serves members of both the classic
- * and the consumer protocol.
+ * This module stores a member's subscription when the member joins its group, and again when the subscription changes.
+ * It serves members of both the classic and the consumer protocol.
  */
 
 /**

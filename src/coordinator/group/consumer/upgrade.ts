@@ -29,7 +29,10 @@ const CUSTOM_ASSIGNOR =
 export const unstoredGroup = (env: GroupEnvironment, groupId: string): ConsumerGroup =>
   new ConsumerGroup(groupId, new Timeline(), env.topics)
 
-/** Returns a change whose first records replace a classic group by a consumer group with the same members. */
+/**
+ * Returns a GroupChange, which collects the records that an operation writes. Its first records replace a classic group
+ * with a consumer group that has the same members.
+ */
 export function upgrade(env: GroupEnvironment, classic: ClassicGroup): GroupChange | Refusal {
   const { groupId, generationId } = classic
   const members = convertMembers(env, classic)

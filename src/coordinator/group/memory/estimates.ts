@@ -18,8 +18,8 @@ const BYTES = {
   /** The memory, in bytes, that a member and its timers use. The member's metadata is not included. */
   member: 1500,
   /**
-   * The memory, in bytes, that one topic and one partition take in a target assignment. Both figures include the copy
-   * in the member's current assignment.
+   * `topic` and `partition` are the bytes of memory that one topic and one partition take in a target assignment. Both
+   * figures include the copy in the member's current assignment.
    */
   topic: 800,
   partition: 128,

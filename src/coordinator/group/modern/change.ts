@@ -41,8 +41,8 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
   #header: T['header']
 
   /**
-   * Starts a change of `group`. The given `records` are written before the records of the change. They create the
-   * group, or delete an earlier group with the same id.
+   * Starts a change of `group`. The argument `records` holds any records that must be written before those of the
+   * change itself, such as records that create the group or delete an earlier group with the same id.
    */
   constructor(env: GroupEnvironment, group: G, records: GroupRecord[] = []) {
     this.env = env

@@ -69,8 +69,9 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   }
 
   /**
-   * Returns the Decision that writes the records of a change. The timers of a removed member are cancelled only when
-   * the removal is committed. The timers of a new member are cancelled if its join is refused.
+   * Turns a change to a group into a Decision, which tells the coordinator to write the change's records. The timers of
+   * a removed member are cancelled only when the removal is committed. The timers of a new member are cancelled if its
+   * join is refused.
    */
   decisionOf(shard: GroupShard, { records, group, members }: ModernChange<T, G>): Decision {
     const { groupId } = group

@@ -48,11 +48,17 @@ export const FIRST_EPOCHS: GroupEpoch & TargetEpoch = {
 
 /** The data types that differ between consumer, share and streams groups. */
 export interface GroupTypes {
-  /** The group epoch and the assignment epoch, which are stored in one record each. */
+  /**
+   * The group-wide state: the group epoch, and the epoch for which the target assignment was computed. Each of the two
+   * is stored in a record of its own.
+   */
   readonly header: GroupEpoch & TargetEpoch
   /** The details that a member reports in its heartbeats about its client and its subscription. */
   readonly metadata: object
-  /** The current assignment of a member. */
+  /**
+   * The current assignment of a member. In every group type it includes the fields of `Progress`, which tell how far
+   * the member has moved towards its target assignment.
+   */
   readonly current: Progress
   /** The target assignment of a member. */
   readonly target: object

@@ -18,8 +18,8 @@ interface Entry {
 export class TopicLists {
   readonly #byKey = new Map<string, Entry>()
   /**
-   * Maps a topic list, by object identity, to its entry. A hit avoids computing the lookup key from the topic names
-   * again.
+   * Caches the Entry of each topic list by the list's object identity. If a list is found here, its lookup key need not
+   * be computed from the topic names again.
    */
   readonly #byIdentity = new WeakMap<TopicList, Entry>()
   /** The total number of topic names in the distinct lists. */

@@ -13,8 +13,8 @@ export interface FetchCommand {
   /** The topics whose offsets are wanted, or null for all topics of the group. */
   readonly topics: readonly WantedTopic[] | null
   /**
-   * If true, the fetch also sees records above the high watermark, and returns UNSTABLE_OFFSET_COMMIT for offsets that
-   * an open transaction may change (KIP-447).
+   * If true, the request also sees the records above the high watermark of `__consumer_offsets`. It then gets
+   * UNSTABLE_OFFSET_COMMIT for offsets that an open transaction may change (KIP-447).
    */
   readonly requireStable: boolean
 }

@@ -66,8 +66,9 @@ export class OffsetStore {
   }
 
   /**
-   * Applies or drops the pending offsets of a transaction. A pending offset is not applied if the partition has a
-   * committed offset that is later in the log.
+   * Applies a transaction's pending offsets if it is committed, and drops them if it is aborted. A pending offset is
+   * not applied if the group has another committed offset for the same partition whose record comes later in
+   * `__consumer_offsets`.
    */
   endTransaction({ producerId }: TransactionalProducer, committed: boolean): void {
     for (const { groupId, offset } of this.pending.take(producerId)) {

@@ -40,7 +40,10 @@ export class AdminRequests {
     return { groups }
   }
 
-  /** Lists the groups of all partitions that this node leads. Fails while one of them is loading. */
+  /**
+   * Lists the groups that are stored in the partitions of `__consumer_offsets` that this node leads. The request fails
+   * while one of those partitions is still being loaded.
+   */
   async listGroups(request: ListGroupsRequest): Promise<typeof ListGroupsResponse.Input> {
     const { runtime } = this.#deps
     // In the states filter of ListGroups, Apache Kafka expects the state NotReady to be spelled not_ready.

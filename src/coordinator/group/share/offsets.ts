@@ -129,7 +129,10 @@ export class ShareOffsetRequests {
     })
   }
 
-  /** Calls `deleteGroup`. If the group is a share group, its state is deleted first. */
+  /**
+   * Calls `deleteGroup`. If the group is a share group, this method first deletes the state that the group has in the
+   * share coordinator.
+   */
   withoutState(groupId: string, deleteGroup: () => Promise<ErrorCode>): Promise<ErrorCode> {
     const { runtime, partitionFor } = this.#deps
     const isShare = runtime.read(

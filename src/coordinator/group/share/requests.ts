@@ -88,8 +88,9 @@ export class ShareRequests {
         ...key,
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
-      // The partitions of a new topic are marked as initialized only if all of them have succeeded. If only some were
-      // marked, the next attempt would treat the others as newly added to the topic, and start them at offset 0.
+      // The partitions of a new topic are marked as initialized only if the share state was created for all of them. If
+      // only some were marked, the next attempt would treat the others as newly added to the topic, and start them at
+      // offset 0.
       await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })
   }

@@ -25,7 +25,8 @@ export class StateChanges {
   readonly #deps: RequestDeps
   readonly #ports: SharePorts
   /**
-   * The queued tasks, by group id. Each task belongs to a request, so the limits on requests bound their number.
+   * For each group id, the queue of tasks that create or delete share state. Each task belongs to a request, so the
+   * broker's limits on requests also bound the number of tasks.
    */
   readonly #tasks = new OrderedTasks<string>()
 

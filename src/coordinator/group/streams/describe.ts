@@ -44,8 +44,8 @@ export function describeStreamsGroup(topics: TopicDirectory, group: StreamsGroup
 }
 
 /**
- * Describes a topology. Until the topology is ready, its internal topics show the partition counts that the client has
- * sent.
+ * Describes a topology. Until all topics that the topology needs exist with suitable partition counts, its internal
+ * topics are shown with the partition counts that the client has sent.
  */
 function describeTopology(topics: TopicDirectory, topology: Topology) {
   const { layout } = topology.configure(topics)

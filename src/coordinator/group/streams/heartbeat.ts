@@ -162,7 +162,8 @@ function updateMember(change: StreamsChange, command: HeartbeatCommand, isSucces
   if (isJoining) change.env.note({ groupId, event: 'join', reason: joined })
   if (sameMetadata(old, metadata)) return undefined
   change.setMetadata(memberId, metadata)
-  // A static member that returns at another address causes no rebalance.
+  // A change to a static member's metadata causes no rebalance unless it affects a field that an assignor may use. A
+  // new client address, for example, causes none.
   if (instanceId !== null && samePlacement(old, metadata)) return undefined
   return isJoining ? joined : `member ${memberId} changed its process, endpoint or tags`
 }

@@ -28,9 +28,12 @@ export interface Status {
 
 /** The tasks and internal topics that a topology needs, given the topics that currently exist in the cluster. */
 export interface Layout {
-  /** Why no tasks can be assigned; undefined if the topology is ready. */
+  /** The reason why no tasks can be assigned, such as a missing topic. It is undefined if tasks can be assigned. */
   readonly status: Status | undefined
-  /** Number of tasks by subtopology id; empty unless the topology is ready. */
+  /**
+   * The number of tasks of each subtopology, by subtopology id. The map is empty if `status` reports that no tasks can
+   * be assigned.
+   */
   readonly taskCounts: ReadonlyMap<string, number>
   /** The internal topics to create, with their partition counts. */
   readonly missingTopics: readonly InternalTopic[]
@@ -92,8 +95,8 @@ export function layOut(parts: readonly Subtopology[], existing: CountOf): Layout
 }
 
 /**
- * Returns the partition counts of the repartition topics. A topic without a fixed count gets the count of the largest
- * input of the subtopologies that write to it.
+ * Returns the partition counts of the repartition topics. If the topology does not fix a topic's count, the topic gets
+ * the highest partition count among the input topics of the subtopologies that write to it.
  */
 function repartitionCounts(subtopologies: readonly Subtopology[], existing: CountOf): Counts | Refusal {
   const read = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)

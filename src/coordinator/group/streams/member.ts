@@ -17,8 +17,8 @@ import {
 } from '../modern/partitions.ts'
 
 /**
- * The roles in which a member can have a task, at most one role for each task. Like Apache Kafka 4.4, this coordinator
- * assigns no warm-up tasks.
+ * The roles in which a member can hold a task. A member holds each of its tasks in only one role. Like Apache Kafka
+ * 4.4, this coordinator assigns no warm-up tasks.
  */
 export const ROLES = ['activeTasks', 'standbyTasks', 'warmupTasks'] as const
 export type Role = (typeof ROLES)[number]

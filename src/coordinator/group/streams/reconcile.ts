@@ -69,7 +69,8 @@ function towardsTarget(change: StreamsChange, member: Member, report: Report): C
       free,
       (role, id, partition) => role !== 'activeTasks' && ROLES.some((former) => owns(had[former], id, partition)),
     )
-    // A second revocation gets a new member epoch, so that its confirmation differs from that of the first revocation.
+    // If a member must give up more tasks right after it has given up others, it gets a new member epoch. The heartbeat
+    // that confirms the second revocation then differs from the heartbeat that confirmed the first.
     const nextEpoch = state === UNREVOKED ? previousEpoch + 1 : previousEpoch
     return { epoch: nextEpoch, previousEpoch, state: UNREVOKED, assigned: mergeTasks(kept, demoted), revoking }
   }

@@ -20,7 +20,7 @@ export interface Candidate {
 export interface TaskRange {
   readonly subtopologyId: string
   readonly count: number
-  /** Whether the tasks have a changelog. Only such tasks get standbys. */
+  /** Whether the tasks of this subtopology have a changelog topic. Only such tasks get standby copies. */
   readonly isStateful: boolean
 }
 

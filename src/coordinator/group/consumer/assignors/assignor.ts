@@ -28,7 +28,7 @@ export function subscribersByTopic(members: readonly Subscriber[]): Map<string, 
   for (const [subscription, topicIds] of [...bySubscription.keys()].entries()) {
     for (const topicId of topicIds) append(subscriptionsByTopic, topicId, subscription)
   }
-  // Topics that have the same subscribers share one list, which saves time and memory.
+  // Topics that have the same subscribers share one array of subscriber indexes, which saves time and memory.
   const membersOf = [...bySubscription.values()]
   const lists = new Map<string, readonly number[]>()
   const subscribers = new Map<string, readonly number[]>()
