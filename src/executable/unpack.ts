@@ -1,4 +1,5 @@
-// Writes the files of the program from the single executable into a directory, and repairs a damaged copy.
+// Extracts the Odradek package that is embedded in the single executable into a directory. If the directory already
+// holds a copy, only its missing or damaged files are written.
 import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { crc32, inflateRawSync } from 'node:zlib'
@@ -7,7 +8,7 @@ import { crc32, inflateRawSync } from 'node:zlib'
 export const INDEX_ASSET = 'index.json'
 
 export interface ProgramFile {
-  /** The path below the program's directory, with forward slashes. */
+  /** The file's path, with forward slashes. It is relative to the directory into which the files are unpacked. */
   readonly path: string
   readonly size: number
   /** The CRC-32 of the uncompressed file. */
@@ -24,8 +25,10 @@ export interface ProgramIndex {
 const CHUNK_BYTES = 128 * 1024
 
 /**
- * Writes each file that is missing or differs from the index. Several processes may do that at once: a file gets its name
- * only when it is complete, and all processes write the same bytes.
+ * Unpacks each embedded file that is missing on disk, or whose size or checksum differs from its entry in the
+ * `ProgramIndex`. Several processes may do that at once, because a file gets its final name only when it is complete,
+ * and all processes write the same bytes.
+ *
  * @param compressed returns the deflated content of a file
  * @throws if the directory cannot be written, or its file system does not allow native code to run
  */

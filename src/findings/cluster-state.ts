@@ -21,8 +21,8 @@ export interface ClusterState extends Report {
   /** The node id of the active controller. It is null if there is no active controller, or if it is unknown. */
   readonly controllerId: number | null
   /**
-   * The ids of the quorum's voters. They can be known even if there is no active controller. The list is empty if they
-   * are unknown.
+   * The ids of the metadata quorum's voters, or an empty list if the voters are unknown. The list can be filled even if
+   * there is no active controller.
    */
   readonly voters: readonly number[]
   /**
@@ -43,8 +43,9 @@ export interface StateOptions {
 }
 
 /**
- * Checks the cluster itself, but not its clients. It sends a few small requests to each broker, and answers within the
- * time limit even if nodes are dead or hang. It throws only if the client knows no broker, and the bootstrap server fails.
+ * Checks the health of a cluster's nodes, quorum, disks and replicas, but not of the applications that use the cluster.
+ * It sends a few small requests to each broker, and returns within the time limit even if nodes are dead or hang. It
+ * throws only if the bootstrap server fails and `client` knows no other broker.
  */
 export async function clusterState(client: Client, options: StateOptions = {}): Promise<ClusterState> {
   const { withinMs = 2000, canAsk = () => true } = options

@@ -29,7 +29,7 @@ export interface ExamineOptions extends Pick<StateOptions, 'canAsk'> {
    * groups even on brokers that keep no history of group progress.
    */
   readonly watchMs?: number | undefined
-  /** The kinds of findings to leave out. */
+  /** The kinds of problems to leave out of the report. */
   readonly ignore?: readonly FindingKind[] | undefined
 }
 

@@ -1,6 +1,6 @@
 // The types in this file are published in the package's type declarations, so the file must not import anything.
 
-/** The kinds of findings, in the order in which the findings of one severity are listed. */
+/** The kinds of problems that the checks can detect. A report lists problems of equal severity in this order. */
 export const FINDING_KINDS = [
   'no-quorum',
   'broker-down',
@@ -39,7 +39,7 @@ export interface Finding {
   readonly severity: 'error' | 'warning'
   /** What is wrong, in one sentence. */
   readonly summary: string
-  /** The observations on which the finding rests, in sentences. */
+  /** Sentences that describe the observations from which the problem was inferred. */
   readonly evidence: readonly string[]
   /** What the user should change. */
   readonly advice: string

@@ -39,7 +39,7 @@ export async function groupsOf(client: Client, coordinator: Connection): Promise
 
 export type GroupOffset = CommittedOffset & { readonly groupId: string }
 
-/** Returns the committed offsets of groups that one broker coordinates. */
+/** Returns the committed offsets of the given groups, which must all have the same coordinator. */
 export async function offsetsOf(
   client: Client,
   coordinator: Connection,

@@ -170,8 +170,8 @@ const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
 /**
- * Returns whether the first and the last DescribeQuorum response suffice to decide, for every node whose state is in
- * doubt, whether it still fetches the metadata log.
+ * Compares two DescribeQuorum responses. Returns true if they show, for every node whose state is in doubt, whether
+ * that node still fetches the metadata log.
  */
 function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
   if (!hasFetchTimes(last)) return true

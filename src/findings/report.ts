@@ -10,7 +10,8 @@ const MAX_OF_A_KIND = 20
 
 export interface Report {
   /**
-   * The findings. Errors come before warnings. Within each severity, the findings about the cluster itself come first.
+   * The detected problems. Errors come before warnings. Within each severity, problems of the cluster come before
+   * problems of its clients.
    */
   readonly findings: readonly Finding[]
   /** Sentences for the user that say which checks could not run, and why. */
@@ -33,7 +34,7 @@ export class Unchecked {
     if (!isNotOffered(why)) this.failures.add(text)
   }
 
-  /** Copies an earlier report's notes about checks that could not run into this collection. */
+  /** Adds the notes from an earlier report that say which checks could not run. */
   include({ unchecked, failures }: Report): void {
     for (const text of unchecked) this.sentences.add(text)
     for (const text of failures) this.failures.add(text)
@@ -67,7 +68,7 @@ function reasonOf(error: Error): string {
     : `The broker answered with ${name}.`
 }
 
-/** Sorts the findings, and limits the number of findings of each kind. */
+/** Builds a report from the detected problems. It sorts them, and limits the number of problems of each kind. */
 export function reportOf(all: readonly Finding[], { sentences, failures }: Unchecked): Report {
   const rank = ({ severity, kind }: Finding) =>
     (severity === 'error' ? 0 : FINDING_KINDS.length) + FINDING_KINDS.indexOf(kind)
@@ -76,7 +77,9 @@ export function reportOf(all: readonly Finding[], { sentences, failures }: Unche
   return { findings, unchecked: [...sentences].sort(), failures: [...failures].sort() }
 }
 
-/** Limits the findings of one kind to MAX_OF_A_KIND. The last finding that is kept says how many were left out. */
+/**
+ * Keeps at most MAX_OF_A_KIND detected problems of one kind. The final entry that is kept says how many were left out.
+ */
 function firstOfKind(findings: Finding[]): Finding[] {
   const first = findings.sort((one, other) => (one.summary < other.summary ? -1 : 1)).slice(0, MAX_OF_A_KIND)
   if (first.length === findings.length) return first

@@ -35,8 +35,8 @@ export interface Span extends LedPartition {
 }
 
 /**
- * A snapshot of a cluster: what any Kafka broker reports through the protocol, and the history that Odradek brokers
- * keep.
+ * A snapshot of a cluster. It holds the state that any Kafka broker reports through the protocol. For Odradek brokers,
+ * it also holds what they have recorded about the recent behavior of clients, groups and partitions.
  */
 export class Survey {
   readonly client: Client
@@ -62,7 +62,9 @@ export class Survey {
   readonly groupHistory = new Map<string, GroupEvidence>()
   /** The topics that a broker has created automatically because a client asked for them. The key is the topic name. */
   readonly autoCreated = new Map<string, Evidence['autoCreated'][number]>()
-  /** The time on the clock of each broker that has sent its history, by broker id. */
+  /**
+   * The current time that each Odradek broker reported along with its observations of clients and groups, by broker id.
+   */
   readonly #clocks = new Map<number, number>()
   readonly #coordinators = new Map<number, { readonly connection: Connection; readonly groupIds: string[] }>()
   #subscriptions: Map<string, { readonly group: Group }[]> | undefined
@@ -150,8 +152,8 @@ export class Survey {
   }
 
   /**
-   * Runs one query against the cluster. If the cluster refuses it or does not answer, adds a note to `unchecked` and
-   * returns undefined.
+   * Runs one query against the cluster. If the cluster refuses the query or does not answer, this method notes for the
+   * user that the check could not run, and returns undefined.
    */
   async attempt<Result>(about: string, step: () => Promise<Result> | Result): Promise<Result | undefined> {
     try {
@@ -212,8 +214,8 @@ export class Survey {
 
   #addHistory(nodeId: number, evidence: Evidence, coordinated: Set<string>): void {
     const { nowMs, clients, groups, partitions, autoCreated, truncations, acksOne } = evidence
-    // An older release of Odradek records less history than the checks need. Treat it like any other Kafka broker,
-    // which records none.
+    // An older release of Odradek records less about its clients than the checks need. Treat such a broker like any
+    // other Kafka broker, which records nothing about them.
     if (autoCreated === undefined) throw new NotOffered(`Broker ${nodeId} runs an older release of Odradek.`)
     for (const created of autoCreated) this.autoCreated.set(created.topic, created)
     for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })

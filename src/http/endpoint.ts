@@ -1,4 +1,5 @@
-// Describes JSON routes. A description gives a route its types, validates its input, and generates its OpenAPI entry.
+// This module lets a server declare its JSON routes. Each declaration determines the route's TypeScript types, the
+// validation of its input, and its entry in the OpenAPI document.
 import { checkedFields, type Fields, type InputOf, typedQuery, wholeNumber } from './fields.ts'
 import type { HttpRequest } from './routes.ts'
 import type { Shape } from './shape.ts'

@@ -40,7 +40,10 @@ export const required = <const Type extends Field['type']>(type: Type, doc: stri
 
 export const optional = <const Type extends Field['type']>(type: Type, doc: string) => ({ type, doc }) as const
 
-/** Validates and returns the given fields. @throws HttpError for a field that is unknown, missing or of another type */
+/**
+ * Validates a request's input against the declared `fields`, and returns the input. Throws an HttpError if a field is
+ * not declared, if a value does not have the declared type, or if a required field is missing.
+ */
 export function checkedFields(fields: Fields, given: Record<string, unknown>): InputOf<Fields> {
   for (const [name, value] of Object.entries(given)) {
     const { type } = fieldOf(fields, name, 'field')

@@ -44,7 +44,10 @@ export class JsonOutline {
   #isInString = false
   #nameStart = 0
   #nameEnd = 0
-  /** The list that is being scanned, with the number of JSON values before the list and before its current item. */
+  /**
+   * The JSON array that is being scanned. The two counters hold how many JSON values precede the array, and how many
+   * precede its current item.
+   */
   #list: (LongList & { readonly valuesBefore: number; valuesBeforeItem: number }) | undefined
 
   static async of(text: Buffer): Promise<JsonOutline> {
@@ -57,8 +60,9 @@ export class JsonOutline {
   }
 
   /**
-   * The most JSON values that must be parsed in one call: either the values in the largest item of a long list, or all
-   * values outside the long lists.
+   * The largest number of JSON values that a single parser call must handle. Long arrays can be split between their
+   * items, so this is the larger of two counts: the values in the largest item of a long array, and all values outside
+   * the long arrays.
    */
   get indivisibleValues(): number {
     return Math.max(this.#mostValuesInItem, this.values - this.#valuesInLongLists)

@@ -13,8 +13,8 @@ export interface HttpRequest {
   /**
    * Reads the body as a JSON object, which is empty if there is no body. It may be called only once for a request.
    *
-   * @param parse is used instead of JSON.parse. A long array is left out of the body that it receives, and is passed to
-   *   it in further calls, as several shorter arrays.
+   * @param parse replaces JSON.parse. If the body contains a long array, `parse` is called several times: once for the
+   *   body with that array emptied, and then once for each slice of the array.
    * @throws HttpError
    */
   json(maxBytes: number, parse?: (text: string) => unknown): Promise<Record<string, unknown>>

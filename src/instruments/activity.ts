@@ -16,8 +16,9 @@ export class ActivityLog {
   readonly #wallMs: () => number
   #events: SeenGroupEvent[] = []
   /**
-   * The transactions and producers that existed at the last reset. The activity lists that a test can query omit them
-   * until they change. A reset does not remove them from the broker, so that their clients can continue.
+   * The keys of the transactions and producers that existed when a test last called `reset()`. The broker keeps them,
+   * so that their clients can continue. But `transactions()` and `producers()` omit each entry until its client becomes
+   * active again.
    */
   #earlier: ReadonlySet<string> = new Set()
 

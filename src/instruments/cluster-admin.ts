@@ -34,8 +34,8 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
 }
 
 /**
- * Creates `_schemas` if the nodes run a schema registry, and registers the schemas that are listed in the start
- * options.
+ * If the nodes run a schema registry, this function creates the registry's topic `_schemas` and registers the given
+ * schemas, which the user passed when starting the cluster.
  */
 export async function prepareRegistry(view: ClusterView, schemas: readonly StartSchema[]): Promise<void> {
   if (view.nodes().every(({ registry }) => registry === undefined)) return

@@ -84,9 +84,9 @@ export class ClusterView {
   }
 
   /**
-   * Returns the current leader of a partition, ignoring a replica that still acts as leader in an old epoch. A newly
-   * elected leader is not returned until it knows its high watermark. The exception is a leader that cannot learn its
-   * high watermark because too few replicas are in sync.
+   * Returns the current leader of a partition, ignoring a replica that still acts as leader in an outdated epoch. A
+   * newly elected leader is normally returned only once it knows its high watermark. If it cannot learn the high
+   * watermark because too few replicas are in sync, it is returned anyway.
    */
   findLeader(topic: string, index: number): Leader | undefined {
     const known = this.findTopic(topic)

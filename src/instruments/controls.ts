@@ -40,7 +40,10 @@ export interface SeenTransaction {
   readonly partitions: readonly string[]
 }
 
-/** Lets a test query which clients are connected, and what clients have done since the start or the last reset. */
+/**
+ * Lets a test query which clients are connected, and what clients have done since the broker started or since `reset()`
+ * was last called.
+ */
 export interface Activity {
   /** Returns the last 100 requests for each combination of client id and API, oldest first. */
   requests<Api extends string = string>(filter?: RequestFilter<Api>): SeenRequest[]
@@ -117,8 +120,8 @@ export interface Message {
 /** A record that was read from a topic. */
 export interface StoredMessage extends Message {
   /**
-   * The exact bytes as Buffers, and all headers in their order. The property is not enumerable, so comparisons ignore
-   * it.
+   * The record's key, value and headers as undecoded Buffers. The headers are in their original order. This property is
+   * not enumerable, so equality assertions ignore it.
    */
   readonly bytes: {
     readonly key: Uint8Array | null
@@ -241,8 +244,8 @@ export interface TestControls {
   /** Moves the leadership of a partition to the node `nodeId`, which must have a replica of the partition. */
   moveLeader(topic: string, partition: number, nodeId: number): Promise<void>
   /**
-   * Deletes topics, schemas, groups, open transactions and faults. Then it recreates the schemas, topics and initial
-   * records that the start options give, and sets the clock back to the real time.
+   * Deletes topics, schemas, groups, open transactions and injected faults. Then it recreates the schemas, topics and
+   * initial records that were passed as options at startup, and sets the broker's clock back to the real time.
    */
   reset(): Promise<void>
   /**

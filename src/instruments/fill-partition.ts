@@ -26,9 +26,9 @@ export interface StoredBatches {
 }
 
 /**
- * Appends stored batches to a new partition at their original offsets. Snapshots and dumps are both restored in this
- * way. The partition's leader must run in this process, and the followers fetch from it as usual. Resolves when all
- * in-sync replicas have the batches.
+ * Appends saved record batches to a new partition at their original offsets. The batches come from a test's in-memory
+ * snapshot or from files written by `odradek dump`. The partition's leader must run in this process, and the followers
+ * fetch from it as usual. Resolves when all in-sync replicas have the batches.
  *
  * @throws FillError, WaitTimeout
  */

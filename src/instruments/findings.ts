@@ -71,8 +71,8 @@ function notChecked(evidence: readonly string[]): Finding {
 }
 
 /**
- * Wraps an in-process transport so that DescribeQuorum goes directly to the active controller. A broker forwards only
- * requests that arrive over the network.
+ * Wraps an in-process transport so that DescribeQuorum goes directly to the active controller. A broker would not pass
+ * this request on to the controller, because it does that only for requests that arrive over the network.
  */
 function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boolean): Transport {
   const send: Transport['send'] = async (key, body, options) => {

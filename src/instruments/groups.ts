@@ -11,9 +11,9 @@ import { connectionTo } from './local-connection.ts'
 
 const RESET = 'the broker was reset'
 /**
- * The errors of DeleteGroups that a reset ignores. GROUP_ID_NOT_FOUND occurs because a group without offsets disappears
- * when its last member is removed. NON_EMPTY_GROUP occurs if a running client rejoins before its group is deleted. Such
- * a group still loses its offsets when the topics are deleted.
+ * The DeleteGroups errors that are ignored when a test calls `reset()` to empty the broker. GROUP_ID_NOT_FOUND occurs
+ * because a group without offsets disappears when its last member is removed. NON_EMPTY_GROUP occurs if a running
+ * client rejoins before its group is deleted. Such a group still loses its offsets when the topics are deleted.
  */
 const HARMLESS: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.NON_EMPTY_GROUP]
 

@@ -22,7 +22,10 @@ const FAILURES = {
 export const openApi = (version: string): object =>
   openApiOf({ title: 'Odradek in tests', version, endpoints: ALL_ROUTES, failures: FAILURES, schemas: SCHEMAS })
 
-/** Returns the HTTP routes of the test controls. Unless `token` is null, each request must carry it. */
+/**
+ * Returns the HTTP routes through which a test controls the broker. Unless `token` is null, each request must carry it
+ * as a bearer token.
+ */
 export function controlsTable(controlled: Controlled, token: string | null): RouteTable {
   const access =
     token === null

@@ -13,14 +13,17 @@ import type { RecordFields, RecordToProduce, RunningNode, TestControls } from '.
 import { ref } from './http-schemas.ts'
 import { DEFAULT_TIMEOUT_MS } from './waits.ts'
 
-/** The broker or cluster that the HTTP routes of the test controls act on. */
+/** The broker or cluster that a test controls through the HTTP routes in this file. */
 export interface Controlled {
   readonly controls: TestControls
   /** Returns the nodes of a cluster in this process. */
   readonly members: (() => readonly RunningNode[]) | undefined
-  /** Returns the timeline of the current or the last chaos run. Only the web console has a route that serves it. */
+  /**
+   * Returns the timeline of the most recent chaos run (a test that injects failures), which may still be in progress.
+   * Only the web console has a route that serves the timeline.
+   */
   readonly timeline?: () => ChaosTimeline | undefined
-  /** The chaos controls of a cluster in this process. */
+  /** The methods that control failure injection in a cluster that runs in this process. */
   readonly chaos?: HttpChaos | undefined
 }
 
@@ -367,8 +370,8 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
 ]
 
 /**
- * All HTTP routes of the test controls. They are the routes that `odradek control` calls, the route that writes records
- * (like `odradek produce`), and the routes that inject failures (like `odradek chaos`).
+ * All HTTP routes through which a test controls the broker. They are the routes that `odradek control` calls, the route
+ * that writes records (like `odradek produce`), and the routes that inject failures (like `odradek chaos`).
  */
 export const ALL_ROUTES: readonly ControlEndpoint[] = [
   ...ROUTES,

@@ -1,4 +1,4 @@
-// The JSON Schemas of the requests and responses of the test controls.
+// The JSON Schemas of the HTTP requests and responses through which a test controls the broker.
 import { FINDING_KINDS } from '../findings/finding.ts'
 import { schemaRef } from '../http/openapi.ts'
 import {

@@ -7,20 +7,21 @@ import { writeSeeds } from './seeds.ts'
 import { Waits } from './waits.ts'
 
 /**
- * The topics, schemas and dump that the user passed in the start options. A cluster is filled with them at startup and
- * after each reset.
+ * The data that the user has configured for a new cluster: topics, schemas, and the files written by `odradek dump`.
+ * The cluster is filled with this data at startup, and whenever a test calls `reset()`.
  */
 export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'dump'> {
   /**
-   * The data directory in which the load of the dump is recorded, so that a restart does not load it again. It is
-   * undefined during a reset, which always loads the dump.
+   * The broker's data directory. A marker file there records that the files from `odradek dump` have been imported, so
+   * that a restart does not import them again. It is undefined during `reset()`, which always imports them.
    */
   readonly dataDir?: string | undefined
 }
 
 /**
- * Loads the dump, registers the schemas, and writes the topics' initial records (seeds). The dump comes first, since
- * its offsets and schema ids are fixed. The topics that the start options name must exist already.
+ * Fills a cluster with its initial data. It imports the files written by `odradek dump`, registers the configured
+ * schemas, and writes each topic's initial records. The import comes first, since it must preserve the original offsets
+ * and schema ids. The topics in `data.topics` must exist already.
  *
  * @throws ConfigError
  */
@@ -40,8 +41,8 @@ export const startView = ({ timers }: System, nodes: ClusterView['nodes']): Clus
  * node must be the leader of every partition that receives records.
  */
 export function withInitialData(setup: NodeSetup, system: System, logger: Logger): NodeSetup {
-  // If there is a dump, register the schemas of the start options only after it is loaded. The node would register them
-  // earlier, and could use up schema ids that the dump needs.
+  // If files from `odradek dump` are to be imported, register the configured schemas only after the import. By default
+  // the node would register them earlier, and they could take schema ids that the imported schemas need.
   const [ofNode, afterDump] = setup.dump === undefined ? [setup.schemas, undefined] : [undefined, setup.schemas]
   const data = { ...setup, schemas: afterDump, dataDir: setup.dataDirs[0] }
   return {

@@ -9,8 +9,8 @@ import { Instruments } from './instruments.ts'
 export interface InstrumentedNodeOptions {
   readonly logger: Logger
   /**
-   * Receives the warnings about unused faults, pending waits and initial records that retention will delete. The
-   * default is `logger`.
+   * The logger for warnings to the author of a test. They report injected faults that matched no request, calls such as
+   * `waitForMessages` that are still pending, and initial records that retention will delete. The default is `logger`.
    */
   readonly warnings?: Logger
   onFatal(error: Error): void
@@ -23,7 +23,7 @@ export interface InstrumentedNode {
   stop(): Promise<void>
 }
 
-/** Creates a node together with the test controls for this node alone. */
+/** Creates a single node, together with the API through which a test controls that node. */
 export function instrumentedNode(
   system: System,
   setup: NodeSetup,

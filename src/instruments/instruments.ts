@@ -28,7 +28,10 @@ export interface InstrumentsOptions {
    * pending.
    */
   readonly logger: Logger
-  /** Returns the topics, the schemas and the dump that are listed in the start options. A reset restores this data. */
+  /**
+   * Returns the data that the cluster was started with: topics, schemas, and the files written by `odradek dump`. A
+   * test's call to `reset()` restores this data.
+   */
   initialData(): InitialData
   /** Returns the running nodes. */
   nodes(): readonly NodeComponents[]
@@ -44,7 +47,10 @@ export interface InstrumentsOptions {
 /** The clock and timers of a node. In a cluster, `alive` becomes false when the node has stopped or been killed. */
 type NodeTime = Pick<System, 'clock' | 'timers'> & { readonly alive?: boolean }
 
-/** The test controls of a broker or a cluster, and the hooks that connect its nodes to them. */
+/**
+ * Provides `TestControls`, the API through which a test controls a broker or a cluster. It also provides the hooks that
+ * connect each node to that API.
+ */
 export class Instruments {
   readonly controls: TestControls
   readonly observed: ObservedCluster
@@ -158,7 +164,7 @@ export class Instruments {
     this.#activity.clear()
   }
 
-  /** Runs resets, snapshots and restores one after the other. */
+  /** Queues the calls to `reset`, `snapshot` and `restore`, so that only one of them runs at a time. */
   #inTurn(change: () => Promise<void>): Promise<void> {
     return this.#changes.run('all', change)
   }

@@ -16,8 +16,8 @@ export async function committedMessages(partitions: readonly Partition[]): Promi
 }
 
 /**
- * Returns a partition's records, each with its rank for merging: the largest timestamp in the partition up to that
- * record.
+ * Returns a partition's records, each with a `rank` by which the records of several partitions are sorted into one
+ * list. A record's rank is the largest timestamp in its partition up to and including that record.
  */
 async function rankedMessages(partition: Partition) {
   const ranked: { readonly rank: number; readonly message: StoredMessage }[] = []

@@ -14,16 +14,20 @@ export interface Recording {
 }
 
 /**
- * The interface through which a chaos run observes the nodes of this process. It stays valid when nodes are restarted.
+ * The interface through which a chaos run (a test that injects failures) observes the nodes of this process. It stays
+ * valid when nodes are restarted.
  */
 export interface ObservedCluster {
   readonly view: ClusterView
   readonly system: System
   readonly requests: RequestLog
   /**
-   * The recorder of the current chaos run, if there is one. It is notified whenever a partition leader appends records.
+   * The recorder that is notified whenever a partition leader appends records. It is set only during a chaos run (a
+   * test that injects failures).
    */
   recording: Recording | undefined
-  /** Returns the timeline of the current or the last chaos run, which the web console shows. */
+  /**
+   * Returns the timeline of the most recent chaos run (a test that injects failures), for display in the web console.
+   */
   timeline?: () => ChaosTimeline | undefined
 }

@@ -54,8 +54,8 @@ export async function produce(
   brokerMs: number,
 ): Promise<ProducedRecord[]> {
   const records = [...listOfRecords(given, 'produce')]
-  // Convert the first group of records to bytes before this function returns. For a short list that covers all records,
-  // so the caller may reuse its objects at once.
+  // Convert the records at the start of the list to bytes before this function returns. A short list is converted
+  // completely in this way, so the caller may reuse its record objects at once.
   const [first = []] = inSteps(checkedRecords(records, 'produce'))
   const steps = function* () {
     yield first

@@ -4,8 +4,8 @@ import type { BrokerPart } from '../node/broker/broker-part.ts'
 import { type ClusterView, expectNone } from './cluster-view.ts'
 import type { CommittedOffset } from './controls.ts'
 
-// This module implements the test controls for share groups (KIP-932), which store delivery state instead of committed
-// offsets.
+// This module lets a test inspect, save and restore share groups (KIP-932), which store delivery state instead of
+// committed offsets.
 
 /** The stored state of a share group in one partition. */
 export interface ShareProgress extends Progress {

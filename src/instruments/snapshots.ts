@@ -31,8 +31,8 @@ interface Snapshot {
   readonly groups: ReadonlyMap<string, readonly CommittedOffset[]>
   readonly shareGroups: ReadonlyMap<string, readonly ShareProgress[]>
   /**
-   * How far the test clock had been set forward when the snapshot was taken. A restore sets the clock to the same
-   * shift, so that the records keep their age.
+   * How far the test had advanced the broker's clock when the snapshot was taken. Restoring the snapshot puts the clock
+   * equally far ahead of real time, so that the records keep their age.
    */
   readonly steps: ClockShift['steps']
 }
@@ -117,7 +117,7 @@ export class Snapshots {
   }
 
   async #fill(topic: string, { index, logStartOffset, batches }: StoredPartition): Promise<void> {
-    // The log gets copies, since the snapshot may be restored again.
+    // Copy the batches, because the log takes ownership of their buffers, and the snapshot may be restored again.
     const chunks = [batches.map((bytes) => BatchView.at(Buffer.from(bytes)))]
     await fillPartition(this.#view, { topic, partition: index, startOffset: logStartOffset, chunks })
   }

@@ -22,8 +22,8 @@ const REPORT_AFTER_MS = 4000
 const LOOK_AGAIN_MS = 5
 
 /**
- * A callback for the message of an unfinished wait. It describes the current state, and may add the reason why the
- * awaited state was not reached.
+ * A callback that supplies the text for a warning or an error when a call such as `waitForMessages` is still waiting.
+ * It describes the current state, and may add the reason why the awaited state was not reached.
  */
 type Progress = () => string | readonly [state: string, cause: string | undefined]
 
@@ -113,7 +113,7 @@ export class Waits {
     for (const wait of this.#pending) wait.report()
   }
 
-  /** Rejects all pending waits. */
+  /** Rejects all pending calls that wait for a condition, such as `waitForMessages`. */
   abort(): void {
     for (const wait of this.#pending) wait.abort()
   }

@@ -2,7 +2,10 @@ import type { ChaosControls, ChaosOptions, ChaosReport } from '../chaos/controls
 import type { ChaosTarget } from '../chaos/disrupted-cluster.ts'
 import type { ChaosRun, RunHooks } from '../chaos/run.ts'
 
-/** How long `verdict` waits for the first traffic of an application that has sent nothing yet. */
+/**
+ * If the application under test has sent nothing yet, `verdict()` waits this long for its first traffic before it
+ * evaluates how the application coped with the injected failures.
+ */
 const FIRST_TRAFFIC_MS = 10_000
 
 /**
@@ -47,8 +50,8 @@ export class ClusterChaos {
   }
 
   /**
-   * Cancels the chaos run, waits until its current injected failure has ended and all nodes run again, and then
-   * discards the run.
+   * Cancels the current chaos run (a test that injects failures). Waits until the failure in progress has ended and all
+   * nodes are up again, and then discards the run.
    */
   async reset(): Promise<void> {
     const run = await this.#run?.catch(() => undefined)
@@ -57,7 +60,7 @@ export class ClusterChaos {
     await this.close()
   }
 
-  /** Ends the current chaos run immediately. Call this method before the nodes stop. */
+  /** Ends the current chaos run (a test that injects failures) immediately. Call this method before the nodes stop. */
   async close(): Promise<void> {
     const run = this.#run
     this.#run = undefined

@@ -52,8 +52,8 @@ export class ClusterMember {
   #lastImage: Image | undefined
   #stopping: Promise<unknown> | undefined
   /**
-   * The node's admin HTTP server. If the test controls are enabled, it keeps running while the node is down, so that a
-   * test can start the node again over HTTP.
+   * The node's admin HTTP server. If it serves the API through which tests control the cluster, it keeps running while
+   * the node is down, so that a test can start the node again over HTTP.
    */
   #admin: OpenAdmin | undefined
   #status: AdminOptions['status'] = () => 'stopping'
@@ -143,7 +143,7 @@ export class ClusterMember {
     return this.#admin && Object.assign(Object.create(this.#admin), { close: async () => {} })
   }
 
-  /** Closes the HTTP server of the test controls, which `stop` and `kill` leave running. */
+  /** Closes the admin HTTP server. `stop` and `kill` leave that server running if tests use it to control the node. */
   async closeAdmin(): Promise<void> {
     const admin = this.#admin
     this.#admin = undefined

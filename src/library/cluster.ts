@@ -57,7 +57,7 @@ export interface ClusterSetup {
   readonly racks?: readonly string[]
   /** The schemas to register when the cluster starts. */
   readonly schemas?: readonly StartSchema[] | undefined
-  /** The dump to load when the cluster starts. */
+  /** The data, exported by `odradek dump`, that the cluster imports when it starts. */
   readonly dump?: InitialData['dump']
   /** Settings for all nodes. */
   readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'validateToken' | 'scramUsers'>
@@ -65,8 +65,8 @@ export interface ClusterSetup {
   /** The most bytes of recent batches that each node keeps in memory. The default is MAX_TAIL_BYTES. */
   readonly maxTailBytes?: number | undefined
   /**
-   * The logger for warnings from the test controls. Passing it also enables the test controls, even if
-   * `odradek.controls.enable` is not set.
+   * The logger for warnings from `TestControls`, the API through which a test controls the cluster. Passing a logger
+   * also enables that API, even if `odradek.controls.enable` is not set.
    */
   readonly controlsLogger?: Logger
 }
@@ -128,13 +128,14 @@ export class Cluster {
     })
   }
 
-  /** The test controls that act on the whole cluster, or undefined if they are not enabled. */
+  /** The API through which a test controls the whole cluster, or undefined if that API is not enabled. */
   get controls(): TestControls | undefined {
     return this.#instruments?.controls
   }
 
   /**
-   * The interface through which a chaos run observes the nodes. It is undefined unless the test controls are enabled.
+   * The interface through which a chaos run (a test that injects failures) observes the nodes. It is undefined unless
+   * the `TestControls` API is enabled.
    */
   get observed(): ObservedCluster | undefined {
     return this.#instruments?.observed

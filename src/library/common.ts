@@ -37,9 +37,10 @@ export interface CommonOptions {
    */
   asVersion?: string
   /**
-   * Serves the test controls over HTTP on this loopback port, so that other processes can use them. The value 0 chooses
-   * a free port. In a cluster this is the port of node 1, the other nodes use the following ports, and the controls
-   * keep working while nodes are down. By default the controls are not served over HTTP.
+   * Serves the `TestControls` API (fault injection, reset and so on) over HTTP on this loopback port, so that other
+   * processes can use it. The value 0 chooses a free port. In a cluster this is the port of node 1, and the other nodes
+   * use the following ports. A node's port stays open while the node is down. By default the API is not served over
+   * HTTP.
    */
   controls?: number
   /**
@@ -83,7 +84,10 @@ export interface Running extends TestControls, AsyncDisposable {
   /** The bootstrap setting for clients: `host:port` of the first listener of each node, separated by commas. */
   readonly bootstrapServers: string
   readonly clusterId: string
-  /** The address of the HTTP controls, such as `http://127.0.0.1:9404`; undefined without the option `controls`. */
+  /**
+   * The URL at which the `TestControls` API is served, such as `http://127.0.0.1:9404`. It is undefined if the
+   * `controls` option is not set.
+   */
   readonly controlsUrl: string | undefined
   /** The address of the schema registry (in a cluster, on node 1); undefined without the option `schemaRegistry`. */
   readonly schemaRegistryUrl: string | undefined

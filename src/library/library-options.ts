@@ -15,8 +15,9 @@ const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
 
 /**
  * Validates the options common to `startBroker` and `startCluster`, and converts them to broker configs, which have the
- * same precedence as command-line flags. Also returns the schemas to register, the verified dump and the log level.
- * Throws a ConfigError for an invalid option.
+ * same precedence as command-line flags. Also returns the schemas to register and the log level. If the `load` option
+ * names a directory written by `odradek dump`, that directory is opened, verified and returned as `dump`. Throws a
+ * ConfigError for an invalid option.
  *
  * @throws ConfigError
  */

@@ -31,7 +31,10 @@ type Sources = Pick<StartOptions, 'flags' | 'environment' | 'file' | 'host'>
 type Texts = Record<string, string>
 
 export interface LocalSecurity {
-  /** These start options replace the caller's options of the same names. */
+  /**
+   * The options with which the broker must be started to enable TLS or SASL. They replace the caller's options of the
+   * same names.
+   */
   readonly start: Required<Pick<StartOptions, 'flags'>> & Pick<StartOptions, 'validateToken' | 'scramUsers'>
   /** The value that clients must use for `security.protocol`. */
   readonly protocol: string

@@ -22,8 +22,9 @@ export interface ProducerChecks {
   /** For a transaction marker: its transaction version (KIP-1228). Default: 0. */
   transactionVersion?: number | undefined
   /**
-   * The result of `startVerification`. A batch that begins a transaction is accepted only if it comes with such a
-   * result. Null means that no verification was started, and undefined disables the check.
+   * The token from `startVerification`, which is called before the broker asks the transaction coordinator whether this
+   * partition is part of the transaction. A batch that begins a transaction is accepted only with this token. Null
+   * means that no verification was started, and undefined disables the check.
    */
   verification?: Verification | null | undefined
 }

@@ -179,8 +179,8 @@ const BATCH_WINDOW_BYTES = 1024 * 1024
 
 /**
  * Calls `visit` with each whole batch in [position, end). Batches that come from the same read share a buffer. The
- * iteration stops after the last whole batch, at bytes that are not a batch, or when `visit` returns false. In the last
- * case, the batch just visited counts as unread.
+ * iteration stops when no whole batch is left, or at bytes that are not a batch. It also stops when `visit` returns
+ * false, and the batch just visited then counts as unread.
  *
  * @returns the position where it stopped
  */

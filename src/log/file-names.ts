@@ -51,7 +51,10 @@ export function partitionDirName({ topic, partition }: TopicPartition): string {
 export const futureDirName = (of: TopicPartition, hex: string): string =>
   `${partitionDirName(of)}.${hex}${FUTURE_SUFFIX}`
 
-/** Returns false if the topic name is so long that the name of the future directory would exceed the limit. */
+/**
+ * Returns whether a replica can be moved to another log directory. The result is false if the topic name is so long
+ * that the temporary `-future` directory would exceed the length limit for file names.
+ */
 export const canMove = (of: TopicPartition): boolean => futureDirName(of, NO_HEX).length <= MAX_NAME_LENGTH
 
 export const isFutureDir = (dir: string): boolean => dir.endsWith(FUTURE_SUFFIX)

@@ -65,9 +65,9 @@ export class Flusher {
   }
 
   /**
-   * Schedules a flush of the segment indexes that recovery has rebuilt. The next start may trust these indexes without
-   * rebuilding them, so they must reach the disk. The flush of closed segments starts at once in the background,
-   * because compaction cannot process a segment until it is flushed.
+   * Schedules a flush of the segment indexes that recovery has rebuilt. They must reach the disk, because the broker
+   * may trust them after its next restart. If any of the segments are closed, the flush starts at once in the
+   * background, because compaction cannot process a segment until it is flushed.
    */
   recovered(segments: readonly Segment[]): void {
     if (segments.length === 0) return

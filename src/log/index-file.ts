@@ -48,7 +48,9 @@ export abstract class IndexFile implements Releasable {
    */
   protected abstract isEntry(entry: number): boolean
 
-  /** Number of entries. The first call reads the file. */
+  /**
+   * The number of entries in the index. If the entries are not in memory, this getter first reads them from the file.
+   */
   get count(): number {
     return this.#count ?? this.#load()
   }
@@ -119,7 +121,10 @@ export abstract class IndexFile implements Releasable {
     this.#stored()
   }
 
-  /** Removes the file, so that the next start rebuilds it from the segment. The entries stay in memory. */
+  /**
+   * Removes the index file, so that the broker rebuilds it from the segment when it restarts. The entries stay in
+   * memory.
+   */
   discard(): void {
     this.#changed()
     this.disk.remove(this.path)

@@ -164,13 +164,14 @@ class Loader {
     for (const name of names) if (name.endsWith(DELETED_SUFFIX)) this.#remove(name)
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX))
     const firstCleaned = Math.min(...cleaned.map((name) => offsetOfFile(name) ?? 0))
-    // Sort the .log.swap files first, so that they are renamed before their indexes. After a crash, a start that finds
-    // a .log.swap file assumes that every index without the .swap suffix is outdated, and removes it.
+    // Put the .log.swap files first, so that they are renamed before their indexes. If the broker restarts after a
+    // crash and finds a .log.swap file, it assumes that each index of that segment without the .swap suffix is
+    // outdated, and removes it.
     const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX))
     swaps.sort((one, other) => Number(isSwapLog(other)) - Number(isSwapLog(one)))
     for (const name of swaps) if ((offsetOfFile(name) ?? 0) >= firstCleaned) this.#remove(name)
-    // The .cleaned files are removed last, since only they tell the next start that the set of .swap files is
-    // incomplete.
+    // Remove the .cleaned files last. If the broker crashes during this cleanup, they are the only sign that the set of
+    // .swap files is incomplete.
     for (const name of cleaned) this.#remove(name)
     const complete = swaps.filter((name) => this.#names.has(name))
     if (!this.#removeReplaced(complete)) return
@@ -183,9 +184,8 @@ class Loader {
   }
 
   /**
-   * Removes the segments that the .swap files replace: from the base offset of the first .swap file to the end of the
-   * last. If a .swap file is damaged and the old segments still exist, removes the .swap files instead and returns
-   * false.
+   * Removes the old segments in the offset range that the .swap files cover. If a .swap file is damaged and the old
+   * segments still exist, this method removes the .swap files instead and returns false.
    */
   #removeReplaced(swaps: readonly string[]): boolean {
     let [first, end] = [Number.POSITIVE_INFINITY, 0]
@@ -204,8 +204,8 @@ class Loader {
       this.#environment.logger.warn('a compacted segment is damaged; keeping the segments that it was to replace', {
         file: fileIn(this.#dir, damaged),
       })
-      // Remove the .log.swap files last. If a crash left only index .swap files, the next start would put those indexes
-      // in place.
+      // Remove the .log.swap files last. If a crash left only the .swap files of indexes, the restarted broker would
+      // use them as the indexes of the old segments.
       for (const name of swaps.toReversed()) this.#remove(name)
       return false
     }
@@ -267,8 +267,9 @@ class Loader {
     const gaps = new SegmentGaps(disk, this.#dir)
     const hasList = this.#names.has(SEGMENT_GAP_FILE)
     if (hasList) gaps.load()
-    // A clean shutdown leaves a segment-gap-checkpoint for every compacted log. If that file is missing, Apache Kafka
-    // or an earlier release has compacted this log, and the gaps in the compacted range are not lost records.
+    // A clean shutdown leaves a segment-gap-checkpoint file for every compacted log. If that file is missing, this log
+    // was compacted by Apache Kafka or by an earlier release of Odradek, so the offset gaps in the compacted range do
+    // not indicate lost records.
     const trustedTo = this.#options.clean && !hasList ? this.#options.compactedTo : 0
     gaps.truncateEnd(endOffset)
     for (const segment of this.#segments.from(logStartOffset).slice(0, -1)) {
@@ -371,7 +372,10 @@ class Loader {
     this.#takeSnapshot()
   }
 
-  /** Writes a producer snapshot. On a full disk it is skipped, and the next start reads more of the log instead. */
+  /**
+   * Writes a producer snapshot. On a full disk the snapshot is skipped, so the broker has to read more of the log when
+   * it next starts.
+   */
   #takeSnapshot(): void {
     try {
       this.#producers.takeSnapshot()
@@ -388,8 +392,8 @@ class Loader {
   *#recoverAlone(segment: Segment): FilesReading<void> {
     const { logger } = this.#environment
     logger.warn('rebuilding the indexes of a segment', { file: segment.path })
-    // Delete the offset index file first. If the process dies before all indexes are written, the next start notices
-    // the missing file and repeats the rebuild.
+    // Delete the offset index file first. If the process dies before all indexes are written, the restarted broker
+    // notices the missing file and repeats the rebuild.
     segment.offsetIndex.discard()
     const producers = new ProducerState({ snapshots: this.#snapshots, logger, expirationMs: Number.POSITIVE_INFINITY })
     yield* this.#replayInto(producers, this.#options.logStartOffset, segment.baseOffset)

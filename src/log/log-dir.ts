@@ -50,9 +50,12 @@ export class LogDir {
   readonly #waiting = new Map<Checkpoint, Promise<void>>()
   #isReleased = false
   meta: MetaProperties | undefined
-  /** True if the last run shut down cleanly. */
+  /** True if the broker process that previously used this directory shut down cleanly. */
   readonly clean: boolean
-  /** The broker epoch of the previous run. It is known only if the broker shut down cleanly and recorded its epoch. */
+  /**
+   * The epoch that the broker had before this restart. It is known only if the broker shut down cleanly and recorded
+   * its epoch.
+   */
   readonly lastBrokerEpoch: bigint | undefined
   /** Set when the disk fails; nothing is read or written here afterwards (KIP-112). */
   failure: DiskError | undefined
@@ -128,9 +131,9 @@ export class LogDir {
   }
 
   /**
-   * Removes the clean shutdown marker, and resolves when the removal is durable. If a power failure restored the
-   * marker, the next start would trust records that were never flushed. Call this only after all checks that could
-   * abort startup have passed.
+   * Removes the clean shutdown marker, and resolves when the removal is durable. If the marker reappeared after a power
+   * failure, the restarted broker would trust records that were never flushed. Call this only after all checks that
+   * could abort startup have passed.
    */
   async removeCleanShutdownMarker(): Promise<void> {
     this.#disk.remove(fileIn(this.path, CLEAN_SHUTDOWN_FILE))

@@ -123,8 +123,8 @@ export class LogDirs {
   }
 
   /**
-   * The broker epoch of the previous run. It is known only if a clean shutdown stored the same epoch in all log
-   * directories.
+   * The epoch that the broker had before this restart. It is known only if a clean shutdown stored the same epoch in
+   * all log directories.
    */
   get lastBrokerEpoch(): bigint | undefined {
     const epochs = new Set(this.#dirs.map((dir) => dir.lastBrokerEpoch))

@@ -167,9 +167,9 @@ export class LogManager {
   }
 
   /**
-   * The broker epoch of the previous run. It is undefined unless a clean shutdown stored the same epoch in all log
-   * directories and no log has lost records since. If it is undefined, the controller drops this broker from the
-   * eligible leader replicas (KIP-966).
+   * The epoch that the broker had before this restart. It is known only if a clean shutdown stored the same epoch in
+   * all log directories, and no log has lost records since. If it is undefined, the controller drops this broker from
+   * the eligible leader replicas (KIP-966).
    */
   get lastBrokerEpoch(): bigint | undefined {
     return this.#hasLostRecords ? undefined : this.#dirs.lastBrokerEpoch
@@ -579,8 +579,8 @@ export class LogManager {
    * @param brokerEpoch the broker epoch to store in the marker, or -1 if the broker has no epoch
    */
   async shutdown(brokerEpoch = -1n): Promise<void> {
-    // Wait until the directories of deleted logs are renamed. Otherwise the next start would mistake them for stray
-    // logs, and would keep them.
+    // Wait until the directories of deleted logs are renamed. Otherwise the restarted broker would mistake them for
+    // stray logs, and would keep them.
     if (this.renaming !== undefined) await this.renaming
     if (this.#tasks.isStopped) return
     this.#tasks.stop()

@@ -35,10 +35,7 @@ export interface FetchSlice<Piece = Buffer> {
   bytes: number
   /** True if not even the first batch fits into the result completely. Clients cannot use such a response. */
   firstBatchIncomplete: boolean
-  /**
-   * The base offset of the segment that was read. DelayedFetch compares this offset and `position` with the end of the
-   * log.
-   */
+  /** The base offset of the segment that was read. */
   segmentBaseOffset: number
   position: number
   abortedTransactions?: AbortedTransaction[]
@@ -102,9 +99,9 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
 const MIN_READ_BYTES = 128
 
 /**
- * Returns how many of the bytes that were read may be sent. The result is at most `limit`, and ends before the first
- * batch that contains an offset at or above `upTo`. The function also stores in `slice` where the next sequential read
- * will begin.
+ * Returns how many of the bytes that were read may be sent to the client. At most `limit` bytes are sent, and they end
+ * before the first batch that contains an offset at or above `upTo`. The function also stores in `slice` where the next
+ * sequential read will begin.
  */
 function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number): number {
   let at = 0
@@ -147,8 +144,8 @@ const SEARCHED_AT_ONCE_BYTES = 4 * 1024 * 1024
  * `timestamp`.
  */
 export function* findByTimestamp(segment: Segment, timestamp: Int64, from: number, isAlone: boolean): Search {
-  // The time index rounds timestamps above 2^53 by up to 512, so the lookup uses a slightly earlier timestamp for
-  // those.
+  // The time index rounds a timestamp above 2^53 by up to 512 ms. To search for such a large timestamp, look up a
+  // slightly earlier one in the index.
   const indexed = typeof timestamp === 'number' ? timestamp : Number(timestamp - 2048n)
   const start = Math.max(segment.timeIndex.lookup(indexed).offset, from)
   let { position } = segment.offsetIndex.lookup(start)

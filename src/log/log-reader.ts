@@ -71,8 +71,9 @@ export class LogReader {
   }
 
   /**
-   * Prepares the next sequential read. It must not be called if the log was truncated during this read, since the
-   * position would then point into other batches.
+   * Remembers the file position at which this read ended, so that a consumer's next fetch can continue there. Do not
+   * call this method if the log was truncated during the read, since different batches may now be stored at that
+   * position.
    */
   #prepareNextRead({ segment, next }: SegmentSlice<unknown>, { offset, maxBytes }: ReadOptions): void {
     if (next === undefined || this.#log.isClosed) return

@@ -60,8 +60,8 @@ export class LogTruncator {
     log.queue.clear()
     log.tail.clear()
     this.#remove(log.segments.all)
-    // The old leader epochs and producer snapshots are removed before the new segment is created. Otherwise a start
-    // after a crash could apply them to that segment.
+    // Remove the old leader epochs and producer snapshots before the new segment is created. Otherwise, if the broker
+    // crashed in between, it could apply them to the new segment when it restarts.
     log.epochs.clear()
     log.epochs.saveNow(offset)
     log.producers.snapshots.removeWhere(() => true)
@@ -134,8 +134,9 @@ export class LogTruncator {
   }
 
   /**
-   * Replaces segments with the result of their compaction, whose base offset may be higher. A crash during the
-   * replacement leaves either the old segments, or .swap files with which the next start completes the replacement.
+   * Replaces segments with the single segment into which they were compacted, whose base offset may be higher. A crash
+   * during the replacement leaves either the old segments, or .swap files from which the restarted broker completes the
+   * replacement.
    *
    * @param compacted the new segment, whose files must already be synced and have the suffix .cleaned
    */

@@ -211,7 +211,8 @@ export class Log {
   }
 
   /**
-   * Accepts the loss of the missing records, because no other replica has them. Later starts do not report them again.
+   * Accepts that the records missing between this log's segments are lost for good, because no other replica has them.
+   * The broker does not report them again when it restarts.
    */
   acceptHoles(): void {
     if (this.holeOffset === undefined) return
@@ -324,7 +325,8 @@ export class Log {
     }
     this.#state.guard(() => topicIdFile.write(topicId))
     this.#flusher.namesChanged()
-    // Sync the topic id to disk in the background. If it were lost, the next start would treat this log as a stray log.
+    // Sync the topic id to disk in the background. If the id were lost, the restarted broker would treat this log as a
+    // stray log.
     environment.newLogs.add(() =>
       this.#flusher.flushNames().catch(() => {
         // The error can be ignored here, because the failed sync has already taken the log offline.
@@ -582,7 +584,10 @@ export class Log {
     return hasMoved
   }
 
-  /** A promise that resolves when the offset set by the last `advanceLogStart` is stored on disk. It never rejects. */
+  /**
+   * A promise that resolves when the offset from the most recent call to `advanceLogStart` is stored on disk. It never
+   * rejects.
+   */
   get logStartSaved(): Promise<void> | undefined {
     return this.#logStartSaved
   }
@@ -670,8 +675,8 @@ export class Log {
     const newest = producers.snapshots.latest()
     producers.takeSnapshot()
     if (producers.snapshots.latest() !== newest) this.#flusher.namesChanged()
-    // Make sure that segment-gap-checkpoint exists. Without it, the next start would accept every gap in the compacted
-    // part of the log.
+    // Make sure that the file segment-gap-checkpoint exists. Without it, the restarted broker would attribute every
+    // offset gap in the compacted part of the log to compaction, and would not notice lost records there.
     if ((this.compactedTo ?? 0) > 0) this.#state.gaps.ensureFile()
   }
 

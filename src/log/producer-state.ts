@@ -22,8 +22,8 @@ import { type Verification, Verifications } from './verifications.ts'
 export type AppendOrigin = 'client' | 'coordinator' | 'raft' | 'replication'
 
 /**
- * The largest producer epoch. The marker of a transaction in this epoch cannot bump the epoch, so it carries the same
- * one.
+ * The largest producer epoch. A transaction marker cannot increase the epoch beyond this value, so a transaction in
+ * this epoch ends with a marker of the same epoch.
  */
 const MAX_PRODUCER_EPOCH = 32767
 
@@ -286,7 +286,7 @@ export class ProducerState {
     this.#endOffset = endOffset
   }
 
-  /** Writes a snapshot if the log has grown since the last one. */
+  /** Writes a producer snapshot file if the log has grown since the previous snapshot. */
   takeSnapshot(): void {
     if (this.#endOffset <= (this.snapshots.latest() ?? 0)) return
     this.#cancelSliced()

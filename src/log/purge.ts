@@ -1,9 +1,9 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 
 /**
- * Marks the offset `to` below which compaction may have removed tombstones and transaction markers. The log replaces
- * this object after every such removal. A leader compares object identity to detect a removal that happened after a
- * follower began to copy the log (ADR 14).
+ * Says that compaction may have removed tombstones and transaction markers below the offset `to`. The log creates a new
+ * object of this type after every such removal. By comparing object identity, a leader can thus tell whether a removal
+ * has happened since a follower began to copy the log (ADR 14).
  */
 export interface Purge {
   readonly to: number

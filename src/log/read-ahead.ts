@@ -10,8 +10,8 @@ import type { Segment } from './segment.ts'
  */
 export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
 /**
- * The minimum size of a prefetch for a consumer. With this minimum, only a small number of prefetches fit within the
- * memory limit.
+ * The minimum size of a prefetch for a consumer. Because total prefetch memory is limited, this minimum also keeps the
+ * number of prefetches small.
  */
 export const MIN_AHEAD_BYTES = 128 * 1024
 /** The maximum size of a single prefetch. */

@@ -6,7 +6,10 @@ import type { Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
 import { isDeleted } from './topic-config.ts'
 
-/** A timestamp that is further in the future than this causes a warning. */
+/**
+ * Retention logs a warning if the largest timestamp in a log's oldest segment is more than this many milliseconds in
+ * the future.
+ */
 const CLOCK_SKEW_MS = 60_000
 
 /**

@@ -61,8 +61,8 @@ export class RetiredLogs {
   }
 
   /**
-   * Resolves when the directories of all retired logs are renamed, or the wait for that has timed out. Undefined if no
-   * rename is pending.
+   * A promise that resolves when the directories of all deleted or stray logs have been renamed, or when the wait for
+   * that has timed out. The value is undefined if no rename is pending.
    */
   get renaming(): Promise<unknown> | undefined {
     return this.#renaming.size === 0 ? undefined : Promise.all(this.#renaming)

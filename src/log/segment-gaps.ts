@@ -63,7 +63,10 @@ export class SegmentGaps {
     if (!this.#legal.some((legal) => covers(legal, gap))) this.#holes = [...this.#holes, gap]
   }
 
-  /** Notes a gap that compaction has left. The next `save` writes it to the file. */
+  /**
+   * Notes an offset gap that compaction has left between two segments. The next call to `save` writes it to
+   * `segment-gap-checkpoint`.
+   */
   allow(gap: SegmentGap): void {
     if (this.#legal.some((legal) => covers(legal, gap))) return
     this.#legal = [...this.#legal.filter((legal) => !covers(gap, legal)), gap]
@@ -85,8 +88,9 @@ export class SegmentGaps {
   }
 
   /**
-   * Forgets all gaps above the new end offset of the log, and syncs the file if it listed any. The leader may send
-   * records for those offsets, and a later loss of those records must be detected.
+   * Forgets all offset gaps above the new end offset of the log. If `segment-gap-checkpoint` lists any of them, that
+   * file is rewritten and synced. This is needed because the leader may send records for those offsets, and a later
+   * loss of those records must be detected.
    */
   truncateEnd(endOffset: number): void {
     const isKept = ({ to }: SegmentGap) => to <= endOffset
@@ -97,7 +101,10 @@ export class SegmentGaps {
     this.#disk.replaceFile(this.#path, encodeSegmentGaps(this.#legal), { sync: true })
   }
 
-  /** Makes the next `save` create the file if it does not exist, even for an empty list. */
+  /**
+   * Makes the next call to `save` create `segment-gap-checkpoint` if that file does not exist, even if there are no
+   * gaps to list.
+   */
   ensureFile(): void {
     if (!this.#hasFile) this.#isUnsaved = true
   }

@@ -101,9 +101,15 @@ export class Segment {
   #indexesTrimmed = true
   /** True while the segment file is preallocated, and so is longer than the batches in it. */
   #preallocated = false
-  /** The highest end position of all file ranges returned by `range`. The file is never overwritten below it. */
+  /**
+   * The file position below which bytes may have been handed to a socket for sendfile (see `range`). The file is never
+   * overwritten below this position.
+   */
   #sharedBytes = 0
-  /** True after a range of this file could not be read. Later reads use buffers, which lets them report the error. */
+  /**
+   * True once sending bytes straight from this file to a socket has failed with a read error. Later fetches read the
+   * file into buffers instead, so that the error can be reported.
+   */
   isUnreadable = false
 
   constructor(options: SegmentOptions) {
@@ -255,8 +261,8 @@ export class Segment {
       this.close()
     } catch (error) {
       if (!isDiskFull(error)) throw error
-      // The disk is full, so remove the offset index file. The log can be read without it, and the next start rebuilds
-      // it.
+      // The disk is full, so remove the offset index file. The log can be read without that file, and the broker
+      // rebuilds it when it restarts.
       this.offsetIndex.discard()
     }
     return cut
@@ -279,7 +285,8 @@ export class Segment {
     this.timeIndex.maybeAppend(this.maxTimestamp, true)
     this.timeIndex.trim()
     this.txnIndex.persist()
-    // Write the offset index last. If its file is missing after a crash, the next start rebuilds all three indexes.
+    // Write the offset index last. If its file is missing after a crash, the restarted broker rebuilds all three
+    // indexes.
     this.offsetIndex.trim()
     this.#indexesTrimmed = true
     return true
@@ -511,7 +518,10 @@ export class Segment {
     })
   }
 
-  /** Replaces the file with a copy of its first `size` bytes. After a crash, the next start removes an unfinished copy. */
+  /**
+   * Replaces the segment file with a copy of its first `size` bytes. If a crash leaves an unfinished copy behind, the
+   * restarted broker removes that copy.
+   */
   #replaceFile(size: number): void {
     const copyPath = this.path + DELETED_SUFFIX
     this.#disk.remove(copyPath)

@@ -68,7 +68,7 @@ export class Segments {
     yield this.active
   }
 
-  /** Removes adjacent segments. */
+  /** Removes the given segments, which must be consecutive, from this list. */
   remove(segments: readonly Segment[]): void {
     this.#withAborts = undefined
     if (segments.length === 0) return

@@ -6,8 +6,8 @@ import type { SnapshotFiles } from './producer-snapshots.ts'
 const ROWS_A_STEP = 1000
 
 /**
- * A producer snapshot that is too large to write at once. It is written in steps, and the producers may change between
- * the steps.
+ * A producer snapshot that is too large to write without blocking the event loop. It is written a part at a time, and
+ * the state of the producers may change in between.
  */
 export class SlicedSnapshot {
   readonly offset: number

@@ -27,7 +27,7 @@ export interface StoredLogsOptions {
   onLoaded(log: Log): void
   /** Called if a log had records at the last clean shutdown, but its directory is missing now. */
   onMissing(): void
-  /** Called with the directory of each log that was deleted during an earlier run of the broker. */
+  /** Called for each leftover directory of a log that was deleted before the broker restarted. */
   onDeleted(dir: string): void
   onFailure(dir: LogDir, error: DiskError): void
 }
@@ -60,8 +60,8 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
         if (log && dir.isOnline) options.onLoaded(log)
         else log?.abandon()
       } catch (error) {
-        // The error is thrown only after the other loads have ended, so that no log is opened after the start has
-        // failed.
+        // Save the error, and throw it only after the other logs have finished loading. Otherwise a log could still be
+        // opened after broker startup has failed.
         refusal ??= { error }
       }
       loaded++

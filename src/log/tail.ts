@@ -121,15 +121,15 @@ export class TailMemory {
   }
 
   /**
-   * Releases the chunks that have not been written or read since `beforeMs`.
+   * Releases the chunks (buffers of cached batches) that have not been written or read since `beforeMs`.
    *
    * @returns whether any chunk is left
    */
   evictIdle(beforeMs: number): boolean {
     for (let chunk = this.#oldest; chunk !== undefined; ) {
       const { newer } = chunk
-      // `evictOldest` removes exactly this chunk. Any older chunks of the same log were idle at least as long, so this
-      // loop has already evicted them.
+      // `evictOldest` removes the oldest cached data of one log, which here is `chunk` itself. Any older data of that
+      // log has been idle at least as long, so this loop has already evicted it.
       if (chunk.touchedMs < beforeMs) chunk.tail.evictOldest()
       chunk = newer
     }
@@ -149,8 +149,8 @@ export class Tail {
   readonly #memory: TailMemory
   readonly #limit: number
   /**
-   * The chunks, oldest first. A released chunk is removed at once, since its buffer would otherwise live until a full
-   * garbage collection.
+   * The buffers of cached batches, oldest first. A released entry is removed from the array at once, since its memory
+   * would otherwise stay allocated until a full garbage collection.
    */
   readonly #chunks: Chunk[] = []
   #bytes = 0
@@ -232,7 +232,7 @@ export class Tail {
     this.#hasLateReader = false
   }
 
-  /** Releases the chunks that end below `offset`. */
+  /** Releases each buffer of cached batches whose records all lie below `offset`. */
   releaseBelow(offset: number): void {
     while ((this.#chunks[0]?.lasts.at(-1) ?? offset) < offset) this.evictOldest()
   }
@@ -297,7 +297,7 @@ export class Tail {
     return slice
   }
 
-  /** Returns the index of the first chunk that ends at or above `offset`. */
+  /** Returns the index in `#chunks` of the first buffer whose cached batches reach `offset` or a higher offset. */
   #chunkOf(offset: number): number {
     let [low, high] = [0, this.#chunks.length]
     while (low < high) {

@@ -28,7 +28,7 @@ export interface ValidationContext {
   baseOffset: number
   leaderEpoch: number
   /**
-   * Runs the steps that validate the records. By default, the steps run one after the other without yielding to the
+   * Runs the generator that validates the records. By default, the generator runs to completion without yielding to the
    * event loop.
    */
   runCheck?: CheckRunner | undefined

@@ -3,8 +3,8 @@ export interface Verification {
   readonly producerId: number
   epoch: number
   /**
-   * The lowest base sequence among the batches received during the verification. Only the batch with that sequence may
-   * begin the transaction.
+   * The lowest base sequence among the batches that arrived while the coordinator was verifying the transaction. Only
+   * the batch with that sequence may begin the transaction.
    */
   lowestSequence: number
   /** True if the client uses transaction version 2, in which an unknown producer must begin at sequence 0. */
@@ -12,7 +12,10 @@ export interface Verification {
   readonly sinceMs: number
 }
 
-/** Verifications in progress in a partition, at most one per producer. */
+/**
+ * Tracks the transactions that their coordinator is still verifying for this partition (KIP-890). Each producer has at
+ * most one such transaction.
+ */
 export class Verifications {
   readonly #pending = new Map<number, Verification>()
 

@@ -10,7 +10,7 @@ const SELECTORS = [
   'client_source_address',
   'client_source_port',
 ] as const
-/** A property by which a subscription can select clients. */
+/** A client property by which a client metrics subscription (KIP-714) can select the clients that must send metrics. */
 export type Selector = (typeof SELECTORS)[number]
 
 /** Configs of a client metrics subscription (KIP-714). */
@@ -32,7 +32,10 @@ export const clientMetricsKeys = configTable({
   }),
 })
 
-/** Returns what is wrong with the name or keys of a subscription; undefined if they are valid. */
+/**
+ * Validates the name and the config keys of a client metrics subscription. Returns an error message, or undefined if
+ * they are valid.
+ */
 export function problemOfSubscription(name: string, wanted: ReadonlyMap<string, string>): string | undefined {
   if (name === '') return 'A client metrics subscription needs a name.'
   const unknown = [...wanted.keys()].find((key) => !Object.hasOwn(clientMetricsKeys, key))
@@ -44,7 +47,10 @@ export function problemOfSubscription(name: string, wanted: ReadonlyMap<string, 
   return isInside ? undefined : `interval.ms=${intervalMs}: expected ${INTERVAL_MS.least} to ${INTERVAL_MS.most}`
 }
 
-/** Returns what is wrong with the values of a subscription; undefined if they are valid. */
+/**
+ * Validates the config values of a client metrics subscription. Returns an error message, or undefined if they are
+ * valid.
+ */
 export function problemOfClientMetrics(overrides: ReadonlyMap<string, string>): string | undefined {
   for (const [name, raw] of overrides) {
     const parsed = parseValue(clientMetricsKeys as ConfigTable, name, raw)

@@ -64,8 +64,8 @@ export class MetadataDelta {
   }
 
   setFeature(name: string, level: number): void {
-    // Ignore a feature record for kraft.version, which release candidates of Kafka 3.9 wrote. That level is set only by
-    // the control records of the quorum.
+    // Release candidates of Kafka 3.9 wrote a feature record for kraft.version. Ignore such a record, because only the
+    // quorum's control records set the level of that feature.
     if (name === FEATURE.KRAFT_VERSION) return
     const problem = problemOfLevel(name, level)
     assert(problem === undefined, problem ?? '')

@@ -46,8 +46,8 @@ export interface StaticConfig {
   readonly topicTable: ConfigTable
   readonly brokerTable: ConfigTable
   /**
-   * Returns the table of config keys that have no effect, and are only validated and described. The table is built on
-   * first use.
+   * Returns the table of config keys that the broker accepts but does not act on. Their values are only validated, and
+   * reported by DescribeConfigs. The table is built on first use.
    */
   readonly acceptedKeys?: () => ConfigTable
   /** The values that are set in the configuration file, in environment variables or by flags, as text. */
@@ -250,8 +250,8 @@ export class EffectiveConfig {
   }
 
   /**
-   * Returns the synonyms that DescribeConfigs reports for a config. These are the values set for the broker configs
-   * named in `keys`, highest precedence first. The list starts at the first value of the config `primary`.
+   * Returns the synonyms that DescribeConfigs reports for a config. These are the values of the broker configs named in
+   * `keys`, highest precedence first. Entries that come before the first entry named `primary` are dropped.
    */
   #synonyms(image: MetadataImage, primary: string, keys: readonly string[]): ConfigSynonym[] {
     const keysByName = this.#allKeys()

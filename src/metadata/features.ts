@@ -1,6 +1,6 @@
 import type { VersionRange } from './image.ts'
 
-/** Levels of metadata.version that change requests or records. */
+/** The levels of metadata.version at which the format or the handling of some request or metadata record changes. */
 export const METADATA_VERSION = {
   /** This level is 3.3-IV3, the lowest that Kafka 4 supports. */
   MINIMUM: 7,

@@ -188,7 +188,10 @@ function compare<V>(
   for (let leaf = after; leaf; leaf = leaf.next) if (!inChain(before, leaf.key)) visit(leaf.key, undefined, leaf.value)
 }
 
-/** Returns the child of a node for a hash bit. A leaf counts as a branch that has this leaf as its only child. */
+/**
+ * Returns the child of a trie node at the position that the mask `bit` selects in the node's bitmap. If the node is a
+ * leaf, it is treated as a branch whose only child is that leaf.
+ */
 function childOf<V>(node: Node<V> | undefined, bit: number, shift: number): Node<V> | undefined {
   if (node === undefined) return undefined
   if ('slots' in node) return node.bitmap & bit ? node.slots[indexOf(node.bitmap, bit)] : undefined

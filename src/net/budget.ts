@@ -1,8 +1,9 @@
 import type { Timer, Timers } from '../base/time.ts'
 
 /**
- * The minimum progress of a client that is sending a request while other connections wait for memory. In each period,
- * it must send this fraction of the memory reserved for the request, or its connection is closed.
+ * The minimum progress of a client that is sending a request while other connections wait for memory. Every `periodMs`,
+ * the client must send at least the fraction `part` of the bytes reserved for its request. Otherwise its connection is
+ * closed.
  */
 const PROGRESS = { part: 0.1, periodMs: 2000 }
 
@@ -59,7 +60,10 @@ export class RequestBudget {
     return true
   }
 
-  /** Like `take`, but for an incomplete request. `bytes` is its total memory, including what it has reserved before. */
+  /**
+   * Reserves memory like `take`, but for a request that has only partly arrived. `bytes` is the total that the request
+   * needs so far, including the bytes reserved by earlier calls.
+   */
   reserve(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0
     if (bytes <= reserved || this.#limitBytes === Number.POSITIVE_INFINITY) return true

@@ -46,7 +46,10 @@ export interface ConnectionOptions {
   authenticator?: Authenticator | undefined
   /** Returns whether the next request may start while a request of this API is still waiting for its response. */
   pipelined(apiKey: number): boolean
-  /** Returns whether the request buffer can be reused after the response, except for parts retained with hold(). */
+  /**
+   * Returns whether the buffer of a request to this API can go back to the buffer pool after the response. A handler
+   * that still needs some of the bytes must retain them with `hold` (base/slabs.ts).
+   */
   reusesRequestBuffer(apiKey: number): boolean
   /** Called before the connection is closed because of an invalid or failed request. */
   onProblem(connection: Connection, reason: string, error?: unknown): void
@@ -106,7 +109,7 @@ export class Connection implements ClientConnection {
   readonly #socket: Socket
   readonly #frames: FrameReader
   readonly #outbox: Outbox
-  /** This connection's share of the server's count of unsent response bytes. */
+  /** The number of unsent response bytes that this connection has added to the server-wide total. */
   #countedUnsent = 0
   #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
   #next: IncomingRequest | Token | undefined
@@ -165,7 +168,7 @@ export class Connection implements ClientConnection {
     return this.#options.sendsFiles === true && (this.#socket.acceptsRange?.(bytes) ?? false)
   }
 
-  /** Whether the client has yet to complete its login, or to send its first valid request. */
+  /** True if the client has not sent a valid request yet, or has not completed a required SASL login. */
   get isUnproven(): boolean {
     return !this.#hasRequest || this.#options.authenticator?.maxFrameBytes !== undefined
   }

@@ -32,7 +32,10 @@ export class FrameReader {
   /** The configuration key that sets `#maxBytes`. The error message for an oversized frame names this key. */
   #limitKey: string | undefined
   readonly #slabs: SlabPool | undefined
-  /** Copies of received chunks, each retained with hold(). */
+  /**
+   * Copies of the bytes from each socket read. Each copy is retained with `hold` (base/slabs.ts), so that the buffer
+   * pool does not reuse its memory.
+   */
   readonly #chunks: Buffer[] = []
   /** Position of the first unread byte in the first chunk. */
   #start = 0

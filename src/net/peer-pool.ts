@@ -36,7 +36,7 @@ export class PeerPool {
     try {
       return await peer.send(apiKey, body, { timeoutMs })
     } catch (error) {
-      // These errors concern only this request, so the connection stays open.
+      // An encoding error or a missing common API version affects only this request, so the connection stays open.
       if (error instanceof EncodeError || (error instanceof PeerError && error.code === 'EVERSION')) {
         throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION, error.message, { cause: error })
       }

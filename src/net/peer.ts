@@ -43,8 +43,8 @@ export interface PeerOptions {
   /** Called when TLS or authentication has failed; the connection fails as well. */
   onRefused?(reason: string): void
   /**
-   * A pool of buffers for large responses. If it is set, the bytes in a response are valid only until the next `send`,
-   * unless the caller retains them with hold().
+   * A pool of buffers for large responses. If a pool is given, the bytes in a response are valid only until the next
+   * `send`, unless the caller retains them with `hold` (base/slabs.ts).
    */
   slabs?: SlabPool
   connectTimeoutMs?: number
@@ -79,7 +79,10 @@ interface Pending {
   readonly settle: (outcome: { frame: Buffer } | { error: PeerError }) => void
 }
 
-/** The client side of one connection, which can have many requests in flight. A closed peer cannot be used again. */
+/**
+ * The client side of one connection, which can have many requests in flight. Once the connection is closed, this object
+ * cannot be used again.
+ */
 export class Peer {
   readonly address: HostPort
   /** The range of versions that the peer supports for each API key. */
@@ -219,8 +222,9 @@ export class Peer {
   }
 
   /**
-   * Asks the peer for its API versions. If the peer does not support our version of ApiVersions, it responds in v0 with
-   * its own range, and a second request uses that range (KIP-35).
+   * Asks the server for its API versions. If the server does not support the version of ApiVersions that was sent, it
+   * answers in v0 and lists the versions that it does support. The request is then repeated in one of those versions
+   * (KIP-35).
    */
   async #negotiate(): Promise<void> {
     const { name: clientSoftwareName, version: clientSoftwareVersion } = this.#options.software ?? {

@@ -11,7 +11,10 @@ const ADVICE =
   'Set advertised.listeners to a host and port that clients can reach. In a container that is the published port for ' +
   'clients outside, and the name of the service for other containers; each of the two needs its own listener.'
 
-/** Finds clients that keep asking for a leader or a coordinator, but have never sent a request to it. */
+/**
+ * Finds clients that keep looking up the address of a partition leader or a coordinator, but have never sent a request
+ * to that broker.
+ */
 export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Finding[] {
   if (!hasAllHistory) return []
   const arrived = clients.filter(({ hasArrived }) => hasArrived)

@@ -9,8 +9,8 @@ const MIN_RECORDS = 1000
 /** A hot partition has at least this many times the average number of records of the topic's other partitions. */
 const MIN_FACTOR = 5
 /**
- * The check samples up to `most` of a partition's newest records. A key is hot if it appears in more than half of them,
- * and at least `least` times.
+ * `most` is the maximum number of records that the check samples from the end of a partition. A key is hot if it
+ * appears in more than half of the sampled records. `least` is the minimum number of times that it must appear.
  */
 const SAMPLE = { most: 500, least: 20 }
 /** The maximum number of partitions from which this check reads records. */
@@ -38,8 +38,8 @@ export async function hotPartitions(survey: Survey): Promise<Finding[]> {
     uneven.map(({ hot }) => hot.topic),
     ['cleanup.policy'],
   )
-  // Compacted topics are left out: the offsets of Kafka Connect or the state of Kafka Streams may well have one busy
-  // key.
+  // Compacted topics are not checked. They hold data such as Kafka Connect's offsets or Kafka Streams' state, in which
+  // it is normal for one key to be written far more often than the others.
   const streams = uneven.filter(({ hot }) => !configs.get(hot.topic)?.[0]?.value?.includes('compact'))
   streams.sort((one, other) => other.total - one.total)
   for (const { hot, total, partitions } of survey.firstOf(streams, MAX_READ, 'uneven topic')) {

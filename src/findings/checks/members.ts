@@ -8,8 +8,8 @@ import { count, duration, listed, shellWord } from '../words.ts'
 
 const MIN_DROPOUTS = 3
 /**
- * A group is reported if it rebalanced in at least this many of the last 30 minutes. A rolling restart also causes many
- * rebalances, but it does not last that long.
+ * The check counts how many of the last 30 minutes contained a rebalance, and reports the group if the count reaches
+ * this number. A rolling restart also causes many rebalances, but it does not last that long.
  */
 const MIN_REBALANCE_MINUTES = 20
 /**

@@ -23,7 +23,7 @@ export interface DownNode {
 }
 
 /**
- * Returns whether the bootstrap server has answered although no broker, not even the bootstrap server, is reachable at
+ * Returns true if the bootstrap server has answered at the address that the user gave, but no broker is reachable at
  * its advertised address.
  */
 export const isWronglyAdvertised = ({ brokers, hasBootstrapAnswered }: Nodes): boolean =>

@@ -21,8 +21,8 @@ interface Watch {
 }
 
 /**
- * A committed offset that has not moved for `forMs` milliseconds, although the partition's log reached at least to the
- * offset `end` during all that time.
+ * A committed offset that has not moved for `forMs` milliseconds. During all that time, the partition's end offset was
+ * at least `end`.
  */
 interface Stall extends GroupOffset {
   readonly forMs: number

@@ -11,9 +11,9 @@ interface LoadNote {
 }
 
 /**
- * Tracks the progress of loading a dump, using a marker file in the data directory. The file is written before the
- * first topic changes, and renamed when the load is complete. After a crash, the next start can thus tell whether the
- * load never began, was interrupted or has finished.
+ * Tracks the progress of importing the files written by `odradek dump`, using a marker file in the data directory. The
+ * marker is written before the first topic changes, and renamed when the import is complete. After a crash, the
+ * restarted broker can thus tell whether the import never began, was interrupted or has finished.
  */
 export class LoadRecord {
   readonly unfinishedFile: string
@@ -22,8 +22,8 @@ export class LoadRecord {
   readonly #dump: Dump
   readonly #finished: string
   /**
-   * The path of a marker file. The file exists if the dump's schemas are not loaded yet, because no schema registry ran
-   * during the load.
+   * The path of a marker file. The file exists if the output of `odradek dump` was imported without its schemas,
+   * because no schema registry was running at the time.
    */
   readonly #withoutSchemas: string
 
@@ -44,15 +44,19 @@ export class LoadRecord {
     return this.#disk.exists(this.#withoutSchemas)
   }
 
-  /** Records whether the schemas of the dump are loaded, so that a later start with a registry can add missing schemas. */
+  /**
+   * Records whether the schemas exported by `odradek dump` have been imported. If they have not, the broker can import
+   * them when it is next started with a schema registry.
+   */
   noteSchemas(areLoaded: boolean): void {
     if (areLoaded) this.#disk.remove(this.#withoutSchemas)
     else this.#disk.replaceFile(this.#withoutSchemas, '', { sync: true })
   }
 
   /**
-   * Returns the topics that an interrupted load of this dump has begun to create, or undefined if no load was
-   * interrupted. Throws a ConfigError if the interrupted load was loading a different dump.
+   * If an earlier import of this `odradek dump` directory was interrupted, returns the topics that the import had begun
+   * to create. Returns undefined if no import was interrupted. Throws a ConfigError if the interrupted import was
+   * reading a different dump.
    */
   unfinishedTopics(): readonly TopicToCreate[] | undefined {
     if (!this.#disk.exists(this.unfinishedFile)) return undefined

@@ -1,4 +1,5 @@
-// Loads a dump into a running cluster: first its schemas, then its topics, then the positions of its groups.
+// Imports a dump (a directory written by `odradek dump`) into a running cluster. The schemas are imported first, then
+// the topics, and then the offsets of the groups.
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
@@ -30,16 +31,16 @@ export interface LoadOptions {
   readonly system: System
   readonly dump: Dump
   /**
-   * The data directory in which the load is recorded. It is undefined during a reset, which always loads the dump again
-   * and does not sync it to disk.
+   * The broker's data directory, in which a marker file records the progress of the import. It is undefined during a
+   * test's `reset()`, which always imports the data again and does not sync it to disk.
    */
   readonly dataDir?: string | undefined
   readonly logger: Logger
 }
 
 /**
- * Loads a dump, unless it has already been loaded into this data directory. Throws a ConfigError if the dump cannot be
- * loaded.
+ * Imports a directory written by `odradek dump`, unless the broker's data directory shows that it has been imported
+ * before. Throws a ConfigError if the import is not possible.
  */
 export async function loadDump(view: ClusterView, options: LoadOptions): Promise<void> {
   const { system, dump, dataDir, logger } = options
@@ -77,7 +78,7 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
 }
 
 /**
- * Carries out the steps of loading one dump. It calls the brokers of this process directly, and connects to other
+ * Imports one directory written by `odradek dump`. It calls the brokers of this process directly, and connects to other
  * brokers in the same way as a node does.
  */
 class Load {
@@ -109,12 +110,15 @@ class Load {
     return this.#view.nodes()[0]!.registry
   }
 
-  /** The topics of the dump that exist in the cluster. */
+  /** The names of the topics to be imported that already exist in the cluster. */
   get #existing(): string[] {
     return this.#names.filter((name) => this.#view.findTopic(name) !== undefined)
   }
 
-  /** Throws a ConfigError if clients have written to a topic of the dump since its interrupted load began. */
+  /**
+   * Checks that an interrupted import of `odradek dump` files can safely be repeated. Throws a ConfigError if clients
+   * have written to one of the imported topics in the meantime.
+   */
   async refuseRecordsOfClients(unfinishedFile: string): Promise<void> {
     for (const used of await usedPartitions(this.#view, this.#client, this.#existing)) {
       if (await hasOnlyDumpedRecords(this.#client, this.#options.dump, used)) continue
@@ -125,7 +129,10 @@ class Load {
     }
   }
 
-  /** Returns the settings of the dump's topics. Throws a ConfigError if one of these topics has ever had records. */
+  /**
+   * Returns the settings with which to create the imported topics. Throws a ConfigError if one of these topics already
+   * exists in the cluster and has ever had records.
+   */
   async planTopics(): Promise<TopicToCreate[]> {
     const view = this.#view
     const { dump, logger } = this.#options
@@ -140,7 +147,10 @@ class Load {
     })
   }
 
-  /** Imports the schemas and their compatibility levels. Returns false if the dump has schemas but no registry runs. */
+  /**
+   * Imports the schemas and their compatibility levels. Returns false if there are schemas to import but no schema
+   * registry is running.
+   */
   async importSchemas(): Promise<boolean> {
     const { schemas, compatibility = [] } = this.#options.dump.manifest
     if (schemas.length + compatibility.length > 0) await this.#registry?.importVersions(schemas, compatibility)
@@ -153,7 +163,7 @@ class Load {
 
   /**
    * Creates the topics. A topic that already exists is deleted first. That is safe, because earlier checks have shown
-   * that it is empty or has only records from this dump.
+   * that the topic is empty, or holds only records from an interrupted import of the same files.
    */
   async createTopics(topics: readonly TopicToCreate[]): Promise<void> {
     const view = this.#view
@@ -175,8 +185,8 @@ class Load {
     const fillWaiting = async () => {
       for (let stored = waiting.pop(); stored !== undefined; stored = waiting.pop()) {
         const { log } = await fillPartition(view, stored)
-        // Flush the records before the load is recorded as finished. Otherwise a power failure could lose them, and the
-        // next start would not load them again.
+        // Flush the records before the import is marked as finished. Otherwise a power failure could lose them, and the
+        // restarted broker would not import them again.
         if (dataDir !== undefined) await Promise.all([log.flush(), log.logStartSaved])
       }
     }
@@ -187,7 +197,7 @@ class Load {
     })
   }
 
-  /** Turns retention off for the topics in which it would remove records of the dump right after the load. */
+  /** Turns retention off for each topic in which it would delete the imported records right away. */
   async #liftRetention(): Promise<void> {
     const view = this.#view
     const { system, dump, logger } = this.#options

@@ -1,6 +1,6 @@
-// Moves partition leadership into this process while a dump is loaded, and back afterwards. This is needed if the
-// cluster has brokers in other processes, because only a leader in this process can append batches at their original
-// offsets.
+// Moves partition leadership to the brokers of this process while the output of `odradek dump` is imported, and moves
+// it back afterwards. This is needed if the cluster has brokers in other processes, because only a leader in this
+// process can append batches at their original offsets.
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { checkAll } from '../../client/outcomes.ts'

@@ -1,5 +1,5 @@
-// Checks whether existing topics hold records that did not come from the dump. Loading a dump deletes and recreates its
-// topics, and must not destroy such records.
+// Importing the output of `odradek dump` deletes and recreates the topics concerned. This module checks whether those
+// topics hold records from any other source, because the import must not destroy such records.
 
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
@@ -43,8 +43,9 @@ export function usedPartitions(view: ClusterView, client: Client, topics: readon
 }
 
 /**
- * Returns whether a partition has only records that an interrupted load of the dump has put there. It is enough to
- * check the last batch, because a load appends nothing to a partition after a client has written to it.
+ * Returns whether all records in a partition come from an interrupted import of `dump`, the output of `odradek dump`.
+ * It is enough to check the partition's final batch, because an import appends nothing to a partition after a client
+ * has written to it.
  */
 export async function hasOnlyDumpedRecords(client: Client, dump: Dump, used: UsedPartition): Promise<boolean> {
   const [start] = (await offsetsAt(client, [used], OFFSET_OF.EARLIEST)).values()
@@ -60,8 +61,8 @@ export async function hasOnlyDumpedRecords(client: Client, dump: Dump, used: Use
 }
 
 function isLoadedFrom(dumped: BatchView, stored: BatchView): boolean {
-  // Loading a dump removes the producer id from each batch, which changes the batch's checksum. So the id is removed
-  // here too before the checksums are compared.
+  // The import removes the producer id from each batch, which changes the batch's checksum. So the id is also removed
+  // from the exported batch before the two checksums are compared.
   dumped.clearProducer()
   return dumped.baseOffset === stored.baseOffset && dumped.crc === stored.crc
 }

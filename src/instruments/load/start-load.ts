@@ -1,13 +1,13 @@
-// This module holds the small part of the `--load` feature that is imported whenever a broker starts. The code that
-// reads and loads a dump is imported only when it is needed.
+// The option `--load` fills a broker with the data exported by `odradek dump`. This module holds the small part of that
+// feature that every broker needs at startup. The other modules of the feature are imported only when they are needed.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Dump } from '../../dump/reader.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
 
 /**
- * Returns the path of the marker file for an unfinished load of a dump. The file is created before the load changes
- * anything, and exists until the load is complete.
+ * Returns the path of the marker file which shows that an import of `odradek dump` files is unfinished. The marker is
+ * created before the import changes anything, and exists until the import is complete.
  */
 export const unfinishedLoadFile = (dataDir: string): string => join(dataDir, 'unfinished-load.json')
 
@@ -20,7 +20,10 @@ export async function maybeOpenDump(dir: string | undefined): Promise<Dump | und
   return Dump.open(dir).catch((cause: Error) => Promise.reject(new ConfigError(cause.message, { cause })))
 }
 
-/** Throws a ConfigError if a start without a dump would serve the half-filled topics of an interrupted load. */
+/**
+ * Throws a ConfigError if an earlier import of `odradek dump` files was interrupted, and the broker is now being
+ * started without `--load`. The broker would otherwise serve topics that lack some of their records.
+ */
 export function refuseUnfinishedLoad(dataDir: string, dump: Dump | undefined): void {
   const file = unfinishedLoadFile(dataDir)
   if (dump !== undefined || !existsSync(file)) return

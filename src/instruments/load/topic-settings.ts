@@ -1,4 +1,4 @@
-// Decides with which settings the topics of a dump are created.
+// Chooses the settings of the topics that are created when the output of `odradek dump` is imported.
 import { parseValue } from '../../base/config.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { DumpedTopic } from '../../dump/manifest.ts'
@@ -7,19 +7,19 @@ import { isDeleted, type TopicConfig, topicConfig } from '../../log/topic-config
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
 
 /**
- * Matches the topic configs that make sense only in the cluster from which the dump was taken: those of tiered storage,
- * and those that name its brokers.
+ * Matches the topic configs that make sense only in the cluster from which the topic was exported. These are the tiered
+ * storage configs, and the configs that list broker ids.
  */
 const OF_THE_SOURCE = /^remote\.|^local\.retention\.|\.throttled\.replicas$/
 /**
- * If retention would delete a record within this time after the dump is loaded, the record is treated as already
+ * If retention would delete an imported record within this time after the import, the record is treated as already
  * expired.
  */
 const EXPIRES_SOON_MS = 10 * 60_000
 
 /**
- * Returns the settings for a topic of a dump. A config is left out with a warning if Odradek does not know it, does not
- * accept its value, or cannot use it outside the cluster that was dumped.
+ * Returns the settings with which to recreate a topic that `odradek dump` has exported. A config is left out with a
+ * warning if Odradek does not know it, does not accept its value, or cannot use it outside the original cluster.
  *
  * @param existing the settings of an empty topic of this name, which override those of the dump
  */
@@ -39,8 +39,8 @@ export function topicSettings(topic: DumpedTopic, existing: TopicToCreate | unde
 }
 
 /**
- * Returns the names of the retention configs that are set so low that the topic would lose records right after the dump
- * is loaded.
+ * Returns the names of the retention configs that are set so low that the topic would lose records right after they are
+ * imported.
  */
 export function retentionToLift(config: TopicConfig, { oldestMs, partitionBytes }: TopicFacts, nowMs: number) {
   const needed = { 'retention.ms': nowMs + EXPIRES_SOON_MS - oldestMs, 'retention.bytes': partitionBytes }

@@ -65,7 +65,10 @@ export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Bu
   return yield* filterRecords(batch, stays, { deleteHorizonMs })
 }
 
-/** Returns true if the key table alone proves that each record of the batch has a newer record with the same key. */
+/**
+ * Returns true if every record of the batch is known to have a newer record with the same key. It consults only `keys`,
+ * the table of each key's newest offset, and does not decode the batch's records.
+ */
 function isSuperseded(batch: BatchView, { keys, keysEnd }: FilterOptions): boolean {
   if (batch.magic !== 2 || batch.isControl || batch.lastOffset >= keysEnd) return false
   return !keys.mayHaveNewest(batch.baseOffset, batch.lastOffset)

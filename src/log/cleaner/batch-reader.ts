@@ -58,7 +58,7 @@ export class BatchReader {
   /**
    * Runs the generator `visit` for each batch of a segment from `position` on, until `visit` returns false.
    *
-   * @param write called before the bytes of the visited batches are reused; returns the number of bytes written
+   * @param write writes out what `visit` has collected, before the read buffer is reused; returns the bytes written
    * @returns whether the segment was read to its end
    */
   async read(

@@ -112,7 +112,10 @@ export class Compaction {
     this.#log.layoutVersion++
   }
 
-  /** Reads the keys in [from, to) into the table. Returns the offset at which the table became full, or `to`. */
+  /**
+   * Reads the records with offsets in [from, to), and stores each key's newest offset in the table `keys`. Returns the
+   * offset at which the table became full, or `to` if all keys fit.
+   */
   async #readKeys(reader: BatchReader, keys: KeyOffsets, from: number, to: number): Promise<number> {
     const { segments } = this.#log
     const transactions = new TransactionTracker(this.#aborted(from, to))

@@ -8,7 +8,7 @@ const NO_SUBKEY = new Int32Array(4)
  * take ten times as long for a short key.
  */
 export class KeyHash {
-  /** The result of the last `compute`. */
+  /** The hash from the most recent call to `compute`, as four 32-bit words. */
   readonly words = new Int32Array(4)
   readonly #secret: Int32Array
   /** The subkey that is used if the last block of the message needs no padding. */

@@ -20,8 +20,8 @@ export class KeyOffsets {
   readonly #offsets: Float64Array
   readonly #hash: KeyHash
   /**
-   * The offsets are divided into ranges of equal size. For each range, this array counts the keys whose newest record
-   * lies in it.
+   * The log offsets that this table covers are divided into ranges of equal size. For each range, this array counts the
+   * keys whose newest record lies in that range.
    */
   readonly #newest: Uint8Array
   #firstOffset = -1
@@ -82,9 +82,9 @@ export class KeyOffsets {
   }
 
   /**
-   * Returns false if every record with an offset in [first, last] has been superseded by a newer record with the same
-   * key, so that the batch need not be read again. Precondition: `set` was called for every record in the range, or the
-   * range starts before the first offset passed to `set`.
+   * Returns false only if every record with an offset in [first, last] has been superseded by a newer record with the
+   * same key. The caller can then drop those records without decoding them. Precondition: `set` was called for every
+   * record in the range, or the range starts before the first offset passed to `set`.
    */
   mayHaveNewest(first: number, last: number): boolean {
     if (this.#firstOffset < 0 || first < this.#firstOffset) return true

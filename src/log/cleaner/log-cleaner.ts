@@ -60,8 +60,8 @@ export class LogCleaner {
   readonly #damaged = new WeakSet<Log>()
   metrics = noMetrics()
   /**
-   * The cleaner's backlog, as of its last search for a log to compact: the uncompacted bytes of the logs that needed
-   * compaction, minus the size of one segment for each log.
+   * The cleaner's backlog in bytes, which is updated whenever the cleaner searches for a log to compact. Each log that
+   * needs compaction contributes its uncompacted bytes, minus the size of one segment.
    */
   #backlogBytes = 0
   readonly #passes = new OrderedTasks<'all'>()
@@ -212,8 +212,8 @@ export class LogCleaner {
   }
 
   /**
-   * Applies retention to either the compacted logs or all other logs. Compacted logs are handled separately, while no
-   * compaction runs.
+   * Applies retention to the compacted logs if `compacted` is true, and to all other logs if it is false. The two kinds
+   * are separate because retention must not run on a log that is being compacted.
    */
   async #removeOldSegments(compacted: boolean): Promise<false> {
     const { environment, logger } = this.#options
