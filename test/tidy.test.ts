@@ -13,7 +13,10 @@ interface AllowedImports {
   types: string[]
 }
 
-/** Reads the table of folders in ARCHITECTURE.md. Its cells name folders and files of src, separated by commas. */
+/**
+ * Reads the table in ARCHITECTURE.md that says what each folder may import. A cell of that table lists folders and
+ * files of src, separated by commas.
+ */
 function importTable(text: string): Map<string, AllowedImports> {
   const paths = (cell: string) => [...cell.matchAll(/[\w./-]+/g)].map(([path]) => `src/${path}`)
   const rows = text.matchAll(/^\| `([^`]+)` \|[^|]+\|([^|]*)\|([^|]*)\|$/gm)
@@ -207,7 +210,7 @@ function filesUnder(folder: string, ends: RegExp): string[] {
 
 const sources = [...filesUnder('protocol', /\.ts$/), ...filesUnder('src', /\.tsx?$/)]
 t.test(
-  'source files import only what is allowed, and reach the operating system only through the port interfaces',
+  'source files import only what ARCHITECTURE.md allows, and reach the operating system only through the interfaces in src/base',
   async (t) => {
     t.ok(sources.length > 50, 'the sources were found')
     for (const path of sources) t.same(violationsIn(path, read(path)), [], path)
@@ -226,7 +229,7 @@ t.test('each folder imports only folders that are listed above it in the table o
   }
 })
 
-t.test('only one file generates code', async (t) => {
+t.test('only one source file generates code at run time with the Function constructor', async (t) => {
   const generating = sources.filter((path) => generatesCode(read(path)))
   t.same(generating, ['protocol/schema/compile.ts'])
 })

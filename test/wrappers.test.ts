@@ -23,7 +23,7 @@ const withoutNames = (route: string) => route.replace(/\{\w+}/g, '{}')
 const quotedRoutes = (source: string) =>
   [...source.matchAll(/"([A-Z]+ \/[^"]*)"/g)].map(([, route]) => withoutNames(route!))
 
-/** Returns the routes in a source that writes them as calls such as `_http.get("faults", self.id, hits=times)`. */
+/** Returns the HTTP routes that Python source code calls in the form `_http.get("faults", self.id, hits=times)`. */
 function pythonRoutes(source: string) {
   return [...source.matchAll(/_http\.(get|post|delete)\w*\(((?:\s*[\w."]+\s*[,)])+)/g)].map(([, method, list]) => {
     const segments = list!.match(/[\w."]+/g)!.map((part) => (part.startsWith('"') ? part.slice(1, -1) : '{}'))

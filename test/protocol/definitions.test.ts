@@ -11,8 +11,8 @@ import { allMessages } from './all-messages.ts'
 // flag.
 
 /**
- * The releases whose definitions are compared, from oldest to newest. A later definition replaces an earlier
- * definition.
+ * The Apache Kafka releases whose message definitions are compared with ours, from oldest to newest. If several
+ * releases define a message, the definition from the newer release replaces that from the older release.
  */
 const SOURCES = ['4.0-snapshot', '4.2', '4.3', '4.4'] as const
 
@@ -28,7 +28,7 @@ const LEFT_OUT = [
   /^AbortedTxn$/,
   // This is stored as JSON, which protocol/checkpoint reads and writes.
   /^QuorumStateData$/,
-  // This is part of the opaque user data of streams clients, which no broker reads.
+  // Kafka Streams clients put this message into the opaque user data of their subscription. No broker reads it.
   /^SubscriptionInfoData$/,
   // This is the key of a control record, which protocol/records/control reads and writes.
   /^ControlRecordTypeSchema$/,
@@ -115,8 +115,8 @@ function ourLayout(fields: readonly NamedField[], version: number): LayoutField[
 }
 
 /**
- * Removes the tagged fields that are in our definition but not in the recorded Kafka definition. A later Kafka release
- * can add such fields to an existing message version.
+ * Removes the tagged fields that are in our definition (`ours`) but not in Apache Kafka's definition (`fact`). A later
+ * Kafka release can add such fields to an existing message version.
  */
 const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField[] =>
   ours.flatMap((field) => {
@@ -234,7 +234,7 @@ tap.test('every message that is defined here also exists in Apache Kafka', async
   }
 })
 
-tap.test('the API table agrees with that of Apache Kafka', (t) => {
+tap.test('the APIs in API_TABLE agree with the definitions of Apache Kafka', (t) => {
   type Versions = { min: number; max: number; unstable?: number }
   interface Row {
     key: number

@@ -7,7 +7,7 @@ import { brokerConfig } from '../../src/node/config/config.ts'
 import { kafkaFacts } from '../fixtures/kafka/facts.ts'
 
 t.test(
-  'the newest listed Kafka release has every broker API, and the same feature levels as this broker',
+  'the newest release in KAFKA_RELEASES has every broker API and the same feature levels as this broker',
   async (t) => {
     const newest = apisOf(KAFKA_RELEASES.at(-1)!)
     const names = new Map(Object.entries(API_KEY).map(([name, key]) => [key, name as keyof typeof API_KEY]))
@@ -25,7 +25,7 @@ t.test(
 )
 
 t.test(
-  'config defaults listed for older Kafka releases belong to known keys, and differ from the later defaults',
+  'formerDefaultsOf returns only config keys that the broker accepts, and only defaults that a later Kafka release has changed',
   async (t) => {
     const keys = { ...brokerConfig, ...acceptedKeys() }
     for (const [release, next] of KAFKA_RELEASES.slice(1).map(
@@ -48,7 +48,7 @@ interface ApiFact {
   [release: string]: unknown
 }
 
-t.test('the API versions listed for releases from 4.0 on match Apache Kafka', async (t) => {
+t.test('apisOf returns the API versions of Apache Kafka for each release from 4.0 on', async (t) => {
   const keys = new Set<number>(Object.values(API_KEY))
   const facts = kafkaFacts<ApiFact>('api-versions').filter(
     ({ key, listeners }) => keys.has(key) && listeners?.includes('broker'),
@@ -64,7 +64,7 @@ t.test('the API versions listed for releases from 4.0 on match Apache Kafka', as
   }
 })
 
-t.test('the metadata.version listed for each release matches Apache Kafka', async (t) => {
+t.test('featuresOf returns the highest metadata.version that Apache Kafka supports in each release', async (t) => {
   interface Version {
     level: number
     release: string

@@ -10,7 +10,7 @@ import { ONE_UUID } from '../../protocol/wire/uuid.ts'
 
 const ONE = `${'00'.repeat(15)}01`
 
-t.test('a metadata record begins with frame version 1, its type and its version', (t) => {
+t.test('a metadata record begins with frame version 1, followed by the record type and the record version', (t) => {
   const record = { type: 'TopicRecord', version: 0, value: { name: 'a', topicId: ONE_UUID } } as const
   const bytes = encodeMetadataRecord(record)
   t.equal(bytes.toString('hex'), `0102000261${ONE}00`)

@@ -106,7 +106,10 @@ export class QuorumCluster {
     }, 'equal images')
   }
 
-  /** Carries an encoded request to another node and its response back. */
+  /**
+   * Encodes a request, delivers it over the simulated network to the node that listens on `port`, and returns that
+   * node's response.
+   */
   async carry(from: number, port: number, apiKey: ApiKey, body: unknown, timeoutMs: number): Promise<unknown> {
     const { request, response } = apiByKey(apiKey)
     const to = this.nodes.find(({ id }) => FIRST_PORT + id === port)

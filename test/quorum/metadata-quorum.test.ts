@@ -246,7 +246,7 @@ t.test('a restart restores the metadata image from a real disk', async (t) => {
   await second.close()
 })
 
-t.test('acknowledged records survive a crash at any step, and no epoch is used twice', async (t) => {
+t.test('acknowledged records survive a crash at any disk operation, and no leader epoch is used twice', async (t) => {
   let steps = Number.POSITIVE_INFINITY
   for (let stopAt = 0; stopAt < steps; stopAt++) {
     const system = world()
@@ -348,7 +348,7 @@ t.test('if the quorum-state file is missing, the leader epoch continues from the
   t.equal(open(system).epoch, 3)
 })
 
-t.test('an unreadable quorum-state stops the node', async (t) => {
+t.test('a node refuses to start if its quorum-state file cannot be parsed', async (t) => {
   const system = world()
   await open(system).close()
   for (const text of ['', '{', '{"leaderId":1}', '\0\0']) {
@@ -401,27 +401,30 @@ t.test(
   },
 )
 
-t.test('an invalid configuration or directory is refused with a reason', async (t) => {
-  const refuses = (change: Partial<QuorumConfig>, message: RegExp, more: Partial<QuorumOptions> = {}) => {
-    const config = { ...defaultsOf(quorumConfig), ...change }
-    t.throws(() => loaded(world(), { config, ...more }), { name: 'QuorumError', message })
-  }
-  refuses(
-    { 'controller.quorum.voters': ['2@a:9093', '3@b:9093'] },
-    /controller 1 is not in controller.quorum.voters, which has 2, 3/,
-  )
-  refuses({ 'controller.quorum.voters': ['1@a'] }, /expected host:port, not a/)
-  refuses({ 'controller.quorum.voters': ['a:9093'] }, /expected id@host:port/)
-  refuses({ 'controller.quorum.voters': ['1@0.0.0.0:9093'] }, /other nodes cannot connect to 0.0.0.0/)
-  refuses({ 'controller.quorum.bootstrap.servers': ['a:b'] }, /expected host:port/)
-  refuses({}, /no address of a controller is configured/, { isController: false })
-  const system = world()
-  await open(system).close()
-  t.throws(() => open(system, { directoryId: directoryOf(2) }), /directory id/)
-  const last = { leaderId: 1, leaderEpoch: 2 ** 31 - 1, votedId: -1, votedDirectoryId: ZERO_UUID, currentVoters: [] }
-  system.disk.replaceFile(`${LOG_DIR}/quorum-state`, encodeQuorumState(last, 1))
-  t.throws(() => open(system), { name: 'QuorumError', message: /epoch 2147483647, the last/ })
-})
+t.test(
+  'a node with an invalid quorum configuration or metadata directory refuses to start, and the error gives the reason',
+  async (t) => {
+    const refuses = (change: Partial<QuorumConfig>, message: RegExp, more: Partial<QuorumOptions> = {}) => {
+      const config = { ...defaultsOf(quorumConfig), ...change }
+      t.throws(() => loaded(world(), { config, ...more }), { name: 'QuorumError', message })
+    }
+    refuses(
+      { 'controller.quorum.voters': ['2@a:9093', '3@b:9093'] },
+      /controller 1 is not in controller.quorum.voters, which has 2, 3/,
+    )
+    refuses({ 'controller.quorum.voters': ['1@a'] }, /expected host:port, not a/)
+    refuses({ 'controller.quorum.voters': ['a:9093'] }, /expected id@host:port/)
+    refuses({ 'controller.quorum.voters': ['1@0.0.0.0:9093'] }, /other nodes cannot connect to 0.0.0.0/)
+    refuses({ 'controller.quorum.bootstrap.servers': ['a:b'] }, /expected host:port/)
+    refuses({}, /no address of a controller is configured/, { isController: false })
+    const system = world()
+    await open(system).close()
+    t.throws(() => open(system, { directoryId: directoryOf(2) }), /directory id/)
+    const last = { leaderId: 1, leaderEpoch: 2 ** 31 - 1, votedId: -1, votedDirectoryId: ZERO_UUID, currentVoters: [] }
+    system.disk.replaceFile(`${LOG_DIR}/quorum-state`, encodeQuorumState(last, 1))
+    t.throws(() => open(system), { name: 'QuorumError', message: /epoch 2147483647, the last/ })
+  },
+)
 
 for (const [errorCode, what] of [
   [ErrorCode.INCONSISTENT_CLUSTER_ID, /because it belongs to another cluster/],
@@ -474,7 +477,7 @@ t.test('a leader writes a new voter set into the log if its own endpoints have c
   t.strictSame(contents(still).at(-1)!.types, [2])
 })
 
-t.test('a restart reads the latest snapshot and the log above it', async (t) => {
+t.test('a restart reads the latest snapshot and the log records that follow it', async (t) => {
   const system = world()
   const quorum = open(system)
   const controller = await live(quorum, system)

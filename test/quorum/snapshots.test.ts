@@ -117,48 +117,51 @@ t.test(
   },
 )
 
-t.test('a node that is too far behind gets the snapshot, then the log above it (scenario F16)', async (t) => {
-  const cluster = new QuorumCluster({
-    observers: [4],
-    config: { ...SMALL_SNAPSHOTS, 'metadata.max.retention.bytes': 3000 },
-  })
-  const started = [1, 2, 3].map((id) => cluster.node(id))
-  for (const node of started) node.start()
-  const leader = await cluster.elected()
-  const late = started.find((node) => node !== leader)!
-  await write(cluster, ['early'])
-  await cluster.settled()
-  late.kill('synced')
-  for (let at = 0; at < 100; at += 10) await write(cluster, namesFrom(at, at + 10))
-  await cluster.time.run(61_000)
-  t.ok(leader.quorum.log.logStartOffset > 10, 'the log no longer has the missing records')
-  const seen: string[][] = []
-  for (const node of [late, cluster.node(4)]) {
-    const quorum = node.start()
-    quorum.loader.subscribe((delta) => {
-      if (node === late) seen.push([...delta.topics.changed.values()].map(({ name }) => name))
+t.test(
+  "a node that is too far behind gets the leader's snapshot, and then the log records that follow it (scenario F16)",
+  async (t) => {
+    const cluster = new QuorumCluster({
+      observers: [4],
+      config: { ...SMALL_SNAPSHOTS, 'metadata.max.retention.bytes': 3000 },
     })
-  }
-  await cluster.settled()
-  await write(cluster, ['after'])
-  await cluster.settled()
-  for (const node of [late, cluster.node(4)]) {
-    t.strictSame(node.image, leader.image)
-    t.ok(node.quorum.log.logStartOffset > 10)
-    t.equal(node.quorum.log.logStartOffset, snapshotsOf(node)[0])
-  }
-  t.notOk(seen.slice(1).flat().includes('early'), 'a topic that it already had is not in the delta')
-  t.strictSame(
-    [...late.disk.files().keys()].filter((file) => file.endsWith('.part')),
-    [],
-  )
-  const { names } = leader
-  for (const node of cluster.nodes) node.kill('synced')
-  cluster.startAll()
-  const next = await cluster.elected()
-  await cluster.settled()
-  for (const node of [next, late, cluster.node(4)]) t.strictSame(node.names, names)
-})
+    const started = [1, 2, 3].map((id) => cluster.node(id))
+    for (const node of started) node.start()
+    const leader = await cluster.elected()
+    const late = started.find((node) => node !== leader)!
+    await write(cluster, ['early'])
+    await cluster.settled()
+    late.kill('synced')
+    for (let at = 0; at < 100; at += 10) await write(cluster, namesFrom(at, at + 10))
+    await cluster.time.run(61_000)
+    t.ok(leader.quorum.log.logStartOffset > 10, 'the log no longer has the missing records')
+    const seen: string[][] = []
+    for (const node of [late, cluster.node(4)]) {
+      const quorum = node.start()
+      quorum.loader.subscribe((delta) => {
+        if (node === late) seen.push([...delta.topics.changed.values()].map(({ name }) => name))
+      })
+    }
+    await cluster.settled()
+    await write(cluster, ['after'])
+    await cluster.settled()
+    for (const node of [late, cluster.node(4)]) {
+      t.strictSame(node.image, leader.image)
+      t.ok(node.quorum.log.logStartOffset > 10)
+      t.equal(node.quorum.log.logStartOffset, snapshotsOf(node)[0])
+    }
+    t.notOk(seen.slice(1).flat().includes('early'), 'a topic that it already had is not in the delta')
+    t.strictSame(
+      [...late.disk.files().keys()].filter((file) => file.endsWith('.part')),
+      [],
+    )
+    const { names } = leader
+    for (const node of cluster.nodes) node.kill('synced')
+    cluster.startAll()
+    const next = await cluster.elected()
+    await cluster.settled()
+    for (const node of [next, late, cluster.node(4)]) t.strictSame(node.names, names)
+  },
+)
 
 t.test('a damaged snapshot is removed and fetched again after increasing pauses', async (t) => {
   for (const dynamic of [false, true]) {
@@ -270,7 +273,7 @@ t.test('caughtUp() of a new node resolves only when the node has all committed r
   }
 })
 
-t.test('the first leader writes the initial voters, set when the storage was formatted, into the log', async (t) => {
+t.test('the first leader writes into the log the initial voters with which the storage was formatted', async (t) => {
   const cluster = new QuorumCluster({ observers: [4], dynamic: true })
   cluster.startAll()
   const leader = await cluster.elected()

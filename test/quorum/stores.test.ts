@@ -35,29 +35,32 @@ t.test('quorum-state has the format of Apache Kafka', async (t) => {
   t.strictSame(store.read(), noLeader)
 })
 
-t.test('a crash during a write leaves the old or the new quorum-state', async (t) => {
-  for (let stopAt = 0; ; stopAt++) {
-    const disk = new MemoryDisk()
-    disk.makeDir('/log')
-    const store = new QuorumStateStore(disk, '/log')
-    const state = (epoch: number) => ({ epoch, leaderId: -1, votedKey: undefined })
-    store.write(state(1), { kraftVersion: 1, voterIds: [] }, true)
-    let steps = 0
-    disk.hook = () => (steps++ >= stopAt ? new DiskError('EIO', 'the machine has stopped') : undefined)
-    let isWritten = false
-    try {
-      store.write(state(2), { kraftVersion: 1, voterIds: [] }, true)
-      isWritten = true
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
+t.test(
+  'after a crash during a write, the quorum-state file has either its previous content or its new content',
+  async (t) => {
+    for (let stopAt = 0; ; stopAt++) {
+      const disk = new MemoryDisk()
+      disk.makeDir('/log')
+      const store = new QuorumStateStore(disk, '/log')
+      const state = (epoch: number) => ({ epoch, leaderId: -1, votedKey: undefined })
+      store.write(state(1), { kraftVersion: 1, voterIds: [] }, true)
+      let steps = 0
+      disk.hook = () => (steps++ >= stopAt ? new DiskError('EIO', 'the machine has stopped') : undefined)
+      let isWritten = false
+      try {
+        store.write(state(2), { kraftVersion: 1, voterIds: [] }, true)
+        isWritten = true
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+      }
+      disk.hook = undefined
+      disk.crash('synced')
+      const { epoch } = store.read()!
+      t.ok(isWritten ? epoch === 2 : epoch <= 2, `step ${stopAt}: epoch ${epoch}`)
+      if (isWritten) break
     }
-    disk.hook = undefined
-    disk.crash('synced')
-    const { epoch } = store.read()!
-    t.ok(isWritten ? epoch === 2 : epoch <= 2, `step ${stopAt}: epoch ${epoch}`)
-    if (isWritten) break
-  }
-})
+  },
+)
 
 t.test(
   'the newest voter set applies, and the previous voter set applies again if the newest is truncated',

@@ -53,17 +53,20 @@ t.test('a directory with unsupported feature levels is refused and not changed',
   }
 })
 
-t.test('the check of feature levels does not fail on a damaged log or an unused bootstrap.checkpoint', async (t) => {
-  const log = encodeRecords([known], place)
-  for (const [what, files] of Object.entries({
-    'empty directory': {},
-    'a log at the newest level': { [SEGMENT]: log },
-    'an incomplete last batch': { [SEGMENT]: Buffer.concat([log, log.subarray(0, 50)]) },
-    damage: { [SEGMENT]: Buffer.concat([log, Buffer.alloc(100, 1)]) },
-    'bootstrap.checkpoint beside a log': { [SEGMENT]: log, 'bootstrap.checkpoint': snapshotOf(levelOf(1)) },
-  }))
-    t.doesNotThrow(() => ensureDirSupported(diskWith(files), DIR), what)
-})
+t.test(
+  'the check of feature levels tolerates a damaged log, and ignores bootstrap.checkpoint if the directory has a log',
+  async (t) => {
+    const log = encodeRecords([known], place)
+    for (const [what, files] of Object.entries({
+      'empty directory': {},
+      'a log at the newest level': { [SEGMENT]: log },
+      'an incomplete last batch': { [SEGMENT]: Buffer.concat([log, log.subarray(0, 50)]) },
+      damage: { [SEGMENT]: Buffer.concat([log, Buffer.alloc(100, 1)]) },
+      'bootstrap.checkpoint beside a log': { [SEGMENT]: log, 'bootstrap.checkpoint': snapshotOf(levelOf(1)) },
+    }))
+      t.doesNotThrow(() => ensureDirSupported(diskWith(files), DIR), what)
+  },
+)
 
 t.test(
   'a follower that fetches a record with an unsupported feature level stops without writing that record to its log',

@@ -30,30 +30,36 @@ function node(values: Record<string, number>) {
   return { time, quotas, request: (clientId = 'app') => quotas.usageOf(connection, clientId)! }
 }
 
-t.test('the most specific entity decides the quota of a client, and which clients share that quota', async (t) => {
-  const entities: Quota[0][] = [
-    { user: 'alice', 'client-id': 'app' },
-    { user: 'alice', 'client-id': null },
-    { user: 'alice' },
-    { user: null, 'client-id': 'app' },
-    { user: null, 'client-id': null },
-    { user: null },
-    { 'client-id': 'app' },
-    { 'client-id': null },
-  ]
-  const all = entities.map((entity, rank): Quota => [entity, { producer_byte_rate: rank + 1 }])
-  for (const [rank, entity] of entities.entries()) {
-    const { perSecond, meter } = limitsOf(quotasOf(all.slice(rank)), 'alice', 'app')!.producer_byte_rate!
-    t.equal(perSecond, rank + 1)
-    t.same(namesOfMeter(meter), { user: 'user' in entity ? 'alice' : '', clientId: 'client-id' in entity ? 'app' : '' })
-  }
-  t.equal(limitsOf(quotasOf(all.slice(6)), 'alice', ''), undefined, 'an empty client id has no quota of client ids')
-  const mixed = quotasOf([[{ user: 'alice' }, { consumer_byte_rate: 5 }], all[7]!])
-  t.match(limitsOf(mixed, 'alice', 'app'), {
-    consumer_byte_rate: { perSecond: 5 },
-    producer_byte_rate: { perSecond: 8 },
-  })
-})
+t.test(
+  'the most specific quota entity (user, client id or both) decides the quota of a client, and which clients share that quota',
+  async (t) => {
+    const entities: Quota[0][] = [
+      { user: 'alice', 'client-id': 'app' },
+      { user: 'alice', 'client-id': null },
+      { user: 'alice' },
+      { user: null, 'client-id': 'app' },
+      { user: null, 'client-id': null },
+      { user: null },
+      { 'client-id': 'app' },
+      { 'client-id': null },
+    ]
+    const all = entities.map((entity, rank): Quota => [entity, { producer_byte_rate: rank + 1 }])
+    for (const [rank, entity] of entities.entries()) {
+      const { perSecond, meter } = limitsOf(quotasOf(all.slice(rank)), 'alice', 'app')!.producer_byte_rate!
+      t.equal(perSecond, rank + 1)
+      t.same(namesOfMeter(meter), {
+        user: 'user' in entity ? 'alice' : '',
+        clientId: 'client-id' in entity ? 'app' : '',
+      })
+    }
+    t.equal(limitsOf(quotasOf(all.slice(6)), 'alice', ''), undefined, 'an empty client id has no quota of client ids')
+    const mixed = quotasOf([[{ user: 'alice' }, { consumer_byte_rate: 5 }], all[7]!])
+    t.match(limitsOf(mixed, 'alice', 'app'), {
+      consumer_byte_rate: { perSecond: 5 },
+      producer_byte_rate: { perSecond: 8 },
+    })
+  },
+)
 
 t.test('a producer that obeys its throttle times gets the rate of its quota', async (t) => {
   const { time, request } = node({ producer_byte_rate: 30_000 })

@@ -9,7 +9,7 @@ import { quotaConfig } from '../../src/quota/config.ts'
 import { ConnectionRates, type ConnectionRatesOptions } from '../../src/quota/connection-rates.ts'
 import { memoryServer, type RawClient, replyTo, smallRequest } from '../net/harness.ts'
 
-/** Opens twelve connections at one instant, each with a request. */
+/** Opens twelve connections at the same time, and sends a request on each of them. */
 async function twelveClients(options: Partial<ConnectionRatesOptions>) {
   const made = await memoryServer({ dispatch: (request) => replyTo(request) })
   const defaults = { clock: made.time, nodeId: 1, config: defaultsOf(quotaConfig), image: () => EMPTY_IMAGE }

@@ -33,7 +33,7 @@ t.test('an election is never both won and lost, and is always decided once every
   fc.assert(property)
 })
 
-t.test('preferred successors start their elections one after the other', async (t) => {
+t.test('the preferred successors of a resigned leader start their elections one after the other', async (t) => {
   const delays = [0, 1, 2, 3].map((place) => successionDelayMs(place, 4, 1000))
   t.same(delays, [0, 125, 250, 500])
   t.equal(successionDelayMs(-1, 4, 1000), 1000, 'not listed')

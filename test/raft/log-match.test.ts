@@ -33,7 +33,7 @@ t.test(
   },
 )
 
-t.test('a follower below the log start gets the snapshot', async (t) => {
+t.test("a follower that fetches from below the leader's log start offset is told to fetch a snapshot", async (t) => {
   const log = logOf(1, 1, 3, 3, 4)
   log.takeSnapshot(3)
   const snapshot = { kind: 'snapshot', id: { offset: 3, epoch: 3 } }

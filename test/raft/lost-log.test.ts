@@ -34,7 +34,7 @@ t.test('voters of a new cluster elect the first leader and then vote as usual', 
 
 for (const count of [2, 4]) {
   t.test(
-    `a voter that has lost its log can still complete a majority, so that ${count / 2} intact voters of ${count} elect a leader`,
+    `a voter that has lost its log still counts toward a majority, so it and ${count / 2} intact voters out of ${count} can elect a leader`,
     async (t) => {
       const sim = Simulation.of(7, { count, kraftVersion: 0 })
       sim.until('a leader', () => sim.leader !== undefined)

@@ -25,7 +25,7 @@ export class MemoryLog implements LogView {
   syncedOffset = 0
   entries: Entry[] = []
   snapshots: Snapshot[] = []
-  /** The voters in the bootstrap snapshot (offset 0, epoch 0), which exists with kraft.version 1. */
+  /** The voters in the bootstrap snapshot (offset 0, epoch 0). That snapshot exists only with kraft.version 1. */
   readonly #formatted: VoterSet | undefined
   #epochs: { epoch: number; startOffset: number }[] = []
   #voters: VoterHistory

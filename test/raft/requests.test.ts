@@ -110,8 +110,8 @@ t.test('a fetch at the end of the log waits for new records or its timeout', asy
 })
 
 /**
- * Returns two functions: `send` sends a replica's fetch to the leader, and `after` advances the clock and returns the
- * ids of the replicas whose fetches have been answered since its last call.
+ * Returns two functions. `send` sends a replica's fetch to the leader. `after` advances the clock, and returns the ids
+ * of the replicas whose fetches have been answered since the previous call of `after`.
  */
 function parking(sim: Simulation, leader: TestNode, position: Position) {
   const answered: number[] = []
@@ -343,25 +343,28 @@ t.test('RemoveRaftVoter fails if the request is invalid, if it times out, or if 
   t.match(answer, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
 })
 
-t.test('UpdateRaftVoter writes a new voter set only if the voter has changed', async (t) => {
-  const { sim, leader, epoch, follower } = quorum()
-  const error = (body: object, node = leader) => request(sim, node, 82, body).errorCode
-  t.match(request(sim, follower, 82, update(2, epoch)), {
-    errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER,
-    currentLeader: { leaderId: leader.id, leaderEpoch: epoch, host: 'node', port: leader.id },
-  })
-  t.equal(error(update(2, epoch - 1)), ErrorCode.FENCED_LEADER_EPOCH)
-  t.equal(error({ ...update(2, epoch), listeners: [] }), ErrorCode.INVALID_REQUEST)
-  const broken = { minSupportedVersion: 2, maxSupportedVersion: 1 }
-  t.equal(error({ ...update(2, epoch), kRaftVersionFeature: broken }), ErrorCode.INVALID_REQUEST)
-  const tooOld = { minSupportedVersion: 0, maxSupportedVersion: 0 }
-  t.equal(error({ ...update(2, epoch), kRaftVersionFeature: tooOld }), ErrorCode.INVALID_REQUEST)
-  t.equal(error(update(7, epoch)), ErrorCode.VOTER_NOT_FOUND)
-  const { endOffset } = leader.log
-  t.equal(error(update(follower.id, epoch)), ErrorCode.NONE)
-  t.equal(leader.log.endOffset, endOffset, 'unchanged voters are not written')
-  t.equal(error(update(follower.id, epoch, 99)), ErrorCode.NONE)
-  t.equal(leader.log.endOffset, endOffset + 1)
-  t.equal(leader.raft.voters.find(({ id }) => id === follower.id)!.endpoints[0]!.port, 99)
-  t.equal(error(update(follower.id, epoch, 98)), ErrorCode.REQUEST_TIMED_OUT, 'the last change is not committed')
-})
+t.test(
+  'UpdateRaftVoter writes a new voter set only if the request differs from what is stored about the voter',
+  async (t) => {
+    const { sim, leader, epoch, follower } = quorum()
+    const error = (body: object, node = leader) => request(sim, node, 82, body).errorCode
+    t.match(request(sim, follower, 82, update(2, epoch)), {
+      errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      currentLeader: { leaderId: leader.id, leaderEpoch: epoch, host: 'node', port: leader.id },
+    })
+    t.equal(error(update(2, epoch - 1)), ErrorCode.FENCED_LEADER_EPOCH)
+    t.equal(error({ ...update(2, epoch), listeners: [] }), ErrorCode.INVALID_REQUEST)
+    const broken = { minSupportedVersion: 2, maxSupportedVersion: 1 }
+    t.equal(error({ ...update(2, epoch), kRaftVersionFeature: broken }), ErrorCode.INVALID_REQUEST)
+    const tooOld = { minSupportedVersion: 0, maxSupportedVersion: 0 }
+    t.equal(error({ ...update(2, epoch), kRaftVersionFeature: tooOld }), ErrorCode.INVALID_REQUEST)
+    t.equal(error(update(7, epoch)), ErrorCode.VOTER_NOT_FOUND)
+    const { endOffset } = leader.log
+    t.equal(error(update(follower.id, epoch)), ErrorCode.NONE)
+    t.equal(leader.log.endOffset, endOffset, 'unchanged voters are not written')
+    t.equal(error(update(follower.id, epoch, 99)), ErrorCode.NONE)
+    t.equal(leader.log.endOffset, endOffset + 1)
+    t.equal(leader.raft.voters.find(({ id }) => id === follower.id)!.endpoints[0]!.port, 99)
+    t.equal(error(update(follower.id, epoch, 98)), ErrorCode.REQUEST_TIMED_OUT, 'the last change is not committed')
+  },
+)

@@ -98,7 +98,7 @@ export class Simulation implements Network {
     this.#cut.add(`${one}-${other}`).add(`${other}-${one}`)
   }
 
-  /** Refuses connections from one node to another. */
+  /** Makes node `to` refuse all connections from node `from`. */
   close(from: number, to: number): void {
     this.#closed.add(`${from}-${to}`)
   }

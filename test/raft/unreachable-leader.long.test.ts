@@ -151,7 +151,7 @@ t.test(
   },
 )
 
-t.test('the delay before an election doubles with each attempt, up to a limit', async (t) => {
+t.test('the range of the random delay before an election doubles with each attempt, up to a limit', async (t) => {
   t.same([0, 1, 2, 3].map(attemptSpreadMs), [150, 300, 600, 1200])
   t.ok(attemptSpreadMs(2000) < 10 ** 6)
 })

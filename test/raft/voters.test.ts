@@ -22,7 +22,7 @@ t.test('a voter set is read back from its control records', async (t) => {
   t.equal(votersIn([]), undefined)
 })
 
-t.test('a voter can be replaced in, added to and removed from a voter set', async (t) => {
+t.test('a voter set supports replacing, adding and removing a voter', async (t) => {
   const voters = [voter(1), voter(2)]
   const moved = { ...voter(2), endpoints: [{ name: 'CONTROLLER', host: 'other', port: 9 }] }
   t.equal(isDescribed(voters, voter(2)), true)

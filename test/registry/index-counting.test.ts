@@ -31,7 +31,7 @@ const decoded = (): Promise<string> =>
   )
 
 t.test(
-  'Protobuf message indexes are read and written in the numbering of the client that registered the schema',
+  'Protobuf message indexes are read and written with nested messages numbered as the client that registered the schema numbers them',
   async (t) => {
     const habits = [
       ['python/2.16.2', DESCRIPTOR, TAX],

@@ -81,12 +81,15 @@ t.test('the error for a value that cannot be encoded or decoded gives the locati
   }
 })
 
-t.test("a topic's seed records are encoded with the schemas given at startup, also after broker.reset()", async (t) => {
-  const seed = fileWriter(t)('orders.jsonl', '\uFEFF{"value":{"id":"a"},"valueSubject":"orders-value"}\r\n')
-  const { broker } = await start(t, { topics: { orders: { seed } } })
-  await broker.reset()
-  t.same(values(await broker.messages('orders', { decode: true })), [{ id: 'a', note: '' }])
-})
+t.test(
+  "the initial records from a topic's seed file are encoded with the schemas given at startup, also after broker.reset()",
+  async (t) => {
+    const seed = fileWriter(t)('orders.jsonl', '\uFEFF{"value":{"id":"a"},"valueSubject":"orders-value"}\r\n')
+    const { broker } = await start(t, { topics: { orders: { seed } } })
+    await broker.reset()
+    t.same(values(await broker.messages('orders', { decode: true })), [{ id: 'a', note: '' }])
+  },
+)
 
 t.test(
   'the produce and consume commands apply registry schemas, and produce accepts the output of consume --json as input',
@@ -188,7 +191,7 @@ t.test(
 )
 
 t.test(
-  'a decimal amount keeps all its digits when it is written and read back, however the amount is passed in',
+  'a decimal amount keeps all its digits when it is written and read back, regardless of the interface through which it is written',
   async (t) => {
     const total = { name: 'total', type: { type: 'bytes', logicalType: 'decimal', precision: 20, scale: 2 } }
     const text = '{"total":1234567890123456.78}'

@@ -109,7 +109,7 @@ t.test('a node that has missed a tombstone reads the topic again, and reuses no 
 })
 
 t.test(
-  'while _schemas has no leader, a node serves the schemas that it knows, but never answers that a schema is missing',
+  'while _schemas has no leader, a node serves the schemas that it knows, and does not report any other schema as not found',
   async (t) => {
     const topic = new MemoryTopic()
     const node = nodeOf(topic)
@@ -157,7 +157,7 @@ t.test('a slow compatibility check does not delay other changes, and is not run 
 })
 
 t.test(
-  'schema ids restart at 1 if the store was told to expect the deletion of _schemas, but an unexpected deletion causes a warning and no id is reused',
+  'schema ids restart at 1 if _schemas is deleted after expectDeletion(), but any other deletion of _schemas causes a warning and no id is reused',
   async (t) => {
     const topic = new MemoryTopic()
     const node = nodeOf(topic)

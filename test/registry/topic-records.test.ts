@@ -67,7 +67,10 @@ const foreign = (subject: string, id: number, schemaType: SchemaType, schema: st
   value: { subject, version: 1, id, schemaType, schema, deleted: false },
 })
 
-/** Returns the `_schemas` record for version 1 of a subject, in Odradek's older form, which has no format number. */
+/**
+ * Returns the `_schemas` record for version 1 of a subject, as earlier Odradek releases wrote it: with a `guid`, but
+ * without the field `odradekFormat`.
+ */
 function withoutFormat(...args: Parameters<typeof foreign>) {
   const { key, value } = foreign(...args)
   return { key, value: { ...value, guid: fingerprintOf({ ...value, references: [] }) } }
@@ -85,7 +88,7 @@ t.test('a _schemas record with an empty value, as Karapace writes it, is read as
 })
 
 t.test(
-  'a deletion writes a tombstone for each JSON serialization of the key in _schemas, so that compaction removes all records of the deleted entry',
+  'if _schemas spells the JSON key of an entry in several ways, deleting the entry writes a tombstone for each spelling, so that compaction removes all its records',
   async (t) => {
     await broker.produce('_schemas', [
       { ...foreign('old', 7, 'AVRO', '"string"'), key: '{"subject":"old","version":1,"magic":0,"keytype":"SCHEMA"}' },
@@ -144,7 +147,7 @@ t.test('a schema that an earlier release has stored with rounded numbers keeps i
 })
 
 t.test(
-  'an Avro schema keeps its id even if an earlier release stored it with a numeric key such as 7 moved to the front',
+  'an Avro schema keeps its id even if an earlier release reordered its JSON properties by moving a numeric name such as 7 to the front',
   async (t) => {
     await broker.produce('_schemas', [withoutFormat('a', 1, 'AVRO', '{"7":"x","type":"int"}')])
     for (const subject of ['a', 'a', 'b', 'b'])
@@ -169,13 +172,16 @@ t.test(
   },
 )
 
-t.test('the prefix :.: names the default context, unless a stored subject has that prefix in its name', async (t) => {
-  await broker.produce('_schemas', [withoutFormat(':.:literal', 1, 'AVRO', '"int"')])
-  t.match(await register(':.:orders', record('Order')), { subject: 'orders' })
-  t.match(await ask('GET /subjects/:.:literal/versions/1'), { id: 1 })
-  const references = [{ name: 'Order', subject: ':.:orders', version: 1 }]
-  t.match(await register(':.other:list', '["Order"]', { references }), { references: [{ subject: 'orders' }] })
-  await ask('PUT /config/:.:orders', { compatibility: 'FULL' })
-  t.same(await ask('GET /config/orders'), { compatibilityLevel: 'FULL' })
-  t.same(await ask('GET /subjects?subjectPrefix=:.:'), [':.:literal', 'orders'])
-})
+t.test(
+  'the subject prefix ":.:" stands for the default schema context, unless it is part of the name of a subject that is already stored',
+  async (t) => {
+    await broker.produce('_schemas', [withoutFormat(':.:literal', 1, 'AVRO', '"int"')])
+    t.match(await register(':.:orders', record('Order')), { subject: 'orders' })
+    t.match(await ask('GET /subjects/:.:literal/versions/1'), { id: 1 })
+    const references = [{ name: 'Order', subject: ':.:orders', version: 1 }]
+    t.match(await register(':.other:list', '["Order"]', { references }), { references: [{ subject: 'orders' }] })
+    await ask('PUT /config/:.:orders', { compatibility: 'FULL' })
+    t.same(await ask('GET /config/orders'), { compatibilityLevel: 'FULL' })
+    t.same(await ask('GET /subjects?subjectPrefix=:.:'), [':.:literal', 'orders'])
+  },
+)

@@ -183,7 +183,7 @@ export class Node {
     return response.decode(new Reader(bytesOf(response, version, answer as S['Input'])), version)
   }
 
-  /** Waits while the broker is paused. */
+  /** Waits while the test has paused the broker, that is, while `isConnected` is false. */
   async #untilResumed(closed: Promise<never>): Promise<void> {
     while (!this.isConnected)
       await Promise.race([closed, new Promise<void>((resolve) => this.#cluster.held.push(resolve))])

@@ -34,7 +34,7 @@ t.test('a follower that has lost a segment fetches it again before it joins the 
 })
 
 t.test(
-  'a replica that has lost records becomes leader if elected, and does not report the loss again at its next start',
+  'a replica that has lost records becomes leader if elected, and its log no longer counts as incomplete after the next restart',
   async (t) => {
     const c = await filled()
     await loseSegment(c, 1, 2)

@@ -119,14 +119,17 @@ t.test('a new leader records that its leader epoch starts at the log end offset'
   t.same(log.epochs.at(-1), [1, 5])
 })
 
-t.test('with one replica the high watermark is the end of the written records', async (t) => {
-  const { log, partition, append } = setUp()
-  partition.apply(registration(ALONE))
-  t.ok(append(3))
-  t.equal(log.highWatermark, 3)
-  log.logEndOffset = 10
-  t.notOk(partition.leaderState!.advanceHighWatermark(), 'appended records are not written yet')
-})
+t.test(
+  'with one replica, the high watermark advances as soon as appended records have been written to the segment file',
+  async (t) => {
+    const { log, partition, append } = setUp()
+    partition.apply(registration(ALONE))
+    t.ok(append(3))
+    t.equal(log.highWatermark, 3)
+    log.logEndOffset = 10
+    t.notOk(partition.leaderState!.advanceHighWatermark(), 'appended records are not written yet')
+  },
+)
 
 t.test(
   'the high watermark is the smallest log end offset in the ISR, and advances only after every follower in the ISR has fetched',
@@ -195,18 +198,21 @@ t.test(
   },
 )
 
-t.test('a re-elected leader keeps the offsets of its followers, and a new leader starts without them', async (t) => {
-  const { partition, append, follower } = setUp()
-  partition.apply(registration())
-  append(5)
-  follower(2, 5)
-  partition.apply(registration({ leaderEpoch: 1, partitionEpoch: 1 }))
-  t.equal(partition.leaderState?.remote(2)?.logEndOffset, 5)
-  partition.apply(registration({ leader: 2, leaderEpoch: 2, partitionEpoch: 2 }))
-  t.equal(partition.leaderState?.remote(2), undefined)
-  partition.apply(registration({ leaderEpoch: 3, partitionEpoch: 3 }))
-  t.equal(partition.leaderState?.remote(2)?.logEndOffset, -1)
-})
+t.test(
+  'a leader that is re-elected keeps the offsets that it knows for its followers, but a follower that becomes leader knows no such offsets at first',
+  async (t) => {
+    const { partition, append, follower } = setUp()
+    partition.apply(registration())
+    append(5)
+    follower(2, 5)
+    partition.apply(registration({ leaderEpoch: 1, partitionEpoch: 1 }))
+    t.equal(partition.leaderState?.remote(2)?.logEndOffset, 5)
+    partition.apply(registration({ leader: 2, leaderEpoch: 2, partitionEpoch: 2 }))
+    t.equal(partition.leaderState?.remote(2), undefined)
+    partition.apply(registration({ leaderEpoch: 3, partitionEpoch: 3 }))
+    t.equal(partition.leaderState?.remote(2)?.logEndOffset, -1)
+  },
+)
 
 t.test('metadata with a lower partition epoch is ignored', async (t) => {
   const { partition } = setUp()

@@ -15,15 +15,18 @@ function controller() {
   return { asked, allocate }
 }
 
-t.test('producer ids come from blocks of 1000, and simultaneous callers share one request', async (t) => {
-  const { asked, allocate } = controller()
-  const ids = new ProducerIdManager(allocate)
-  const first = Promise.all([ids.next(), ids.next(), ids.next()])
-  await Promise.resolve()
-  t.equal(asked.length, 1)
-  asked[0]!()
-  t.same(await first, [0, 1, 2])
-})
+t.test(
+  'producer ids come from blocks of 1000, and simultaneous callers share one request for a new block',
+  async (t) => {
+    const { asked, allocate } = controller()
+    const ids = new ProducerIdManager(allocate)
+    const first = Promise.all([ids.next(), ids.next(), ids.next()])
+    await Promise.resolve()
+    t.equal(asked.length, 1)
+    asked[0]!()
+    t.same(await first, [0, 1, 2])
+  },
+)
 
 t.test(
   'the next block of producer ids is requested before the current block is used up, and ids never repeat',

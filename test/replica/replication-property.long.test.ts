@@ -67,7 +67,7 @@ class Trial {
     else await this.start(node)
   }
 
-  /** Appends at a node that considers itself the leader. */
+  /** Appends through the node `via`, but only if that node is running and considers itself the leader. */
   #append(acks: number, via: Node): void {
     if (!via.isUp || via.partition()?.isLeader !== true) return
     const value = `v${this.#values++}`
@@ -96,7 +96,7 @@ class Trial {
     node.applyMetadata()
   }
 
-  /** Elects a live member of the ISR. */
+  /** Makes broker `id` the leader, but only if it is running and is in the ISR. */
   elect(id: number): void {
     const { isr, leader } = this.cluster.registration()
     if (id !== leader && isr.includes(id) && this.cluster.node(id).isUp) this.cluster.change({ leader: id })

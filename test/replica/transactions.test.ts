@@ -103,7 +103,7 @@ t.test('a leader asks the coordinator to add a partition only before the first b
 })
 
 t.test(
-  'a transactional batch in an older Produce version is refused if the client has not added the partition to its transaction',
+  'a transactional batch in Produce v11 or earlier is refused if the client has not added the partition to its transaction',
   async (t) => {
     for (const [apiVersion, errorCode] of [
       [VERIFIES_OLD, ErrorCode.INVALID_TXN_STATE],
@@ -247,7 +247,7 @@ t.test(
 )
 
 t.test(
-  'with transaction.partition.verification.enable=false a leader skips verification for older Produce versions, but still adds the partition to the transaction for newer ones',
+  'with transaction.partition.verification.enable=false, a leader skips verification for Produce v11 and earlier, but still adds the partition to the transaction for v12 and later',
   async (t) => {
     const w = await TransactionWorld.start({ config: { 'transaction.partition.verification.enable': false } })
     const older = w.send(0, { apiVersion: VERIFIES })

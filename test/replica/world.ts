@@ -52,7 +52,7 @@ interface TopicSpec {
 export interface WorldOptions {
   dirs?: string[]
   config?: Partial<ConfigOf<typeof replicaConfig> & LogConfig>
-  /** The disk of an earlier run, to simulate a restart. */
+  /** The disk of a broker that the test started earlier. Passing it simulates a restart of that broker. */
   disk?: MemoryDisk
   /** True if the metadata has directory ids (KIP-858). */
   keepsDirectories?: boolean
@@ -288,8 +288,8 @@ export function batch(values: readonly (string | number)[] | number, options: Ba
 }
 
 /**
- * Returns a batch of exactly `bytes` bytes with one record. Growing the value skips some batch sizes, because at some
- * point its varint length field takes another byte too. For those sizes a longer key is used.
+ * Returns a batch of exactly `bytes` bytes with one record. Some batch sizes cannot be reached by making the record's
+ * value longer, because a varint length field grows by a byte at the same time. For those sizes a longer key is used.
  */
 export function batchOf(bytes: number, options: BatchOptions = {}): Buffer {
   for (const key of ['k', 'kk', 'kkk']) {

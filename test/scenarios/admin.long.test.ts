@@ -179,7 +179,7 @@ async function valueAt(c: ScenarioCluster, id: number): Promise<[string | null, 
 }
 
 t.test(
-  'the order of precedence is topic config, broker config, cluster default and config file, before and after a restart (F39)',
+  'a topic config overrides a broker config, which overrides the cluster default, which overrides the config file, both before and after a restart (F39)',
   async (t) => {
     const config = {
       'log.segment.bytes': '2097152',

@@ -56,7 +56,8 @@ export interface ClusterSpec {
   /** The SASL login with which the test's client starts. */
   readonly login?: SaslClientAuthenticator
   /**
-   * Whether the simulator checks its invariants after every step. It is false if a scenario loses committed records.
+   * Whether the simulator keeps checking the cluster's invariants while it runs. A scenario that loses committed
+   * records on purpose sets this to false.
    */
   readonly isChecked?: boolean
 }
@@ -183,7 +184,10 @@ export class ScenarioCluster {
     return work
   }
 
-  /** Runs until every node is up and has the metadata of the active controller, and every replica is in sync. */
+  /**
+   * Runs the simulation until every node is up and has the metadata of the active controller, and every replica is in
+   * sync.
+   */
   async allInSync(): Promise<void> {
     await this.until(() => findUnhealthy(this.world).length === 0, 'a whole cluster').catch((error) => {
       throw new Error(`${error.message}: ${findUnhealthy(this.world).join('; ')}`)
@@ -191,7 +195,7 @@ export class ScenarioCluster {
     await this.metadataApplied()
   }
 
-  /** Runs until every running node has the metadata of the active controller. */
+  /** Runs the simulation until every running node has the metadata of the active controller. */
   async metadataApplied(): Promise<void> {
     const { offset } = this.image
     const running = this.world.nodes.filter(({ components, isPaused }) => components !== undefined && !isPaused)
@@ -258,7 +262,7 @@ export class ScenarioCluster {
     return this.client.request({ host: `n${id}`, port }, key, body, { timeoutMs: 120_000, ...options })
   }
 
-  /** Produces to a broker, whether it is the leader or not. */
+  /** Sends a Produce request to broker `id`, whether or not that broker leads the partition. */
   async produce(
     id: number,
     values: string[],

@@ -83,8 +83,8 @@ t.test('a replica that was away during DeleteRecords has deleted the records whe
   await c.stop(3)
   const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }]
   await c.ask(1, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 30_000 })
-  // The leader's Fetch responses are delayed. This gives the controller the chance to add broker 3 to the ISR too
-  // early, before that broker has received them.
+  // The leader's Fetch responses to broker 3 are delayed. This gives the controller the chance to add broker 3 to the
+  // ISR too early, before that broker has received the responses.
   c.world.extraLatencyMs.set('n1 n3', 500)
   await c.boot(3)
   await c.until(() => c.partition().isr.includes(3), 'broker 3 is in the ISR')

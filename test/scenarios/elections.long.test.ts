@@ -86,8 +86,8 @@ t.test(
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
-    // Broker 1 is isolated, so that it gets a record that no other replica has. Afterwards the partition's leader
-    // changes three times.
+    // Broker 1 is isolated, so that the record that it receives next reaches no other replica. Afterwards the
+    // partition's leader changes three times.
     c.cut(1, [2, 3, CONTROLLER])
     t.equal((await c.outcome(c.produce(1, ['lost'], { acks: 1 }))).errorCode, ErrorCode.NONE)
     await c.until(() => c.partition().leader === 2, 'b2 leads')

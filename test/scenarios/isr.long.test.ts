@@ -186,25 +186,28 @@ t.test('a fenced broker that keeps fetching joins the ISR only when it is unfenc
   t.equal(c.node(3).bootCount, 1)
 })
 
-t.test('AlterPartition with a wrong leader or partition epoch is refused (F9)', async (t) => {
-  const c = await scenario(t)
-  const before = c.partition()
-  const epochOf = (brokerId: number) => ({
-    brokerId,
-    brokerEpoch: BigInt(c.image.cluster.brokers.get(brokerId)!.epoch),
-  })
-  const alter = async (epochs: { leaderEpoch: number; partitionEpoch: number }) => {
-    const change = { partitionIndex: 0, newIsrWithEpochs: [1, 2].map(epochOf), ...epochs }
-    const body: ApiOf<typeof API_KEY.ALTER_PARTITION>['request']['Input'] = {
-      ...epochOf(1),
-      topics: [{ topicId: c.topic().id, partitions: [change] }],
+t.test(
+  'AlterPartition is refused if its leader epoch or its partition epoch is not the current one (F9)',
+  async (t) => {
+    const c = await scenario(t)
+    const before = c.partition()
+    const epochOf = (brokerId: number) => ({
+      brokerId,
+      brokerEpoch: BigInt(c.image.cluster.brokers.get(brokerId)!.epoch),
+    })
+    const alter = async (epochs: { leaderEpoch: number; partitionEpoch: number }) => {
+      const change = { partitionIndex: 0, newIsrWithEpochs: [1, 2].map(epochOf), ...epochs }
+      const body: ApiOf<typeof API_KEY.ALTER_PARTITION>['request']['Input'] = {
+        ...epochOf(1),
+        topics: [{ topicId: c.topic().id, partitions: [change] }],
+      }
+      const answer = await c.ask(c.active.id, API_KEY.ALTER_PARTITION, body, { port: CONTROLLER_PORT, version: 3 })
+      return answer.errorCode || answer.topics[0]!.partitions[0]!.errorCode
     }
-    const answer = await c.ask(c.active.id, API_KEY.ALTER_PARTITION, body, { port: CONTROLLER_PORT, version: 3 })
-    return answer.errorCode || answer.topics[0]!.partitions[0]!.errorCode
-  }
-  const { leaderEpoch, partitionEpoch } = before
-  t.equal(await alter({ leaderEpoch, partitionEpoch: partitionEpoch - 1 }), ErrorCode.INVALID_UPDATE_VERSION)
-  t.equal(await alter({ leaderEpoch: leaderEpoch - 1, partitionEpoch }), ErrorCode.FENCED_LEADER_EPOCH)
-  t.equal(await alter({ leaderEpoch: leaderEpoch + 1, partitionEpoch }), ErrorCode.NOT_CONTROLLER)
-  t.same(c.partition(), before)
-})
+    const { leaderEpoch, partitionEpoch } = before
+    t.equal(await alter({ leaderEpoch, partitionEpoch: partitionEpoch - 1 }), ErrorCode.INVALID_UPDATE_VERSION)
+    t.equal(await alter({ leaderEpoch: leaderEpoch - 1, partitionEpoch }), ErrorCode.FENCED_LEADER_EPOCH)
+    t.equal(await alter({ leaderEpoch: leaderEpoch + 1, partitionEpoch }), ErrorCode.NOT_CONTROLLER)
+    t.same(c.partition(), before)
+  },
+)

@@ -108,29 +108,32 @@ for (const [name, brokers, moving] of [
   })
 }
 
-t.test('a broker that is killed while it moves a replica continues at its next start (F36)', async (t) => {
-  const rate = 'replica.alter.log.dirs.io.max.bytes.per.second'
-  const topics = { t: { replicas: [[1]], configs: { 'segment.bytes': '1048576' } } }
-  const config = { ...TWO_DIRS, 'min.insync.replicas': '1' }
-  const c = await scenario(t, { brokers: 1, topics, config })
-  t.equal(await c.configure(4, '1', { [rate]: '1000000' }), ErrorCode.NONE)
-  const value = 'x'.repeat(100_000)
-  for (let i = 0; i < 60; i++) t.equal((await c.outcome(c.produce(1, [`${i}${value}`]))).errorCode, ErrorCode.NONE)
-  const [from, to] = [dirOf(c, 1), other(dirOf(c, 1))]
-  t.equal(await moveTo(c, 1, to), ErrorCode.NONE)
-  const future = () => c.components(1).logs.future('t', 0)
-  await c.until(() => (future()?.logEndOffset ?? 0) > 10, 'a part is copied')
-  c.node(1).kill('written')
-  await c.boot(1)
-  await c.allInSync()
-  t.equal(dirOf(c, 1), from)
-  t.ok(future()!.logEndOffset > 10, 'the copy is kept')
-  t.equal((await c.outcome(c.produce(1, ['after']))).errorCode, ErrorCode.NONE)
-  await c.until(() => dirOf(c, 1) === to, 'the replica has moved')
-  t.equal(known(c, 1), directoryId(c, 1, to))
-  const values = await readAll(c, 1)
-  t.same(
-    values.map((each) => each.split('x')[0]),
-    [...Array.from({ length: 60 }, (_, i) => `${i}`), 'after'],
-  )
-})
+t.test(
+  'a broker that is killed while it moves a replica to another log directory continues the move at its next start (F36)',
+  async (t) => {
+    const rate = 'replica.alter.log.dirs.io.max.bytes.per.second'
+    const topics = { t: { replicas: [[1]], configs: { 'segment.bytes': '1048576' } } }
+    const config = { ...TWO_DIRS, 'min.insync.replicas': '1' }
+    const c = await scenario(t, { brokers: 1, topics, config })
+    t.equal(await c.configure(4, '1', { [rate]: '1000000' }), ErrorCode.NONE)
+    const value = 'x'.repeat(100_000)
+    for (let i = 0; i < 60; i++) t.equal((await c.outcome(c.produce(1, [`${i}${value}`]))).errorCode, ErrorCode.NONE)
+    const [from, to] = [dirOf(c, 1), other(dirOf(c, 1))]
+    t.equal(await moveTo(c, 1, to), ErrorCode.NONE)
+    const future = () => c.components(1).logs.future('t', 0)
+    await c.until(() => (future()?.logEndOffset ?? 0) > 10, 'a part is copied')
+    c.node(1).kill('written')
+    await c.boot(1)
+    await c.allInSync()
+    t.equal(dirOf(c, 1), from)
+    t.ok(future()!.logEndOffset > 10, 'the copy is kept')
+    t.equal((await c.outcome(c.produce(1, ['after']))).errorCode, ErrorCode.NONE)
+    await c.until(() => dirOf(c, 1) === to, 'the replica has moved')
+    t.equal(known(c, 1), directoryId(c, 1, to))
+    const values = await readAll(c, 1)
+    t.same(
+      values.map((each) => each.split('x')[0]),
+      [...Array.from({ length: 60 }, (_, i) => `${i}`), 'after'],
+    )
+  },
+)

@@ -46,7 +46,7 @@ t.test(
   },
 )
 
-t.test('a cancelled reassignment restores the old replicas (F27)', async (t) => {
+t.test('cancelling a reassignment restores the replica list that the partition had before (F27)', async (t) => {
   const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })
   await produceMany(c, 5, 'kept')
   c.cut(3, [1])
@@ -62,7 +62,7 @@ t.test('a cancelled reassignment restores the old replicas (F27)', async (t) => 
   t.same((await c.read(1)).length, 6)
 })
 
-t.test('a leader that a reassignment removes hands over to a new replica (F28)', async (t) => {
+t.test('if a reassignment removes the leader, leadership moves to one of the new replicas (F28)', async (t) => {
   const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })
   await produceMany(c, 5, 'kept')
   const before = c.partition()

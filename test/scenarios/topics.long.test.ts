@@ -15,37 +15,40 @@ async function deleteTopic(c: ScenarioCluster, name: string): Promise<number> {
 const foldersOf = (c: ScenarioCluster, id: number): Set<string> =>
   new Set([...c.node(id).disk.files()].map(([path]) => path.split('/').slice(0, -1).join('/')))
 
-t.test('a broker that was down while a topic was recreated does not restore old records (F31)', async (t) => {
-  const c = await scenario(t, { controllers: 1 })
-  t.equal((await c.outcome(c.produce(1, ['old']))).errorCode, ErrorCode.NONE)
-  const oldId = c.topic().id
-  await c.run(1_000)
-  c.node(3).kill('written')
-  t.equal(await deleteTopic(c, 't'), ErrorCode.NONE)
-  t.equal(await c.createTopic('t', { replicas: [[1, 2, 3]] }), ErrorCode.NONE)
-  await c.metadataApplied()
-  t.equal((await c.outcome(c.produce(1, ['new']))).errorCode, ErrorCode.NONE)
-  await c.boot(3)
-  await c.allInSync()
-  await c.run(1_000)
-  t.equal(c.bytes(3), c.bytes(1))
-  t.same(await c.read(1), ['new'])
-  t.ok(
-    [...foldersOf(c, 3)].some((folder) => /\/t-0\.[0-9a-f]{32}-stray$/.test(folder)),
-    'the old log is renamed to -stray',
-  )
-  const wanted = { partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }
-  const body = {
-    maxWaitMs: 0,
-    minBytes: 0,
-    topics: [{ topicId: oldId, partitions: [wanted] }],
-    forgottenTopicsData: [],
-  }
-  for (const id of [1, 3]) {
-    const { responses } = await c.ask(id, API_KEY.FETCH, body, { version: 17 })
-    t.equal(responses[0]!.partitions[0]!.errorCode, ErrorCode.UNKNOWN_TOPIC_ID, `b${id}`)
-  }
-})
+t.test(
+  'a broker that was down while a topic was deleted and created again does not bring back the records of the deleted topic (F31)',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1 })
+    t.equal((await c.outcome(c.produce(1, ['old']))).errorCode, ErrorCode.NONE)
+    const oldId = c.topic().id
+    await c.run(1_000)
+    c.node(3).kill('written')
+    t.equal(await deleteTopic(c, 't'), ErrorCode.NONE)
+    t.equal(await c.createTopic('t', { replicas: [[1, 2, 3]] }), ErrorCode.NONE)
+    await c.metadataApplied()
+    t.equal((await c.outcome(c.produce(1, ['new']))).errorCode, ErrorCode.NONE)
+    await c.boot(3)
+    await c.allInSync()
+    await c.run(1_000)
+    t.equal(c.bytes(3), c.bytes(1))
+    t.same(await c.read(1), ['new'])
+    t.ok(
+      [...foldersOf(c, 3)].some((folder) => /\/t-0\.[0-9a-f]{32}-stray$/.test(folder)),
+      'the old log is renamed to -stray',
+    )
+    const wanted = { partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }
+    const body = {
+      maxWaitMs: 0,
+      minBytes: 0,
+      topics: [{ topicId: oldId, partitions: [wanted] }],
+      forgottenTopicsData: [],
+    }
+    for (const id of [1, 3]) {
+      const { responses } = await c.ask(id, API_KEY.FETCH, body, { version: 17 })
+      t.equal(responses[0]!.partitions[0]!.errorCode, ErrorCode.UNKNOWN_TOPIC_ID, `b${id}`)
+    }
+  },
+)
 
 t.test(
   'DeleteRecords is answered when all live replicas have the new log start offset, and that offset survives a restart (F32)',

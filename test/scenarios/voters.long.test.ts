@@ -115,7 +115,7 @@ t.test('an observer can become a voter, and the leader can remove itself (F19)',
   const { voters, leaderId } = await described(c)
   t.same([leaderId, voters], [second.id, others(c, first.id).map(keyOf).sort()])
 
-  // With one of three voters down, nothing can be committed without the vote of node 104.
+  // With one of three voters down, a majority must include node 104, so nothing can be committed without that node.
   const gone = second === fourth ? others(c, first.id, 104)[0]! : second
   gone.kill('written')
   await c.until(() => c.hasController && c.active !== gone, 'a leader')

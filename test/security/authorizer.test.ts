@@ -30,18 +30,21 @@ function authorizerOf(acls: readonly Partial<Acl>[], options: Partial<Authorizer
 const alice = { principal: userPrincipal('alice'), host: '10.0.0.1' }
 const bob = { principal: userPrincipal('bob'), host: '10.0.0.2' }
 
-t.test('without an ACL only super users may do anything, unless allow.everyone.if.no.acl.found is set', async (t) => {
-  t.notOk(authorizerOf([]).isAllowed(alice, 'READ', 'TOPIC', 't'))
-  const lenient = authorizerOf([{}], { allowsUnlisted: true })
-  t.ok(lenient.isAllowed(bob, 'READ', 'TOPIC', 'unlisted'))
-  t.notOk(lenient.isAllowed(bob, 'READ', 'TOPIC', 't'), 'the resource has an ACL for another user')
-  t.notOk(lenient.isAllowed(alice, 'ALTER', 'TOPIC', 't'))
-  const strict = authorizerOf([{ permissionType: DENY, principal: 'User:*', operation: OPERATION.ALL }], {
-    superUsers: new Set(['User:bob']),
-  })
-  t.ok(strict.isAllowed(bob, 'READ', 'TOPIC', 't'))
-  t.notOk(strict.isAllowed({ ...bob, principal: { ...bob.principal, type: 'Robot' } }, 'READ', 'TOPIC', 't'))
-})
+t.test(
+  'a resource without an ACL is accessible only to super users, unless allow.everyone.if.no.acl.found is set',
+  async (t) => {
+    t.notOk(authorizerOf([]).isAllowed(alice, 'READ', 'TOPIC', 't'))
+    const lenient = authorizerOf([{}], { allowsUnlisted: true })
+    t.ok(lenient.isAllowed(bob, 'READ', 'TOPIC', 'unlisted'))
+    t.notOk(lenient.isAllowed(bob, 'READ', 'TOPIC', 't'), 'the resource has an ACL for another user')
+    t.notOk(lenient.isAllowed(alice, 'ALTER', 'TOPIC', 't'))
+    const strict = authorizerOf([{ permissionType: DENY, principal: 'User:*', operation: OPERATION.ALL }], {
+      superUsers: new Set(['User:bob']),
+    })
+    t.ok(strict.isAllowed(bob, 'READ', 'TOPIC', 't'))
+    t.notOk(strict.isAllowed({ ...bob, principal: { ...bob.principal, type: 'Robot' } }, 'READ', 'TOPIC', 't'))
+  },
+)
 
 t.test('ACLs match literal, prefixed and wildcard resource names', async (t) => {
   const names = (acl: Partial<Acl>) =>
@@ -103,7 +106,7 @@ t.test('allowing an operation also allows the operations it implies, but denying
   t.same(implied(OPERATION.ALL, DENY), [])
 })
 
-t.test('until the ACLs are loaded only super users may do anything', async (t) => {
+t.test('until the ACLs are loaded, the authorizer denies access to everyone except super users', async (t) => {
   const starting = authorizerOf([], { superUsers: new Set(['User:bob']), allowsUnlisted: true, acls: () => undefined })
   t.ok(starting.isAllowed(bob, 'CLUSTER_ACTION', 'CLUSTER', 'kafka-cluster'))
   t.ok(starting.isAllowedSomewhere(bob, 'WRITE', 'TOPIC'))

@@ -65,14 +65,17 @@ t.test('a delegation token is created, used, renewed and removed', async (t) => 
   await t.rejects(logIn(t, broker.port, withToken(token)), /invalid credentials/)
 })
 
-t.test('each broker forwards the creation of a token with the principal of its client', async (t) => {
-  const cluster = await startCluster({ brokers: 3, config })
-  t.teardown(() => cluster.stop())
-  for (const address of cluster.bootstrapServers.split(',')) {
-    const answer = await create(await logIn(t, Number(address.split(':').at(-1)), alice))
-    t.match(answer, { errorCode: ErrorCode.NONE, principalName: 'alice', tokenRequesterPrincipalName: 'alice' })
-  }
-})
+t.test(
+  'every broker forwards CreateDelegationToken to the controller together with the principal of the client',
+  async (t) => {
+    const cluster = await startCluster({ brokers: 3, config })
+    t.teardown(() => cluster.stop())
+    for (const address of cluster.bootstrapServers.split(',')) {
+      const answer = await create(await logIn(t, Number(address.split(':').at(-1)), alice))
+      t.match(answer, { errorCode: ErrorCode.NONE, principalName: 'alice', tokenRequesterPrincipalName: 'alice' })
+    }
+  },
+)
 
 t.test('the controller removes tokens that have expired', async (t) => {
   const broker = await startBroker({ config: { ...config, 'delegation.token.expiry.check.interval.ms': 5 } })
@@ -85,7 +88,7 @@ t.test('the controller removes tokens that have expired', async (t) => {
   t.match(await describe(), [{ tokenId }])
 })
 
-t.test('without a secret key delegation tokens are disabled', async (t) => {
+t.test('delegation tokens are disabled unless delegation.token.secret.key is set', async (t) => {
   const broker = await startBroker({ config: users })
   t.teardown(() => broker.stop())
   const peer = await logIn(t, broker.port, alice)

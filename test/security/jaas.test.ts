@@ -3,7 +3,7 @@ import { JaasError, parseJaas } from '../../src/security/jaas.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 
-t.test('sasl.jaas.config has a login module, a flag and options (KIP-85)', (t) => {
+t.test('sasl.jaas.config is parsed as a login module, a control flag such as REQUIRED, and options (KIP-85)', (t) => {
   const { module, options } = parseJaas(
     ` ${PLAIN} REQUIRED // the one\n username="admin" password='a\\'b "c"; =' /* users */ user_al-ice="x\\"\\\\\\n\\101" ;\n`,
   )

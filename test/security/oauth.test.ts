@@ -133,7 +133,7 @@ t.test('a JWKS key verifies tokens even if it is also marked for signing, or inc
   await t.rejects(validatorWith({ ...jwk, key_ops: ['encrypt'] })(token), /no applicable key/)
 })
 
-t.test('a wrong JWKS URL or an empty JWKS causes a warning at startup', async (t) => {
+t.test('a JWKS URL that returns 404 or an empty key set causes a warning at startup', async (t) => {
   const issuer = await serve(t, ({ url }, response) =>
     response.writeHead(url === '/wrong' ? 404 : 200).end('{"keys":[]}'),
   )

@@ -64,7 +64,7 @@ function answer<Key extends ApiKey>(client: RawClient, key: Key, version: number
   return apiByKey(key).response.decode(reader, version) as ApiOf<Key>['response']['T']
 }
 
-t.test('a client requests versions, authenticates, and then sends requests', async (t) => {
+t.test('a client can send ApiVersions, then authenticate, and then send other requests', async (t) => {
   for (const version of [0, 1, 2]) {
     const { connect, settle, asked } = await server()
     const client = await connect()
@@ -95,7 +95,7 @@ t.test('after SaslHandshake v0, SASL tokens are exchanged without Kafka request 
   t.same(asked.at(-1)!.connection.principal, userPrincipal('alice'))
 })
 
-t.test('after SaslHandshake v0, a wrong SASL token closes the connection after a delay', async (t) => {
+t.test('after SaslHandshake v0, a SASL token with wrong credentials closes the connection after a delay', async (t) => {
   const { connect, settle, time, asked } = await server()
   const client = await connect()
   client.send(handshake(0), bare(wrong), metadata)
@@ -174,22 +174,25 @@ t.test('a request that is not part of the login closes an unauthenticated connec
   }
 })
 
-t.test('SaslHandshake and ApiVersions get ILLEGAL_SASL_STATE when a token is expected', async (t) => {
-  for (const [sent, key] of [
-    [handshake(0), API_KEY.SASL_HANDSHAKE],
-    [versions(), API_KEY.API_VERSIONS],
-  ] as const) {
-    const { connect, time, asked } = await server()
-    const client = await connect()
-    client.send(handshake(), sent, metadata)
-    await time.run(DELAY_MS)
-    t.equal(client.frames.length, 2)
-    client.frames.shift()
-    t.match(answer(client, key, 0), { errorCode: ErrorCode.ILLEGAL_SASL_STATE })
-    t.ok(client.closed)
-    t.equal(asked.length, 0)
-  }
-})
+t.test(
+  'SaslHandshake and ApiVersions get ILLEGAL_SASL_STATE while the server is waiting for a SASL token',
+  async (t) => {
+    for (const [sent, key] of [
+      [handshake(0), API_KEY.SASL_HANDSHAKE],
+      [versions(), API_KEY.API_VERSIONS],
+    ] as const) {
+      const { connect, time, asked } = await server()
+      const client = await connect()
+      client.send(handshake(), sent, metadata)
+      await time.run(DELAY_MS)
+      t.equal(client.frames.length, 2)
+      client.frames.shift()
+      t.match(answer(client, key, 0), { errorCode: ErrorCode.ILLEGAL_SASL_STATE })
+      t.ok(client.closed)
+      t.equal(asked.length, 0)
+    }
+  },
+)
 
 t.test('ApiVersions can be repeated after UNSUPPORTED_VERSION', async (t) => {
   const { connect, settle } = await server()

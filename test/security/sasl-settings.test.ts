@@ -41,7 +41,7 @@ t.test('SASL mechanisms, passwords and re-authentication limits can be configure
   t.end()
 })
 
-t.test('a node authenticates with the credentials of its login module', (t) => {
+t.test('a node authenticates to other nodes with the user name and password from its sasl.jaas.config', (t) => {
   const key = 'sasl.mechanism.inter.broker.protocol'
   const given = { [`${PREFIX}scram-sha-512.sasl.jaas.config`]: `${SCRAM} username="node" password="secret";` }
   t.same(ownCredentials(source(given, { [key]: 'SCRAM-SHA-512' }), 'OUTSIDE', key), {

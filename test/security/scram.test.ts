@@ -82,7 +82,7 @@ t.test(
   },
 )
 
-t.test('a correct password is accepted and a wrong one rejected, with both hash functions', (t) => {
+t.test('SCRAM-SHA-256 and SCRAM-SHA-512 both accept the correct password and reject a wrong password', (t) => {
   for (const mechanism of ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const) {
     for (const [name, password, kind] of [
       ['user', PASSWORD, 'done'],
@@ -169,7 +169,7 @@ t.test('messages that violate the grammar of RFC 5802 are rejected', (t) => {
   t.end()
 })
 
-t.test('user names are escaped, and nonces are printable', (t) => {
+t.test('SCRAM escapes commas and equals signs in user names, and its nonces have only printable characters', (t) => {
   for (const name of ['a', 'a=b', ',=', '=2C']) t.equal(nameOf(saslName(name)), name)
   t.equal(nameOf('a=2c'), undefined)
   t.equal(printable(Buffer.alloc(17, 0xff)).length, 26)

@@ -16,8 +16,8 @@ const CLOCK_ERROR_MS = 4000
 /** Number of keys that each producer writes again and again. */
 const KEYS = 5
 /**
- * The number of records that a producer sends before it moves on to its next short-lived key. Every second record has a
- * short-lived key, and the last write to such a key is a tombstone.
+ * The number of records that a producer sends before it moves on to its next short-lived key, which is a key that it
+ * writes a few times and then deletes with a tombstone. Half of the records have such a key.
  */
 const LIFE_OF_KEY = 12
 /** One in this many records has a key that is never written again, so that the compacted log keeps several segments. */
@@ -27,7 +27,7 @@ const TRANSACTION_KEYS = 8
 
 export const COMPACTED_TOPIC = 'newest'
 
-/** Topics whose old records are removed during a run. */
+/** The topics whose old records are removed by retention or compaction during a simulation run. */
 export const CLEANUP_TOPICS = [
   { name: 'recent', partitions: 2, configs: { ...SMALL_SEGMENTS, 'retention.ms': String(RETENTION_MS) } },
   {
@@ -79,7 +79,8 @@ export function checkExpired(history: PartitionHistory, from: number, to: number
 }
 
 /**
- * For each key that is never deleted, checks that a reader has found its last acknowledged record or a later record.
+ * For each key that is never deleted, checks that `found`, the records that were read from the partition, includes the
+ * key's last acknowledged record or a later record with that key.
  */
 export function checkNewest(history: PartitionHistory, found: ReadonlyMap<number, string>): void {
   const newest = new Map<string, number>()

@@ -16,8 +16,8 @@ export interface ClusterPlan {
    */
   readonly isDynamic: boolean
   /**
-   * Whether one node gets an empty disk during the run. If the quorum is static, that node loses only its metadata
-   * directory.
+   * Whether one node gets an empty disk during the simulation run. If the quorum is static, that node loses only its
+   * metadata directory.
    */
   readonly losesDisk: boolean
   /**
@@ -26,12 +26,12 @@ export interface ClusterPlan {
    */
   readonly racks: readonly string[]
   readonly hasTransactions: boolean
-  /** Whether retention and compaction remove old records from some topics during the run. */
+  /** Whether retention and compaction remove old records from some topics during the simulation run. */
   readonly hasCleanup: boolean
   readonly hasGroups: boolean
   /**
-   * Whether the run mainly tests crashes between two disk operations. Nearly all injected faults are then such crashes,
-   * and the brokers are configured to change their files often.
+   * Whether the simulation run mainly tests crashes between two disk operations. Nearly all injected faults are then
+   * such crashes, and the brokers are configured to change their files often.
    */
   readonly hasDiskCrashes: boolean
   readonly flags: readonly Readonly<Record<string, string>>[]
@@ -111,6 +111,8 @@ export function addNodes(world: World, { voters, isDynamic, hasDiskCrashes, flag
   }
 }
 
-/** Returns the value for `storage format --initial-controllers`. */
+/**
+ * Returns the value of the `--initial-controllers` option of `storage format` that makes these nodes the first voters.
+ */
 export const firstVoters = (ids: readonly number[]): string =>
   ids.map((id) => `${id}@n${id}:9093:${Buffer.alloc(16, id).toString('base64url')}`).join(',')

@@ -7,8 +7,8 @@ import type { TopicPlan } from './workload.ts'
 import type { World } from './world.ts'
 
 /**
- * The broker configs for a run with crashes at disk operations. They make the brokers change their files often, and
- * keep the number of partitions small.
+ * The broker configs for a simulation run that crashes nodes at disk operations. They make the brokers change their
+ * files often, and keep the number of partitions small.
  */
 export const DISK_CRASH_FLAGS = {
   'log.initial.task.delay.ms': '500',
@@ -27,9 +27,9 @@ export const DISK_CRASH_FLAGS = {
 }
 
 /**
- * Returns the topics for a run with crashes at disk operations. A follower that may have missed a removed tombstone has
- * to fetch the whole log again. In half of the runs, compaction never removes tombstones, so a follower has to do that
- * only if its leader has restarted.
+ * Returns the topics for a simulation run that crashes nodes at disk operations. A follower has to fetch the whole log
+ * again if it may have missed a tombstone that compaction has since removed. In half of the runs, compaction never
+ * removes tombstones, so a follower fetches the whole log again only if its leader has restarted.
  */
 export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicationFactor'>[] {
   const small = { 'internal.segment.bytes': '700' }
@@ -47,8 +47,8 @@ export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicat
  */
 export interface Aim {
   /**
-   * A pattern for the disk operation from which the crash may happen. It is matched against the operation's kind and
-   * path, such as 'remove /data/orders-0/00000000000000000000.log'.
+   * A pattern for the earliest disk operation at which the crash may happen. It is matched against the operation's kind
+   * and path, such as 'remove /data/orders-0/00000000000000000000.log'.
    */
   readonly begins: RegExp
   readonly span: number
@@ -70,7 +70,7 @@ export const AIMS = {
   metadata: { begins: /^(rename|remove) .*__cluster_metadata/, span: 8 },
 } as const satisfies Record<string, Aim>
 
-/** Aims a simulated crash at the disk operations of log recovery, during the node's next start. */
+/** Makes a simulated crash happen at one of the disk operations of log recovery, during the node's next start. */
 export const RECOVERY: Aim = { begins: /^lock /, span: 80 }
 
 const POWER_FAILURES = ['synced', 'journaled', 'partial'] as const

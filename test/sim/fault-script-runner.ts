@@ -12,8 +12,8 @@ import type { Nemesis } from './nemesis.ts'
 import type { Checker, World } from './world.ts'
 
 /**
- * The scripted fault sequences. Half of the simulation runs use one of these scripts. Most other runs use a script for
- * compacted topics, if their cluster has such a topic.
+ * The fault scripts, each of which injects a fixed sequence of faults. Half of the simulation runs use one script from
+ * this list. Most other runs use a separate script for compacted topics, if their cluster has such a topic.
  */
 const SCRIPTS: readonly FaultScript[] = [twoCandidates, figureEight, lateFetch, lostWrites, lostDirectory]
 /** A script is aborted if a condition that it waits for does not occur within this time. */

@@ -14,7 +14,10 @@ export interface MutationOptions {
   readonly jobs: number
   readonly brokers: number | undefined
   readonly transactions: boolean
-  /** The names of the bugs to insert into the program. If the list is empty, all known bugs are tried. */
+  /**
+   * The names of the bugs to insert into the program. If the list is empty, all bugs that mutations.ts defines are
+   * tried.
+   */
   readonly names: readonly string[]
   print(line: string): void
 }
@@ -22,8 +25,8 @@ export interface MutationOptions {
 const REPOSITORY = resolve(import.meta.dirname, '../../..')
 
 /**
- * Tests the simulator itself. It inserts each known bug into a copy of the program, and simulates that copy with
- * different seeds until a run fails. Returns true if every bug is found.
+ * Tests the simulator itself. It inserts each bug from mutations.ts into a copy of the program, and simulates that copy
+ * with different seeds until a run fails. Returns true if every bug is found.
  */
 export async function runMutations(options: MutationOptions): Promise<boolean> {
   const { names } = options
@@ -73,8 +76,8 @@ async function findMutation({ name, needs }: Mutation, worker: string, options: 
 }
 
 /**
- * Decides whether a planted bug was detected. A worker that crashed or hung does not count, since the mutated program
- * may not even load.
+ * Decides whether the simulator has detected a deliberately inserted bug. A worker process that crashed or hung does
+ * not count as a detection, since the modified program may not even load.
  */
 export function verdictOf(failed: readonly Pick<SeedReport, 'seed' | 'violation'>[], seeds: number) {
   const finding = failed.find(({ violation }) => violation?.kind !== 'crash')

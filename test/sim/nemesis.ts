@@ -14,7 +14,7 @@ import type { World } from './world.ts'
 const CRITICAL_MOMENT = /^(ISR change proposed|the metadata quorum|is the active controller)/
 /** A voter may lose its disk only if the quorum has at least this many voters. */
 const MIN_VOTERS = 3
-/** The mean time between two faults in a run that crashes nodes at disk operations. */
+/** The mean time between two faults in a simulation run that crashes nodes at disk operations. */
 const DISK_CRASH_PAUSE_MS = 700
 
 interface Fault {
@@ -50,8 +50,8 @@ export class Nemesis {
   readonly #active = new Set<() => void>()
   #isPaused = true
   /**
-   * A fault is injected at one in this many critical moments, such as elections and ISR changes. With 0 no such faults
-   * are injected.
+   * At each critical moment, such as an election or an ISR change, a fault is injected with a chance of one in this
+   * number. If the number is 0, no faults are injected at such moments.
    */
   readonly #criticalMomentOdds: number
 
@@ -156,9 +156,9 @@ export class Nemesis {
 
   #plan(): Fault[] {
     const random = this.#random
-    // Each run gives the kinds of faults different weights, and most runs disable some kinds entirely. This lets the
-    // remaining faults occur in cluster states that would otherwise be rare. A power loss, for instance, is injected
-    // only while all replicas are in sync.
+    // Each simulation run gives the kinds of faults different weights, and most runs disable some kinds entirely. With
+    // fewer kinds, the cluster is more often in the states that the remaining faults need. A power loss, for instance,
+    // is injected only while all replicas are in sync.
     const skipsFaults = random.below(3) > 0
     const weight = () => (skipsFaults && random.below(2) === 0 ? 0 : 1 + random.below(random.below(3) === 0 ? 10 : 3))
     return [
@@ -182,8 +182,8 @@ export class Nemesis {
   }
 
   /**
-   * Returns the faults for a run with crashes at disk operations. The list includes clean stops, so that a crash can
-   * hit the files that a shutdown writes. It also includes network faults, which make logs diverge.
+   * Returns the faults for a simulation run that crashes nodes at disk operations. The list includes clean stops, so
+   * that a crash can hit the files that a shutdown writes. It also includes network faults, which make logs diverge.
    */
   #planDiskCrashes(): Fault[] {
     return [
@@ -211,8 +211,8 @@ export class Nemesis {
   }
 
   /**
-   * Makes the node crash at a chosen disk operation, and restarts it. It may crash again while it recovers or
-   * truncates.
+   * Makes the node crash at a chosen disk operation, and restarts it. The node may crash again while it recovers or
+   * truncates its logs.
    */
   #crashAtDiskOperation(node: SimNode, aim = pickAim(this.#random)): undefined {
     const random = this.#random
@@ -254,7 +254,10 @@ export class Nemesis {
     }
   }
 
-  /** Delays the messages from `node` to `listener` until `node` has lost power and restarted (KIP-903). */
+  /**
+   * Delays the messages that `node` sends to the node `listener`. Then makes `node` lose power and restart, so that
+   * messages from before the restart can arrive after it (KIP-903).
+   */
   #delayMessages(node: SimNode, listener: SimNode): undefined {
     if (node === listener || !isFullyReplicated(this.#world)) return
     const { extraLatencyMs, time } = this.#world

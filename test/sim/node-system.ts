@@ -18,7 +18,7 @@ export interface NodeSystemOptions {
   calls: PausableCalls
   /** Speed of the machine's clock, relative to simulated time. */
   clockRate: number
-  /** Initial error of the machine's wall clock. */
+  /** The amount by which the machine's wall clock initially differs from simulated time. */
   wallOffsetMs: number
   /** Duration of the next asynchronous disk operation, such as an fsync or a read that is not cached. */
   diskMs(): number

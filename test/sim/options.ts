@@ -12,13 +12,13 @@ export interface SimOptions {
   readonly trace: boolean
   readonly mutations: boolean
   /**
-   * The names of the bugs to insert into the program for mutation testing. If the list is empty, all known bugs are
-   * tried.
+   * The names of the bugs to insert into the program for mutation testing. If the list is empty, all bugs that
+   * mutations.ts defines are tried.
    */
   readonly names: readonly string[]
 }
 
-/** The default of --minutes for the small runs that test groups. */
+/** The default of --minutes if --groups is given, which selects simulation runs that test groups. */
 export const GROUP_MINUTES = 0.33
 export const DISK_CRASH_MINUTES = 0.25
 

@@ -31,19 +31,19 @@ export interface PoolOptions {
   readonly tasks: Iterable<SeedTask>
   /** The path of the compiled script that each worker runs. */
   readonly worker?: string
-  /** Called for each finished seed. If it returns true, no further seeds are started. */
+  /** Called when the simulation run for a seed has finished. If it returns true, no further runs are started. */
   report(report: SeedReport): boolean
 }
 
 /**
- * The time limit for one seed, in real seconds. The seconds are counted by a timer, so that suspending the process does
- * not use them up.
+ * The time limit for the simulation run of one seed, in real seconds. The seconds are counted by a timer, so that
+ * suspending the process does not use them up.
  */
 const HUNG_SECONDS = 120
 
 /**
- * Node flags for the workers. Stack traces are off, since faults cause thousands of errors; run a seed alone to get
- * them. A large young generation makes garbage collection cheaper.
+ * The Node.js flags for the worker processes. Stack traces are off, since faults cause thousands of errors. To get
+ * stack traces, run the simulator for a single seed. A large young generation makes garbage collection cheaper.
  */
 const WORKER_FLAGS = [
   '--stack-trace-limit=0',

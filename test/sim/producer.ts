@@ -21,8 +21,8 @@ export interface ProducerOptions {
    */
   readonly idempotent: boolean
   /**
-   * The most batches in flight. It is at most 5, since a broker detects duplicates only among a producer's last five
-   * batches.
+   * The maximum number of batches in flight. It is at most 5, since a broker detects duplicates only among a producer's
+   * last five batches.
    */
   readonly window: number
   readonly pauseMs: number
@@ -75,7 +75,7 @@ export class Producer {
     this.#name = client.name
   }
 
-  /** Creates no new batches, but keeps sending the pending ones. */
+  /** Makes the producer stop creating batches. It keeps sending the batches that are still pending. */
   stop(): void {
     this.#stopped = true
   }

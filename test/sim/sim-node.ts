@@ -18,8 +18,8 @@ import type { World } from './world.ts'
 
 const META_FILE = 'meta.properties'
 /**
- * The interval at which `repairDir` checks whether a broken log directory can be restored. It cannot while the
- * directory that took its place holds records that other nodes have not copied yet.
+ * The interval at which `repairDir` checks whether a broken log directory can be restored. Restoring has to wait while
+ * the directory that replaced the broken one holds records that other nodes have not copied yet.
  */
 const COPYING_MS = 500
 /** The time limit for a controlled shutdown. A node that takes longer is killed. */
@@ -38,7 +38,8 @@ type State = 'down' | 'starting' | 'up' | 'stopping'
 
 /**
  * The ways in which a node can crash. 'partial' is a power failure that `MemoryDisk.losePower` simulates from the
- * disk's record of its changes. If the disk keeps no such record, the kind 'journaled' is used instead.
+ * history of changes that the simulated disk has recorded. If the disk records no such history, the crash kind
+ * 'journaled' is used instead.
  */
 export type Crash = CrashKind | 'partial'
 
@@ -126,7 +127,10 @@ export class SimNode {
     this.#wallOffsetMs = random.below(4001) - 2000
   }
 
-  /** Components of the running node; undefined while it is down. */
+  /**
+   * The internal components of the running node, such as its logs and its metadata quorum. The value is undefined while
+   * the node is down.
+   */
   get components(): NodeComponents | undefined {
     return this.state === 'down' ? undefined : this.#broker?.components
   }
@@ -317,8 +321,8 @@ export class SimNode {
   }
 
   /**
-   * Kills the node. With 'written' only the process dies, and its writes survive. The other kinds are power losses,
-   * after which peers get no connection reset.
+   * Kills the node. If `kind` is 'written', only the process dies, and everything that it has written survives. Any
+   * other `kind` is a power loss, after which the node's peers get no connection reset.
    */
   kill(kind: CrashKind): void {
     if (this.state === 'down') return

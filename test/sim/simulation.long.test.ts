@@ -3,7 +3,7 @@ import { simulate } from './simulation.ts'
 
 const BROKERS = 3
 
-t.test('two runs of the same seed are identical', async (t) => {
+t.test('two simulation runs with the same random seed are identical', async (t) => {
   const [first, again, other] = [
     await simulate({ seed: 7, minutes: 0.2, brokers: BROKERS }),
     await simulate({ seed: 7, minutes: 0.2, brokers: BROKERS }),

@@ -47,14 +47,14 @@ export interface SimulationOptions {
    */
   readonly cleanup?: boolean
   /**
-   * Selects a small run that tests groups. It has three nodes, no fault scripts, and few clients besides the group
-   * members. Without this option, the seed decides, and a third of the runs have groups.
+   * Selects a small simulation that tests groups. It has three nodes, no scripted fault sequences, and few clients
+   * besides the group members. Without this option, the seed decides, and a third of the simulation runs have groups.
    */
   readonly groups?: boolean
   /**
-   * Selects a small run that tests crashes at disk operations. It has three nodes and uses transactions, retention and
-   * compaction. Its followers often have to fetch a whole log again. Without this option, such crashes are just one of
-   * many kinds of faults.
+   * Selects a small simulation that tests crashes at disk operations. It has three nodes and uses transactions,
+   * retention and compaction. Its followers often have to fetch a whole log again. Without this option, such crashes
+   * are just one of many kinds of faults.
    */
   readonly diskCrashes?: boolean
   readonly keepAll?: boolean
@@ -63,7 +63,7 @@ export interface SimulationOptions {
 export interface Outcome {
   readonly seed: number
   readonly violation: Violation | undefined
-  /** Hash of the trace; two runs of the same seed must have the same one. */
+  /** A hash of all events of the simulation run. Two runs with the same seed must have the same hash. */
   readonly hash: number
   readonly simulatedMs: number
   readonly acknowledged: number

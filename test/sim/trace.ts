@@ -1,4 +1,6 @@
-/** Minimum number of recent lines kept in memory, unless `keepAll` is set. */
+/**
+ * The minimum number of recent lines of the event log that are kept in memory. If `keepAll` is set, all lines are kept.
+ */
 const KEPT = 4000
 
 interface Line {
@@ -8,7 +10,7 @@ interface Line {
   readonly fields: object | undefined
 }
 
-/** Log of all events of a run, and a hash that differs if two runs differ. */
+/** Logs all events of a simulation run, and computes a hash of them, which shows whether two runs differ. */
 export class Trace {
   /** A hash of every trace line, and of every delivery of bytes over the network. */
   hash = 0
@@ -35,7 +37,7 @@ export class Trace {
     this.hash = (Math.imul(this.hash ^ value, 0x01000193) + 0x9e3779b9) | 0
   }
 
-  /** Returns the last `count` lines, formatted. */
+  /** Returns the last `count` lines of the event log, formatted. */
   tail(count = Number.POSITIVE_INFINITY): string[] {
     return this.#kept.slice(-Math.min(count, this.#kept.length)).map(format)
   }

@@ -25,9 +25,10 @@ interface Replica {
 }
 
 /**
- * Adds and removes voters of the metadata quorum (KIP-853), one at a time, through any broker. In a run in which a node
- * will lose its disk, no voter is changed before that loss. The first change after it removes the voter that lost its
- * disk. Any other change could leave the quorum without a majority of voters that still have their data.
+ * Adds and removes voters of the metadata quorum (KIP-853), one at a time, through any broker. If the simulation is
+ * going to make a node lose its disk, no voter is changed before that loss. The first change after the loss removes the
+ * voter that lost its disk. Any other change could leave the quorum without a majority of voters that still have their
+ * data.
  */
 export class Voters {
   readonly #world: World

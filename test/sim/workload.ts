@@ -29,7 +29,7 @@ interface WorkloadPlan
   readonly isLight: boolean
 }
 
-/** All clients of a run: producers, consumers and an administrator. */
+/** All clients of a simulation run: the producers, the consumers and an administrator. */
 export class Workload {
   readonly history = new History()
   readonly producers: Producer[] = []
@@ -112,7 +112,10 @@ export class Workload {
     this.#guard(this.#operator.run())
   }
 
-  /** Stops the administrative changes. Members of groups stop joining and leaving. */
+  /**
+   * Makes the simulated administrator stop changing the cluster, and makes the members of groups stop joining and
+   * leaving.
+   */
   stopOperating(): void {
     this.groups?.calm()
     this.#operator?.stop()
@@ -214,8 +217,8 @@ export class Workload {
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
-    // A second producer is added only to runs that have no transactions and do not use the light workload (`isLight`).
-    // That producer may lack idempotence, and so may write a record twice.
+    // A second producer is added only if the simulation has no transactions and `isLight`, which selects a reduced set
+    // of clients, is false. That producer may lack idempotence, and so may write a record twice.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]
     // Some producers write slowly, because a light load reveals different bugs than a heavy load. With few writes, a

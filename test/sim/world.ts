@@ -18,14 +18,14 @@ const MIN_RANGE_BYTES = 512
 /** The simulated time that passes between two iterations of the real event loop. */
 const SLICE_MS = 250
 
-/** A run counts how often the nodes log a line that starts with one of these texts. */
+/** The simulator counts how often the nodes log a line that starts with one of these texts. */
 const COUNTED_LINES = [
   ['copying a compacted log anew', 'copies anew'],
   ['compacted a log', 'compactions'],
   ['records are missing between two segments', 'holes found at a start'],
 ] as const
 
-/** Verifies invariants after every simulated step. */
+/** Verifies invariants of the cluster each time the simulation has advanced. */
 export interface Checker {
   /**
    * Checks the invariants, and throws a Violation if one is broken. `touched` holds the nodes that have run code since
@@ -111,7 +111,7 @@ export class World {
     return code === 'EKILLED' || cause === INJECTED
   }
 
-  /** Runs the simulation for `ms`, or until a violation. */
+  /** Runs the simulation for `ms` milliseconds, but stops early if an invariant is violated. */
   async run(ms: number): Promise<void> {
     const untilMs = this.time.monotonicMs() + ms
     try {

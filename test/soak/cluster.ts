@@ -79,7 +79,10 @@ interface Kill {
   readonly atMs: number
   readonly node: number
   readonly wasController: boolean
-  /** The partitions that the killed node was leading, in the topic that is used to measure availability. */
+  /**
+   * The partitions that the killed node was leading. Only the topic that the test uses to measure availability is
+   * considered.
+   */
   readonly led: readonly number[]
   readonly followed: readonly number[]
 }

@@ -1,7 +1,10 @@
 import { LAYOUTS, Nodes } from './nodes.ts'
 import { type Checks, type Outcome, type SoakRun, total, withNodes } from './outcome.ts'
 
-/** Runs `work` on a new cluster for each layout of the run, such as combined or separate controllers. */
+/**
+ * Runs `work` on a new cluster for each entry of `run.layouts`. A layout says whether the controllers run on the
+ * brokers' nodes or on separate nodes.
+ */
 export async function inEachLayout(
   run: SoakRun,
   config: Readonly<Record<string, string>>,

@@ -30,7 +30,9 @@ const STEADY_BROKER = 3
  * buffers.
  */
 const MANY_BATCHES = 250
-/** The number of connections that the brokers and controllers may open to each other in the course of a run. */
+/**
+ * The number of connections that the brokers and controllers may open to each other in the course of this soak test.
+ */
 const NODE_CONNECTIONS = 6
 const WITHIN_MS = 90_000
 
@@ -55,8 +57,8 @@ class FetchesSoak {
   #checkedBytes = 0
   #truncations = 0
   /**
-   * Records the kinds of test topic for which the broker was seen to hold a deleted segment file open for a slow
-   * consumer. The kind is the first part of the topic's name.
+   * Notes the topics for which the broker was seen to hold a deleted segment file open for a slow consumer. Each entry
+   * is the part of a topic's name before the first dash, which says what that topic tests.
    */
   readonly #heldOpen = new Set<string>()
 
@@ -101,7 +103,10 @@ class FetchesSoak {
     return topic
   }
 
-  /** Waits until the broker `leader` knows that it leads the topic, with this number of in-sync replicas. */
+  /**
+   * Waits until the broker `leader` reports that it leads the topic's partition, and that the partition has `inSync`
+   * in-sync replicas.
+   */
   async #untilServed({ name }: CheckedTopic, leader: number, inSync: number): Promise<void> {
     await until(
       WITHIN_MS,

@@ -43,8 +43,8 @@ export class SoakGroup {
   }
 
   /**
-   * Checks that the committed offset is either the last acknowledged offset or the last sent offset, and that the
-   * member still exists.
+   * Checks that each committed offset is either the last acknowledged offset or the last sent offset. If this client
+   * has joined the group, also checks that it is still a member.
    */
   async verify(peer: Peer): Promise<void> {
     await this.#find(peer)

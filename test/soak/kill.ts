@@ -23,7 +23,7 @@ const MAX_ACKNOWLEDGMENTS = 250
 export interface SoakOptions {
   count: number
   seed: number
-  /** If true, the data directory is kept after a successful run. */
+  /** If true, the data directory is kept even if the soak test passes. */
   keep: boolean
 }
 

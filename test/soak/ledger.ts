@@ -24,7 +24,10 @@ export class Ledger {
     this.#acknowledged = Array.from({ length: partitions }, () => new Map())
   }
 
-  /** Creates the next records. Returns their values, and the number of the first one. */
+  /**
+   * Creates the next `count` records for a partition. Each partition's records are numbered consecutively. Returns
+   * their values, and the serial number of the first new record.
+   */
   take(partition: number, count: number): { first: number; values: string[] } {
     const first = this.#next[partition]!
     this.#next[partition] = first + count

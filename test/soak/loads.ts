@@ -144,7 +144,7 @@ export class KcatLoad implements Load {
     for (const child of this.#children) child.kill('SIGKILL')
   }
 
-  /** Runs kcat for one partition. It exits after the end of its input, once all messages are acknowledged. */
+  /** Runs kcat for one partition. kcat exits once its input has ended and all its messages are acknowledged. */
   async #run(partition: number): Promise<void> {
     const { topic } = this.ledger
     const settings = ['enable.idempotence=true', 'acks=all', 'linger.ms=5'].flatMap((setting) => ['-X', setting])

@@ -14,7 +14,7 @@ const CONFIG = {
   'offsets.topic.num.partitions': '6',
   'group.initial.rebalance.delay.ms': '0',
 }
-/** Each entry describes one run, and lists the ids of the nodes that run Apache Kafka in it. */
+/** Each entry describes one cluster to test, and lists the ids of the nodes that run Apache Kafka in that cluster. */
 const MIXES: readonly (readonly number[])[] = [[2], [1, 3]]
 
 /**

@@ -31,7 +31,7 @@ export interface MonthsLoadOptions {
   nowMs(): number
 }
 
-/** Imitates applications that use new group and transactional ids each day, and rarely clean up. */
+/** Imitates applications that use new group ids and new transactional ids each day, and rarely clean up. */
 export class MonthsLoad {
   readonly #options: MonthsLoadOptions
 
@@ -75,7 +75,7 @@ export class MonthsLoad {
     }
   }
 
-  /** Writes new keys, and writes tombstones for the keys of the day before. */
+  /** Writes records with new keys, and writes tombstones for the keys of the previous simulated day. */
   async #produce(peer: Peer, day: number, number: number): Promise<void> {
     const producer = await initProducer(peer, null)
     const keysOf = (ofDay: number) => Array.from({ length: RECORDS }, (_, index) => `${ofDay}-${number}-${index}`)

@@ -11,9 +11,11 @@ export interface SoakRun {
   readonly seed: number
   readonly random: SeededRandom
   readonly minutes: number
-  /** The cluster layouts to run, as keys of LAYOUTS. */
+  /**
+   * The cluster layouts to test, as keys of LAYOUTS. A layout says which nodes are brokers and which are controllers.
+   */
   readonly layouts: readonly string[]
-  /** If true, the data directories are kept after the run. */
+  /** If true, the data directories are kept after the soak test has ended. */
   readonly keep: boolean
 }
 

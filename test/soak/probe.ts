@@ -7,7 +7,10 @@ import { sleep } from './waiting.ts'
 const PAUSE_MS = 40
 const RETRY_MS = 20
 
-/** Continuously sends small acks=all requests to every partition, to measure when it is unavailable. */
+/**
+ * Continuously sends small Produce requests with acks=all to every partition of a topic, to measure when each partition
+ * is unavailable.
+ */
 export class Probe {
   readonly ledger: Ledger
   readonly #client: ClusterClient

@@ -13,8 +13,8 @@ import { expect, recordOf } from './content.ts'
  */
 const PRODUCE_VERSIONS = [7, 8, 9, 11, 12]
 /**
- * The most batches that an idempotent producer has in flight per partition, since a broker detects duplicates only
- * among a producer's last five batches.
+ * The maximum number of batches that an idempotent producer has in flight per partition. It is five because a broker
+ * detects duplicates only among a producer's last five batches.
  */
 const MAX_IN_FLIGHT = 5
 const { OUT_OF_ORDER_SEQUENCE_NUMBER } = ErrorCode
@@ -74,8 +74,8 @@ export class SoakPartition {
   }
 
   /**
-   * Returns true if the batch is in the log but the broker may have lost its producer state, so that a retry would not
-   * be recognized as a duplicate.
+   * Returns true if the batch is in the log, but may be missing from the broker's producer state. The broker would then
+   * not recognize a retry of the batch as a duplicate.
    */
   mayBeForgotten({ first, count }: Batch): boolean {
     return first + count <= this.verifiedEnd && this.snapshotOffsets.some((offset) => first + count < offset)

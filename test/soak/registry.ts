@@ -8,7 +8,7 @@ import type { Outcome, SoakRun } from './outcome.ts'
 import { sleep, spread, until } from './waiting.ts'
 
 const CLIENTS = 20
-/** Number of registrations that must be acknowledged between two faults. */
+/** The number of schema registrations that must be acknowledged between two injected faults. */
 const PROGRESS = 20
 const FAULTS = ['kill', 'pause', 'isolation'] as const
 const WITHIN_MS = 120_000
@@ -207,7 +207,8 @@ async function askFormerLeader(
 /** Resolves when compaction has removed the records of deleted schemas from all replicas. */
 async function compact(nodes: Nodes, registries: Registries): Promise<void> {
   const remains = async () => {
-    // A write rolls the log, so that the cleaner can compact the segment that was active.
+    // This request writes to `_schemas` and so rolls its log. The cleaner can then compact the segment that was active
+    // until now.
     await registries.ask('PUT', '/config/other', { compatibility: 'FULL' })
     return nodes.all.filter(({ id }) => {
       const folder = join(nodes.dir, `node-${id}`, '_schemas-0')

@@ -24,7 +24,7 @@ export async function offsetAt(peer: Peer, { topic, index, name }: SoakPartition
 /**
  * Reads a partition from `from`, the base offset of a batch, to its end. Checks that each acknowledged batch is at its
  * offset, once, in order and unchanged. Any other batch in the log must have been sent without being acknowledged.
- * Returns the log's end offset, and the number of its last record.
+ * Returns the log's end offset, and the serial number that the producer gave to the log's last record.
  */
 export async function verifyFrom(
   peer: Peer,

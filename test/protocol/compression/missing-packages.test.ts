@@ -28,23 +28,28 @@ function onlyWasm(name: string): unknown {
   return createRequire(import.meta.url)(name)
 }
 
-t.test('the WebAssembly fallbacks of snappy and lz4 read all sizes of blocks, literals and matches', async (t) => {
-  const text = Buffer.from(Array.from({ length: 20_000 }, (_, n) => `{"order":${n ** 2 % 977}}`).join())
-  const noise = createHash('shake256', { outputLength: 600 }).digest()
-  const sizes = [0, 14, 15, 16, 19, 20, 269, 270, 271, 274, 525, 600]
-  const inputs = [
-    ...[1, 300, 65_535, 65_537, text.length].map((size) => text.subarray(0, size)),
-    ...sizes.flatMap((literals) => sizes.map((run) => Buffer.concat([noise.subarray(0, literals), Buffer.alloc(run)]))),
-  ]
-  const cases = [Codec.SNAPPY, Codec.LZ4].flatMap((codec) =>
-    inputs.map((data) => ({ codec, data, native: compress(codec, data) })),
-  )
-  t.teardown(withPackageLoader(onlyWasm))
-  const wrong = cases.filter(({ codec, data, native }) =>
-    [native, compress(codec, data)].some((compressed) => !decompress(codec, compressed).equals(data)),
-  )
-  t.equal(wrong.length, 0)
-})
+t.test(
+  'the WebAssembly fallbacks of snappy and lz4 handle inputs of many sizes, with literals and matches of many lengths',
+  async (t) => {
+    const text = Buffer.from(Array.from({ length: 20_000 }, (_, n) => `{"order":${n ** 2 % 977}}`).join())
+    const noise = createHash('shake256', { outputLength: 600 }).digest()
+    const sizes = [0, 14, 15, 16, 19, 20, 269, 270, 271, 274, 525, 600]
+    const inputs = [
+      ...[1, 300, 65_535, 65_537, text.length].map((size) => text.subarray(0, size)),
+      ...sizes.flatMap((literals) =>
+        sizes.map((run) => Buffer.concat([noise.subarray(0, literals), Buffer.alloc(run)])),
+      ),
+    ]
+    const cases = [Codec.SNAPPY, Codec.LZ4].flatMap((codec) =>
+      inputs.map((data) => ({ codec, data, native: compress(codec, data) })),
+    )
+    t.teardown(withPackageLoader(onlyWasm))
+    const wrong = cases.filter(({ codec, data, native }) =>
+      [native, compress(codec, data)].some((compressed) => !decompress(codec, compressed).equals(data)),
+    )
+    t.equal(wrong.length, 0)
+  },
+)
 
 t.test('the WebAssembly fallbacks of snappy and lz4 give the same results as the native packages', async (t) => {
   const data = Buffer.alloc(200_000, 'odradek')

@@ -56,21 +56,24 @@ t.test('our own block decoders read what the lz4 and snappy packages have compre
   t.pass()
 })
 
-t.test('a damaged or truncated frame gives the same result or error with and without our decoders', async (t) => {
-  fc.assert(
-    fc.property(fc.constantFrom(...CODECS), data, edits, fc.nat(3), (codec, plain, changes, cut) => {
-      const whole = Buffer.from(compress(codec, plain))
-      for (const [at, byte] of changes) whole[at % whole.length] = byte
-      const frame = whole.subarray(0, whole.length - cut)
-      return (
-        outcomeOf(() => decompressToScratch(codec, frame)) ===
-        outcomeOf(() => decompress(codec, frame, { strict: true }))
-      )
-    }),
-    { numRuns: 5000 },
-  )
-  t.pass()
-})
+t.test(
+  'decompressToScratch and a strict decompress give the same result or error for a damaged or truncated snappy or lz4 frame',
+  async (t) => {
+    fc.assert(
+      fc.property(fc.constantFrom(...CODECS), data, edits, fc.nat(3), (codec, plain, changes, cut) => {
+        const whole = Buffer.from(compress(codec, plain))
+        for (const [at, byte] of changes) whole[at % whole.length] = byte
+        const frame = whole.subarray(0, whole.length - cut)
+        return (
+          outcomeOf(() => decompressToScratch(codec, frame)) ===
+          outcomeOf(() => decompress(codec, frame, { strict: true }))
+        )
+      }),
+      { numRuns: 5000 },
+    )
+    t.pass()
+  },
+)
 
 t.test('decoding random bytes neither changes earlier output nor exceeds the output limit', async (t) => {
   const scratch = new Scratch()
@@ -110,7 +113,7 @@ t.test('the scratch buffer for decompression holds 8 MiB of output, and not one 
   }
 })
 
-t.test('without WebAssembly, the codec packages decompress into the scratch buffer', async (t) => {
+t.test('decompressToScratch also decodes snappy and lz4 in a runtime that has no WebAssembly', async (t) => {
   const code = `
     delete globalThis.WebAssembly
     const { compress, decompressToScratch } = await import('${new URL('../../../protocol/compression/index.js', import.meta.url)}')

@@ -86,7 +86,7 @@ const ACCEPTED: Case[] = [
   ['gzip with a few empty members', Codec.GZIP, SMALL, join(emptyMembers(3), gzipSync(SMALL))],
 ]
 
-/** Returns a batch that claims one record and has `data` as its compressed records. */
+/** Returns a batch whose header has a record count of 1, and whose compressed records are the bytes in `data`. */
 function batchOf(codec: Codec, data: Buffer): BatchView {
   const bytes = join(batchWith(letters(0)).subarray(0, HEADER_BYTES), data)
   bytes.writeInt32BE(bytes.length - 12, 8)

@@ -98,7 +98,7 @@ t.test(
 )
 
 t.test(
-  "if Node's zstd accepts a damaged Huffman stream when a producer sends it, later reads of that data succeed too",
+  'a zstd frame with a damaged Huffman stream gives the same result when it is validated on produce and when it is read later',
   options,
   async (t) => {
     t.throws(() => joined(wasmPieces(ODD_ZSTD_FRAME, true)), /cannot decompress zstd/)

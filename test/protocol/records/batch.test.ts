@@ -77,7 +77,7 @@ t.test('the checksum does not cover the base offset and the leader epoch', async
   t.ok(batch.verifyCrc())
 })
 
-t.test('the checksum covers all bytes after it', async (t) => {
+t.test('the checksum of a batch covers all bytes that follow the checksum field', async (t) => {
   const size = golden('v2_none').length
   fc.assert(
     fc.property(

@@ -15,7 +15,7 @@ import { failsWith, golden } from './fixtures.ts'
 const invalid = failsWith(ErrorCode.INVALID_RECORD)
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
 
-t.test('the key of a control record has version 0 and its type', async (t) => {
+t.test('the key of a control record consists of the version, which is 0, and the record type', async (t) => {
   t.same(
     Object.values(ControlType).map((type) => controlKey(type).toString('hex')),
     ['00000000', '00000001', '00000002', '00000003', '00000004', '00000005', '00000006'],
@@ -61,7 +61,7 @@ t.test('transaction markers are encoded to the same bytes as in Apache Kafka', a
 })
 
 t.test(
-  'a transaction marker value that is too short or has a negative version is refused; longer values are read',
+  'a transaction marker value that is too short or has a negative version is refused, but a value with extra bytes at its end is read',
   async (t) => {
     const key = controlKey(ControlType.ABORT)
     t.throws(() => parseMarker({ key, value: hex('0000 000000') }), invalid)

@@ -72,7 +72,7 @@ t.test('down-conversion fails if the first data batch uses zstd, and stops befor
 })
 
 t.test(
-  'down-converted records that are shorter than the size announced for the response are padded with an incomplete batch',
+  'down-converted records that are shorter than fillToBytes are padded to that size with an incomplete batch',
   async (t) => {
     const whole = downConvert([golden('v2_gzip')], 1)
     const filled = downConvert([golden('v2_gzip')], 1, { fillToBytes: whole.length + 200 })
@@ -91,7 +91,7 @@ t.test(
 )
 
 t.test(
-  'down-conversion stops once its byte budget is used up, and refuses a batch that claims 300,000 records with MESSAGE_TOO_LARGE',
+  'down-conversion stops once its byte budget is used up, and throws MESSAGE_TOO_LARGE for a batch with a record count of 300,000',
   async (t) => {
     const budget = { bytes: 1 }
     t.equal(offsetsOf(downConvert([golden('v2_gzip'), golden('v2_gzip')], 1, { budget })).length, 5)

@@ -132,7 +132,7 @@ t.test('invalid compressed wrapper messages are refused', async (t) => {
   t.throws(() => readMessages(wrapper(1, 5, damaged)), failsWith(ErrorCode.CORRUPT_MESSAGE))
 })
 
-t.test('impossible lengths inside a message are refused', async (t) => {
+t.test('a legacy message is refused if a length field inside it does not match the size of the message', async (t) => {
   const set = inner(0, [3])
   set.writeInt32BE(100, 18)
   t.throws(() => readMessages(BatchView.at(set)), invalid)

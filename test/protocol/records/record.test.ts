@@ -176,7 +176,7 @@ t.test('a varint with too many bytes is refused, but a padded varint within the 
   t.equal([...readRecords(long)].length, 1)
 })
 
-t.test('records with wrong sizes or counts are refused', async (t) => {
+t.test('records are refused if a declared size or count does not match their bytes', async (t) => {
   const cases: [string, string, number][] = [
     ['declared size too small', '0a 00 00 00 01 00 00', 1],
     ['declared size too large', '0e 00 00 00 01 00 00 00', 1],

@@ -135,7 +135,7 @@ t.test(
 )
 
 t.test(
-  'walkRecords reads a record with a 17 MiB value in small steps, and refuses a record with a 17 MiB key',
+  'walkRecords reads a 17 MiB record value at most 256 KiB at a time, and refuses a record with a 17 MiB key',
   async (t) => {
     const large = Buffer.alloc(17 * 1024 * 1024)
     const batchOf = (key: Buffer | null, value: Buffer | null) =>

@@ -61,7 +61,7 @@ t.test('flexible versions have compact lengths, and tagged fields sorted by tag'
   t.end()
 })
 
-t.test('the size of a nullable tagged struct includes its null marker', (t) => {
+t.test('the size of a nullable tagged struct includes the byte that says whether the struct is null', (t) => {
   const bytes = encode(3, { id: 1, name: null, items: [], maybe: { z: 9 } })
   t.match(bytes, /0101030109..$/)
   t.strictSame(decode(3, bytes).maybe, { z: 9 })
@@ -77,7 +77,7 @@ t.test('unknown tagged fields are skipped', (t) => {
   t.end()
 })
 
-t.test('a tagged field with a wrong size is refused', (t) => {
+t.test('a tagged field is refused if its declared size differs from the size of its value', (t) => {
   const known = encode(2, { id: 1, name: null, items: [] }).slice(0, -2)
   t.throws(() => decode(2, `${known}01${'03'}07${'00000000000000'}00`), DecodeError)
   t.throws(() => decode(2, `${known}01${'03'}09${'0000000000000001'}00`), {

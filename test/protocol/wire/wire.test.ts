@@ -214,7 +214,7 @@ t.test('the bytes that a Writer produces do not depend on the size of its first 
   t.end()
 })
 
-t.test('values outside the range of their type are refused', (t) => {
+t.test('a Writer refuses a value that is outside the range of its protocol type', (t) => {
   const wrong: ((writer: Writer) => void)[] = [
     (w) => w.int8(128),
     (w) => w.int16(-32769),

@@ -146,7 +146,7 @@ t.test(
   },
 )
 
-t.test('dates, times and timestamps can be written as text, and are read as text on request', async (t) => {
+t.test('dates, times and timestamps can be encoded from text, and can optionally be decoded to text', async (t) => {
   const logical = (type: string, logicalType: string) => ({ type, logicalType })
   const date = logical('int', 'date')
   const cases: [unknown, string, Json][] = [

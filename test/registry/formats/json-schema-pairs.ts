@@ -6,8 +6,8 @@ import { ValueError } from '../../../src/registry/formats/schema.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { jsonSchema } from './helpers.ts'
 
-// Random schemas and values are built from only a few names and numbers, so that values often hit the boundaries of
-// schemas.
+// Random schemas and values are built from only a few names and numbers, so that a value often lies exactly on a limit
+// that a schema sets, such as its `minimum`.
 
 type Keywords = Record<string, unknown>
 
@@ -113,8 +113,8 @@ function acceptor(schema: object): (value: Json) => boolean {
 }
 
 /**
- * Makes random changes to JSON schemas to test the compatibility check. The result's `wrong` lists each change that the
- * check accepted although the new schema rejects a value that the old schema allows.
+ * Makes random changes to JSON schemas to test the compatibility check. The `wrong` field of the result lists each
+ * change that the check accepted, although the changed schema rejects a value that the original schema allows.
  */
 export function checkChanges(seed: number, pairs: number): { compatible: number; values: number; wrong: string[] } {
   const generate = new Generator(seed)

@@ -62,7 +62,7 @@ t.test(
 )
 
 t.test(
-  'Protobuf decoding refuses a payload that takes too many steps to decode, or whose messages are nested too deeply',
+  'Protobuf decoding refuses a payload that exceeds the limit on decoding work, or whose messages are nested too deeply',
   async (t) => {
     const wide = protobuf(
       `syntax = "proto3"; message M { repeated M m = 1; ${times(500, (n) => `bool f${n} = ${n + 2};`).join('')} }`,

@@ -199,14 +199,14 @@ t.test('an error in a declaration or an import names the line', async (t) => {
 })
 
 t.test(
-  'a schema that can be parsed but that protoc would reject stays usable, and reports which protoc rule it breaks',
+  'a schema that protoc would reject can still be parsed, and its objection() returns the protoc rule that it breaks',
   async (t) => {
     for (const [text, objection] of PROTOC_CASES) t.match(protobuf(text).objection!() ?? 'none', objection, text)
   },
 )
 
 t.test(
-  "if the message indexes of a payload fit two message types, its content or the client's numbering scheme must identify one, or the payload is refused",
+  'a payload whose message indexes fit two message types is refused as ambiguous, unless its content or the counting option decides between them',
   async (t) => {
     const schema = proto3(`message Order { map<string, string> notes = 1;
     message Tax { int32 rate = 1; } message Gift { bool wrapped = 1; } }`)

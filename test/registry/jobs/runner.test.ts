@@ -43,14 +43,18 @@ t.test(
 )
 
 t.test('a schema is refused if its stored text would be too large to parse again', async (t) => {
-  // The schema grows when it is printed, because each field is then indented for 30 levels of nested messages.
+  // The schema text grows when the registry reformats it, because each field is then indented for 30 levels of nested
+  // messages.
   const fields = Array.from({ length: 1000 }, (_, at) => `int32 ${`f${at}`.padEnd(930, 'x')}=${at + 1};`).join('')
   const nested = texts('PROTOBUF', `syntax="proto3";${'message M{'.repeat(30)}${fields}${'}'.repeat(30)}`)
   await t.rejects(print(nested), { code: 42209, message: /bytes when printed; the limit is 1000000/ })
 })
 
-t.test('a failure of the worker thread fails one job, and the next job gets a new thread', async (t) => {
-  const [failed, next] = [print(texts('XML' as never, '')), print(wide)]
-  await t.rejects(failed, /not a constructor/)
-  t.equal(await next, wide.text)
-})
+t.test(
+  'if the worker thread fails, only the schema job that it was running fails, and the next job runs on a new thread',
+  async (t) => {
+    const [failed, next] = [print(texts('XML' as never, '')), print(wide)]
+    await t.rejects(failed, /not a constructor/)
+    t.equal(await next, wide.text)
+  },
+)

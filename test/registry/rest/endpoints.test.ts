@@ -55,14 +55,17 @@ t.test('each error response has a code and a message, including the response for
   t.same(await ask('GET /subjects'), ['a'])
 })
 
-t.test('a subject name may have any printable characters, and is never served as HTML', async (t) => {
-  const subjects = ['100%', '<script>x</script>', '__proto__', 'a/b.proto', 'größe 😀']
-  for (const subject of subjects) t.equal((await register(subject, ORDER)).subject, subject)
-  t.same(await ask('GET /subjects'), subjects)
-  const { headers } = await fetch(`${url}/subjects/%3Cb%3E/versions`)
-  t.equal(headers.get('content-type'), 'application/vnd.schemaregistry.v1+json')
-  t.equal(headers.get('x-content-type-options'), 'nosniff')
-})
+t.test(
+  'a subject name may have any printable characters, and a response that contains such a name is never served as HTML',
+  async (t) => {
+    const subjects = ['100%', '<script>x</script>', '__proto__', 'a/b.proto', 'größe 😀']
+    for (const subject of subjects) t.equal((await register(subject, ORDER)).subject, subject)
+    t.same(await ask('GET /subjects'), subjects)
+    const { headers } = await fetch(`${url}/subjects/%3Cb%3E/versions`)
+    t.equal(headers.get('content-type'), 'application/vnd.schemaregistry.v1+json')
+    t.equal(headers.get('x-content-type-options'), 'nosniff')
+  },
+)
 
 t.test(
   'the compatibility level decides whether a schema is checked backward or forward, and against the latest version or all versions',
@@ -100,14 +103,17 @@ t.test(
   },
 )
 
-t.test('normalization ignores the order of properties', async (t) => {
-  const [one, other] = ['{"type":"string","a":1,"b":2}', '{"b":2,"a":1,"type":"string"}']
-  await register('a', other)
-  t.equal(await codeOf('POST /subjects/a', { schema: one }), 40403)
-  t.match(await ask('POST /subjects/a?normalize=true', { schema: one }), { id: 1 })
-  await ask('PUT /config', { normalize: true })
-  t.match(await register('a', one), { version: 1 })
-})
+t.test(
+  'with normalize=true, schemas that differ only in the order of their properties count as the same schema',
+  async (t) => {
+    const [one, other] = ['{"type":"string","a":1,"b":2}', '{"b":2,"a":1,"type":"string"}']
+    await register('a', other)
+    t.equal(await codeOf('POST /subjects/a', { schema: one }), 40403)
+    t.match(await ask('POST /subjects/a?normalize=true', { schema: one }), { id: 1 })
+    await ask('PUT /config', { normalize: true })
+    t.match(await register('a', one), { version: 1 })
+  },
+)
 
 t.test(
   'a soft delete hides a version, and a permanent delete frees its version number but not its schema id',
@@ -188,8 +194,11 @@ t.test('metadata and rules are stored with a schema, and the next version inheri
   t.same(await ask('GET /subjects/short/versions'), [1, 2, 3])
 })
 
-t.test('a registration with metadata and no schema adds a version with the latest schema', async (t) => {
-  await register('a', ORDER)
-  const metadata = { properties: { owner: 'sales' } }
-  t.match(await ask('POST /subjects/a/versions', { metadata }), { version: 2, schema: ORDER, metadata })
-})
+t.test(
+  "a registration that has metadata but no schema adds a version that reuses the subject's latest schema",
+  async (t) => {
+    await register('a', ORDER)
+    const metadata = { properties: { owner: 'sales' } }
+    t.match(await ask('POST /subjects/a/versions', { metadata }), { version: 2, schema: ORDER, metadata })
+  },
+)

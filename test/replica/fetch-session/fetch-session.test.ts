@@ -110,7 +110,7 @@ t.test('an unknown session id fails with FETCH_SESSION_ID_NOT_FOUND, and a new s
 })
 
 t.test(
-  'a fetch with a wrong session epoch fails with INVALID_FETCH_SESSION_EPOCH, and the response has session id 0',
+  'a fetch with an unexpected session epoch fails with INVALID_FETCH_SESSION_EPOCH, and the response has session id 0',
   async (t) => {
     const { cache } = cacheOf()
     const id = open(cache, [partition('a', 0)])
@@ -191,14 +191,14 @@ t.test('partitions that returned records move to the end of the session’s part
   )
 })
 
-t.test('with a full cache a fetch succeeds without a session (scenario F34)', async (t) => {
+t.test('if the fetch session cache is full, a fetch succeeds without a session (scenario F34)', async (t) => {
   const { cache } = cacheOf(8)
   for (let i = 0; i < 8; i++) t.ok(open(cache, [partition('a', i)]) > 0)
   t.equal(open(cache, [partition('b', 0)]), 0)
   t.equal(cache.size, 8)
 })
 
-t.test('with a cache size of 0 there are no sessions', async (t) => {
+t.test('a fetch session cache of size 0 opens no sessions', async (t) => {
   const { cache } = cacheOf(0)
   t.equal(open(cache, [partition('a', 0)]), 0)
 })
@@ -209,7 +209,8 @@ t.test('in a full cache, any new session can evict a session that was idle for m
   time.advance(SESSION_IDLE_MS)
   t.equal(open(cache, [partition('c', 0)]), 0, 'not yet idle for long enough')
   time.advance(1)
-  // The previous attempt failed in the cache's first shard; this attempt goes to another shard.
+  // The cache is split into shards. The previous attempt to open a session failed in the first shard, and this attempt
+  // goes to another shard.
   t.ok(open(cache, [partition('c', 0)]) > 0)
   t.equal(cache.begin(request(ids[1]!, 1)).errorCode, ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
 })
@@ -233,12 +234,15 @@ t.test(
   },
 )
 
-t.test('session ids are random, and each id leads to the cache shard that holds its session', async (t) => {
-  const { cache } = cacheOf()
-  const ids = Array.from({ length: 64 }, (_, i) => open(cache, [partition('a', i)]))
-  t.equal(new Set(ids).size, 64)
-  for (const id of ids) t.equal(cache.begin(request(id, 1)).errorCode, 0)
-})
+t.test(
+  'session ids are random, and the cache finds the shard that holds a session from the id of that session',
+  async (t) => {
+    const { cache } = cacheOf()
+    const ids = Array.from({ length: 64 }, (_, i) => open(cache, [partition('a', i)]))
+    t.equal(new Set(ids).size, 64)
+    for (const id of ids) t.equal(cache.begin(request(id, 1)).errorCode, 0)
+  },
+)
 
 t.test(
   'a throttled response is empty, and the partition changes that it omits are sent in the next response',
@@ -273,17 +277,20 @@ t.test(
   },
 )
 
-t.test('an unknown topic id is resolved again in each request', async (t) => {
-  const { cache } = cacheOf()
-  const topicId = 'BBBBBBBBBBBBBBBBBBBBBA'
-  const of = partition('', 0, { topicId })
-  const id = open(cache, [of], { byTopicId: true })
-  const asked = (epoch: number, name: string) =>
-    cache.begin(request(id, epoch, { byTopicId: true, nameOf: () => name })).partitions[0]!.topic
-  t.equal(asked(1, ''), '')
-  t.equal(asked(2, 'a'), 'a')
-  t.equal(asked(3, 'not asked'), 'a')
-})
+t.test(
+  'a fetch session looks up an unknown topic id in each request, until the name of the topic is found',
+  async (t) => {
+    const { cache } = cacheOf()
+    const topicId = 'BBBBBBBBBBBBBBBBBBBBBA'
+    const of = partition('', 0, { topicId })
+    const id = open(cache, [of], { byTopicId: true })
+    const asked = (epoch: number, name: string) =>
+      cache.begin(request(id, epoch, { byTopicId: true, nameOf: () => name })).partitions[0]!.topic
+    t.equal(asked(1, ''), '')
+    t.equal(asked(2, 'a'), 'a')
+    t.equal(asked(3, 'not asked'), 'a')
+  },
+)
 
 t.test('non-adjacent partitions of the same topic appear under separate topic entries in the response', async (t) => {
   const { cache } = cacheOf()

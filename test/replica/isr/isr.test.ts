@@ -168,7 +168,7 @@ t.test(
   },
 )
 
-t.test('AlterPartition is retried after errors that have no special handling', async (t) => {
+t.test('AlterPartition is retried after errors such as NOT_CONTROLLER and UNKNOWN_SERVER_ERROR', async (t) => {
   const c = await clusterWithTopic()
   c.change({ isr: [1, 2] })
   c.nextErrors.push({ topLevel: ErrorCode.NOT_CONTROLLER }, { partition: ErrorCode.UNKNOWN_SERVER_ERROR })
@@ -225,7 +225,7 @@ t.test(
 )
 
 t.test(
-  'a new leader does not report the latest offset until the high watermark reaches its epoch start (scenario F10)',
+  'a new leader does not report the latest offset until the high watermark reaches the start offset of its leader epoch (scenario F10)',
   async (t) => {
     const c = await clusterWithTopic()
     for (let i = 0; i < 3; i++) await c.settled(c.append(['x'], { acks: 1 }))

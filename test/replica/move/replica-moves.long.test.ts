@@ -285,16 +285,19 @@ t.test('invalid moves are refused, and a running move can be cancelled', async (
   t.same(await values(w), numbered(3))
 })
 
-t.test('a requested directory is remembered for a replica that does not exist yet', async (t) => {
-  const w = await world()
-  t.equal(move(w, 'c', 'nope'), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  w.createTopic('u', { replicas: [2], leader: 2 })
-  t.equal(move(w, 'c', 'u'), ErrorCode.REPLICA_NOT_AVAILABLE)
-  w.createTopic('nope', { partitions: 3 })
-  w.change('u', 0, { isr: [2] })
-  t.equal(path.dirname(w.partition('nope').log.dir), '/c')
-  t.not(path.dirname(w.partition('nope', 1).log.dir), '/c', 'the request applies to one partition only')
-})
+t.test(
+  'if a move is requested for a replica that does not exist yet, the replica is later created in the requested log directory',
+  async (t) => {
+    const w = await world()
+    t.equal(move(w, 'c', 'nope'), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    w.createTopic('u', { replicas: [2], leader: 2 })
+    t.equal(move(w, 'c', 'u'), ErrorCode.REPLICA_NOT_AVAILABLE)
+    w.createTopic('nope', { partitions: 3 })
+    w.change('u', 0, { isr: [2] })
+    t.equal(path.dirname(w.partition('nope').log.dir), '/c')
+    t.not(path.dirname(w.partition('nope', 1).log.dir), '/c', 'the request applies to one partition only')
+  },
+)
 
 t.test('deleting a partition removes both its current log and its future log', async (t) => {
   const w = await world()
@@ -454,31 +457,36 @@ t.test('a move loses no record if a power failure leaves a gap in the future log
   await completeMove(t, next, numbered(100))
 })
 
-t.test('a future log whose directory was offline does not bring back a key that was deleted meanwhile', async (t) => {
-  const config = { ...SMALL, 'cleanup.policy': 'compact', 'delete.retention.ms': '0' }
-  const w = await world(config)
-  const put = (key: string, value: Buffer | null) =>
-    w.produce(buildBatch({ records: [{ timestamp: w.time.wallMs(), key: Buffer.from(key), value }] }))
-  const keysOf = async (of: World) => {
-    const { log } = of.partition('t')
-    const { records } = await log.read({ offset: 0, maxBytes: 1 << 20, upTo: log.logEndOffset, minOneBatch: true })
-    return [...batches(Buffer.concat(records))].flatMap((stored) => [...readRecords(stored)].map(({ key }) => `${key}`))
-  }
-  await put('deleted', Buffer.from('value'))
-  move(w, 'b')
-  await w.time.settle()
-  w.logs.failDir('/b', new DiskError('EIO', 'the disk has failed'))
-  await put('deleted', null)
-  for (let round = 0; round < 2; round++) {
-    for (let i = 0; i < 3; i++) await put('other', Buffer.alloc(1000))
-    await Promise.all([w.logs.cleaner.compactNow(), w.time.run(1000)])
-  }
-  t.notOk((await keysOf(w)).includes('deleted'), 'the tombstone is gone')
-  const next = await restarted(w, 'b', 'written', config)
-  await next.time.settle()
-  t.equal(dirOf(next), '/b')
-  t.notOk((await keysOf(next)).includes('deleted'))
-})
+t.test(
+  'a key that compaction removed while the directory of the future log was offline does not reappear when the move continues',
+  async (t) => {
+    const config = { ...SMALL, 'cleanup.policy': 'compact', 'delete.retention.ms': '0' }
+    const w = await world(config)
+    const put = (key: string, value: Buffer | null) =>
+      w.produce(buildBatch({ records: [{ timestamp: w.time.wallMs(), key: Buffer.from(key), value }] }))
+    const keysOf = async (of: World) => {
+      const { log } = of.partition('t')
+      const { records } = await log.read({ offset: 0, maxBytes: 1 << 20, upTo: log.logEndOffset, minOneBatch: true })
+      return [...batches(Buffer.concat(records))].flatMap((stored) =>
+        [...readRecords(stored)].map(({ key }) => `${key}`),
+      )
+    }
+    await put('deleted', Buffer.from('value'))
+    move(w, 'b')
+    await w.time.settle()
+    w.logs.failDir('/b', new DiskError('EIO', 'the disk has failed'))
+    await put('deleted', null)
+    for (let round = 0; round < 2; round++) {
+      for (let i = 0; i < 3; i++) await put('other', Buffer.alloc(1000))
+      await Promise.all([w.logs.cleaner.compactNow(), w.time.run(1000)])
+    }
+    t.notOk((await keysOf(w)).includes('deleted'), 'the tombstone is gone')
+    const next = await restarted(w, 'b', 'written', config)
+    await next.time.settle()
+    t.equal(dirOf(next), '/b')
+    t.notOk((await keysOf(next)).includes('deleted'))
+  },
+)
 
 t.test(
   'a follower that has lost records completes a move between log directories only after truncating its log to before the gap',
@@ -502,8 +510,8 @@ t.test(
 )
 
 /**
- * Moves a replica to another log directory while records are being produced. The broker's disk fails from its operation
- * number `at` on.
+ * Moves a replica to another log directory while records are being produced. The broker's disk operations are counted,
+ * and operation number `at` and all later operations fail.
  */
 async function moveOnFailingDisk(at: number, config: Record<string, string>) {
   const w = await world(config)
@@ -542,16 +550,19 @@ async function problem(w: World, acknowledged: number): Promise<string | undefin
   return logs.length === 1 ? undefined : logs.join()
 }
 
-t.test('a broker killed at any step of a move restarts with all acknowledged records, each once', async (t) => {
-  for (const crash of ['written', 'synced'] as const) {
-    const config = crash === 'synced' ? { ...SMALL, 'flush.messages': '1' } : SMALL
-    let at = 1
-    for (; ; at++) {
-      const { w, acknowledged, agreed, isOver } = await moveOnFailingDisk(at, config)
-      if (isOver) break
-      const wrong = await problem(await restarted(w, agreed ? 'b' : 'a', crash), acknowledged)
-      if (wrong !== undefined) t.fail(`killed at operation ${at} (${crash}): ${wrong}`)
+t.test(
+  'a broker that is killed at any disk operation of a replica move restarts with exactly one copy of each acknowledged record',
+  async (t) => {
+    for (const crash of ['written', 'synced'] as const) {
+      const config = crash === 'synced' ? { ...SMALL, 'flush.messages': '1' } : SMALL
+      let at = 1
+      for (; ; at++) {
+        const { w, acknowledged, agreed, isOver } = await moveOnFailingDisk(at, config)
+        if (isOver) break
+        const wrong = await problem(await restarted(w, agreed ? 'b' : 'a', crash), acknowledged)
+        if (wrong !== undefined) t.fail(`killed at operation ${at} (${crash}): ${wrong}`)
+      }
+      t.ok(at > 50, `${at} steps`)
     }
-    t.ok(at > 50, `${at} steps`)
-  }
-})
+  },
+)

@@ -30,7 +30,7 @@ t.test('acks other than -1, 0 and 1 are rejected for each partition that has no 
 })
 
 t.test(
-  'an unknown topic or partition is refused, and the remaining partitions of the request are appended to',
+  'an append to an unknown topic or partition is refused, and the appends to the other partitions of the request succeed',
   async (t) => {
     const w = await world()
     const appended = w.append([
@@ -209,10 +209,13 @@ t.test(
   },
 )
 
-t.test('acks=0 fails for a partition led by another broker, so that the connection can be closed', async (t) => {
-  const w = await world({ replicas: [2, 1], leader: 2 })
-  t.match(await w.append([{ records: batch(['a']) }], { acks: 0 }), [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }])
-})
+t.test(
+  'an append with acks=0 to a partition led by another broker returns an error, so that the caller can close the connection',
+  async (t) => {
+    const w = await world({ replicas: [2, 1], leader: 2 })
+    t.match(await w.append([{ records: batch(['a']) }], { acks: 0 }), [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }])
+  },
+)
 
 t.test('an append with acks=1 completes when its records have been written to the segment file', async (t) => {
   const w = await world()
@@ -532,7 +535,7 @@ t.test('if a Produce request lists a partition twice, both batches are appended 
   t.match(await lost, [{ errorCode: ErrorCode.KAFKA_STORAGE_ERROR }, { errorCode: ErrorCode.KAFKA_STORAGE_ERROR }])
 })
 
-t.test('an empty append completes at once', async (t) => {
+t.test('an append that names no partitions completes at once', async (t) => {
   const w = await world()
   t.same(await w.append([]), [])
   t.same(

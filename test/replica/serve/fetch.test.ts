@@ -101,7 +101,7 @@ t.test('a fetch is answered at once if it has no wait time, names no partitions,
   t.equal(w.replicas.fetches.size, 0)
 })
 
-t.test('a fetch with an error is answered at once', async (t) => {
+t.test('a fetch is answered at once if one of its partitions has an error', async (t) => {
   const w = await world()
   const results = await w.fetch([{}, { topic: 'nowhere' }], { maxWaitMs: 1000 })
   t.match(results, [{ errorCode: 0 }, { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, highWatermark: -1 }])
@@ -207,16 +207,19 @@ t.test('read_committed returns no records after the start of an open transaction
   })
 })
 
-t.test('a fetch with a wrong leader epoch fails, and in v16 and later the response names the leader', async (t) => {
-  const w = await world({ leaderEpoch: 5 })
-  t.match(await w.fetchOne({ currentLeaderEpoch: 4 }), {
-    errorCode: ErrorCode.FENCED_LEADER_EPOCH,
-    currentLeader: { leaderId: 1, leaderEpoch: 5 },
-  })
-  t.equal((await w.fetchOne({ currentLeaderEpoch: 4 }, { apiVersion: 15 })).currentLeader, undefined)
-  t.match(await w.fetchOne({ currentLeaderEpoch: 6 }), { errorCode: ErrorCode.UNKNOWN_LEADER_EPOCH })
-  t.match(await w.fetchOne({ currentLeaderEpoch: 5 }), { errorCode: 0 })
-})
+t.test(
+  'a fetch fails if its leader epoch differs from that of the partition, and in v16 and later the response names the leader',
+  async (t) => {
+    const w = await world({ leaderEpoch: 5 })
+    t.match(await w.fetchOne({ currentLeaderEpoch: 4 }), {
+      errorCode: ErrorCode.FENCED_LEADER_EPOCH,
+      currentLeader: { leaderId: 1, leaderEpoch: 5 },
+    })
+    t.equal((await w.fetchOne({ currentLeaderEpoch: 4 }, { apiVersion: 15 })).currentLeader, undefined)
+    t.match(await w.fetchOne({ currentLeaderEpoch: 6 }), { errorCode: ErrorCode.UNKNOWN_LEADER_EPOCH })
+    t.match(await w.fetchOne({ currentLeaderEpoch: 5 }), { errorCode: 0 })
+  },
+)
 
 t.test(
   'a client whose log has diverged gets the end offset of the last epoch that it shares with the leader',
@@ -284,7 +287,7 @@ t.test(
   },
 )
 
-t.test('a fetch from a broker that is not a replica of the partition is refused', async (t) => {
+t.test('a follower fetch is refused if the broker that sent it is not a replica of the partition', async (t) => {
   const w = await world({ replicas: [1, 2] })
   t.equal((await w.fetchOne({ currentLeaderEpoch: 0 }, { replicaId: 9 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH)
   t.equal((await w.fetchOne({}, { replicaId: 9 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)

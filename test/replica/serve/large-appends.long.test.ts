@@ -48,7 +48,7 @@ async function world(config: Record<string, string> = {}): Promise<World> {
   return w
 }
 
-t.test('a batch that decompresses to a large size is validated in pieces and stored unchanged', async (t) => {
+t.test('a batch that decompresses to a large size is validated incrementally and stored unchanged', async (t) => {
   for (const codec of [Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
     const w = await world()
     const [result] = await settled(w, w.append([{ records: large(codec) }]))
@@ -74,7 +74,7 @@ t.test(
 )
 
 t.test(
-  'a record above max.decompressed.message.bytes is refused, and the error message names that config',
+  'a record that is larger than max.decompressed.message.bytes is refused, and the error message names that config',
   async (t) => {
     for (const [limit, codec] of [
       [MIB, Codec.GZIP],

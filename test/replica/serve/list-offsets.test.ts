@@ -141,7 +141,7 @@ t.test('ListOffsets v0 returns the start offsets of segments, newest first', asy
 })
 
 t.test(
-  'ListOffsets refuses a wrong leader epoch, and a follower serves the request only if it has the debugging replica id -2',
+  'ListOffsets refuses a leader epoch that differs from that of the partition, and a follower serves only requests with the debugging replica id -2',
   async (t) => {
     const w = await world({ leaderEpoch: 2 })
     t.equal((await w.listOne(-1, { currentLeaderEpoch: 1 })).errorCode, ErrorCode.FENCED_LEADER_EPOCH)

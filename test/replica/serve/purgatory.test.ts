@@ -27,7 +27,7 @@ class Countdown implements DelayedOperation<string> {
 }
 
 t.test(
-  'an operation completes when one of its watched keys changes, and then stops watching all its keys',
+  'a delayed operation completes when one of its watched keys changes, and then stops watching all its keys',
   async (t) => {
     const time = new ManualTime()
     const purgatory = new Purgatory<string>(time)
@@ -44,7 +44,7 @@ t.test(
   },
 )
 
-t.test('an operation expires after its timeout', async (t) => {
+t.test('a delayed operation expires after its timeout', async (t) => {
   const time = new ManualTime()
   const purgatory = new Purgatory<string>(time)
   const operation = new Countdown(5)
@@ -57,47 +57,53 @@ t.test('an operation expires after its timeout', async (t) => {
   t.equal(purgatory.check('a'), 0)
 })
 
-t.test('an operation that is added while another operation completes is not tried until the next check', async (t) => {
-  const time = new ManualTime()
-  const purgatory = new Purgatory<string>(time)
-  const second = new Countdown(1)
-  purgatory.park(
-    {
-      tryComplete: () => {
-        purgatory.park(second, ['a'], 100)
-        return true
+t.test(
+  'a delayed operation that is added while another one completes is not tried until the purgatory next checks its key',
+  async (t) => {
+    const time = new ManualTime()
+    const purgatory = new Purgatory<string>(time)
+    const second = new Countdown(1)
+    purgatory.park(
+      {
+        tryComplete: () => {
+          purgatory.park(second, ['a'], 100)
+          return true
+        },
+        expire: () => t.fail('not expired'),
       },
-      expire: () => t.fail('not expired'),
-    },
-    ['a'],
-    100,
-  )
-  t.equal(purgatory.check('a'), 1)
-  t.equal(second.outcome, undefined)
-  t.equal(purgatory.check('a'), 1)
-})
+      ['a'],
+      100,
+    )
+    t.equal(purgatory.check('a'), 1)
+    t.equal(second.outcome, undefined)
+    t.equal(purgatory.check('a'), 1)
+  },
+)
 
-t.test('an operation completes only once, even if a completing operation triggers a nested check', async (t) => {
-  const purgatory = new Purgatory<string>(new ManualTime())
-  const inner = new Countdown(1)
-  purgatory.park(
-    {
-      tryComplete: () => {
-        purgatory.check('b')
-        return true
+t.test(
+  'a delayed operation completes only once, even if the completion of an operation makes the purgatory check its keys again',
+  async (t) => {
+    const purgatory = new Purgatory<string>(new ManualTime())
+    const inner = new Countdown(1)
+    purgatory.park(
+      {
+        tryComplete: () => {
+          purgatory.check('b')
+          return true
+        },
+        expire: () => t.fail('not expired'),
       },
-      expire: () => t.fail('not expired'),
-    },
-    ['a'],
-    100,
-  )
-  purgatory.park(inner, ['a', 'b'], 100)
-  purgatory.check('a')
-  t.equal(inner.endings, 1)
-  t.equal(purgatory.size, 0)
-})
+      ['a'],
+      100,
+    )
+    purgatory.park(inner, ['a', 'b'], 100)
+    purgatory.check('a')
+    t.equal(inner.endings, 1)
+    t.equal(purgatory.size, 0)
+  },
+)
 
-t.test('an operation expires at once if the purgatory is full', async (t) => {
+t.test('a delayed operation expires at once if the purgatory is full', async (t) => {
   const time = new ManualTime()
   const purgatory = new Purgatory<string>(time, 1)
   purgatory.park(new Countdown(2), ['a'], 100)
@@ -108,7 +114,7 @@ t.test('an operation expires at once if the purgatory is full', async (t) => {
 })
 
 t.test(
-  'after any sequence of adds, checks and timeouts, each operation has ended once and the purgatory is empty',
+  'after any sequence of added operations, key checks and timeouts, each delayed operation has ended once and the purgatory is empty',
   async () => {
     const keys = ['a', 'b', 'c', 'd']
     const step = fc.oneof(

@@ -11,7 +11,7 @@ function setUp() {
 }
 
 t.test(
-  'share sessions report every requested partition that does not exist, but the total number of such partitions that they store is limited',
+  'share sessions report every requested partition that does not exist, but all sessions together store only a limited number of such partitions',
   async (t) => {
     const { sessions, open } = setUp()
     const asked = partitionsOf(1000)

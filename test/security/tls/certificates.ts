@@ -48,7 +48,7 @@ interface Unusual {
   readonly isExpired?: boolean
 }
 
-/** Makes a certificate as simple scripts do: without key identifiers, and with only the given extensions. */
+/** Makes a minimal certificate, which has no key identifiers and only the given extensions. */
 export function unusualCertificate(name: string, options: Unusual = {}): NamedCertificate {
   const { issuer, extensions = [], hash = 'sha256', isExpired } = options
   const key = options.key ?? generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey

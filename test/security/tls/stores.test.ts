@@ -262,7 +262,7 @@ t.test("ssl.principal.mapping.rules accepts the syntax of Java's regular express
   t.equal(parsePrincipalRules(`RULE:CN=(?<name>.+)/$\{name}/`)('CN=al'), 'al')
 })
 
-t.test('a TLS version is turned off if none of its cipher suites is listed', async (t) => {
+t.test('a TLS version is turned off if ssl.cipher.suites lists none of its cipher suites', async (t) => {
   const of = (suites: string) => protocolsOf(settings({ 'cipher.suites': suites }), 'server')
   t.strictSame(of('TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,TLS_RSA_WITH_AES_256_CBC_SHA'), {
     versions: ['TLSv1.2', 'TLSv1.2'],

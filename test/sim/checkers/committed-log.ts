@@ -10,8 +10,8 @@ interface CommittedBatch {
 }
 
 /**
- * The committed batches of a replicated log, as seen in the first replica that reported them as committed. No replica
- * may have other batches at these offsets afterwards.
+ * The committed batches of a replicated log, as seen in the first replica that reported them as committed. From then
+ * on, no replica may have different batches at these offsets.
  */
 export class CommittedLog {
   readonly name: string
@@ -25,7 +25,10 @@ export class CommittedLog {
    * from its start.
    */
   readonly #agreed = new WeakMap<Log, number>()
-  /** Compares the replicas of a compacted partition, whose batches may differ. */
+  /**
+   * The checker that compares the replicas of a compacted partition, whose batches may differ. It is undefined if the
+   * partition is not compacted.
+   */
   readonly compacted: CompactedLog | undefined
 
   /** If `isCompacted` is true, a replica may lack any record that is not the newest of its key. */
@@ -40,8 +43,8 @@ export class CommittedLog {
   }
 
   /**
-   * Returns the end offset committed by the leaders of earlier epochs. The leader of this epoch must have all records
-   * below it.
+   * Returns the offset up to which the leaders of earlier epochs have committed records. The leader of `epoch` must
+   * have all records below that offset.
    */
   endBefore(epoch: number): number {
     let end = 0
@@ -87,8 +90,8 @@ export class CommittedLog {
   }
 
   /**
-   * Checks that a replica's leader epoch cache reports the right epoch for the batch at `offset`. A wrong entry would
-   * make followers truncate at the wrong offset.
+   * Checks that a replica's leader epoch cache reports `epoch` for the batch at `offset`. If the cache reported another
+   * epoch, followers would truncate their logs at the wrong offset.
    */
   #checkEpoch(replica: string, log: Log, offset: number, epoch: number): void {
     const known = log.epochOf(offset)

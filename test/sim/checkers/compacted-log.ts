@@ -23,7 +23,7 @@ interface Write {
 export class CompactedLog {
   readonly #name: string
   readonly #writes: Write[] = []
-  /** Writes of open transactions, by producer id. */
+  /** The records that each open transaction has written, keyed by producer id. */
   readonly #open = new Map<number, Write[]>()
   /**
    * For each log, the offset at which its contents were last checked. A reopened log is a new object, so it starts

@@ -6,7 +6,7 @@ import type { SimNode } from '../sim-node.ts'
 import { must } from '../violation.ts'
 import type { Checker } from '../world.ts'
 
-/** Metadata images are compared at only one in this many offsets. */
+/** Metadata images are compared only at offsets that are a multiple of this number. */
 const SAMPLE = 4
 
 /** Checks that the metadata images of all nodes at the same offset are equal. */

@@ -6,8 +6,9 @@ import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
 
 /**
- * Checks that a node keeps each partition in only one log directory, and that it never renames a replica to `-stray` in
- * the directory to which the metadata assigns that replica. The checks assume that topic names are not reused.
+ * Checks that a node keeps each partition in only one log directory. Also checks that a node never gives a replica's
+ * folder the suffix `-stray` if the metadata assigns the replica to the log directory that holds this folder. The
+ * checks assume that topic names are not reused.
  */
 export class PlacementChecker implements Checker {
   /** For each node, how many times it had booted when its log directories were last checked. */

@@ -59,10 +59,10 @@ export class QuorumChecker implements Checker {
   }
 
   /**
-   * Returns whether a voter may have all records below `end`. A node with a new disk is a different voter (KIP-853).
-   * The voter with the lost disk is judged by the records that it had before the loss, because the leader may still
-   * receive fetches that it sent before then. For a node that is down the result is true, since the checker does not
-   * read its disk.
+   * Returns whether it is possible that a voter has all records below `end`. A node that has got a new disk counts as a
+   * different voter (KIP-853). The former voter is judged by the records that it had when its disk was lost, because
+   * the leader may still receive fetches that it sent before the loss. For a node that is down the result is true,
+   * since the checker does not read its disk.
    */
   #mayHave({ id, directoryId }: Voter, end: number): boolean {
     const node = this.#world.nodes.find((one) => one.id === id)

@@ -8,8 +8,8 @@ import { checkRecovered, type Expectation } from './partition-model.ts'
 
 const STEPS = 40
 /**
- * A crash is simulated before only one in this many disk operations, since crashes at consecutive operations leave
- * nearly the same disk contents.
+ * Before each disk operation, a crash is simulated with a chance of one in this number. Not every operation is tried,
+ * since crashes at consecutive operations leave nearly the same disk contents.
  */
 const TRIED_ONE_IN = 3
 

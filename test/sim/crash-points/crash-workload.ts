@@ -43,7 +43,10 @@ class WrittenPartition {
   readonly #config: TopicConfig
   readonly records = new Map<number, WrittenRecord>()
   readonly outcomes = new Map<number, Outcome>()
-  /** Maps each producer id to the serial number of that producer's open transaction. */
+  /**
+   * Maps each producer id to the number that identifies that producer's open transaction. The workload numbers its
+   * transactions consecutively.
+   */
   readonly open = new Map<number, number>()
   durable = 0
   start = 0

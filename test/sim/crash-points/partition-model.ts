@@ -9,7 +9,7 @@ export interface WrittenRecord {
   /** The record's value, or null for a tombstone. */
   readonly value: string | null
   readonly timeMs: number
-  /** The number of the record's transaction, or undefined if the record is not transactional. */
+  /** The number that identifies the record's transaction, or undefined if the record is not transactional. */
   readonly transaction: number | undefined
 }
 
@@ -30,9 +30,9 @@ export interface Expectation {
 const textOf = ({ key, value }: Pick<WrittenRecord, 'key' | 'value'>): string => `${key}=${value}`
 
 /**
- * Checks the contents of a log that was recovered after a crash. The crash interrupted a step of the workload, so there
- * are two expectations: one from before that step and one from after it. A record must be in the log if both require
- * it.
+ * Checks the contents of a log that was recovered after a crash. The crash interrupted an operation of the workload, so
+ * the function gets two descriptions of the expected records: `before` applied before that operation, and `after`
+ * applies after it. A record must be in the log if both descriptions require it.
  *
  * @throws Violation
  */

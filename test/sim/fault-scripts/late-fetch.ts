@@ -29,7 +29,8 @@ export const lateFetch: FaultScript = function* (context) {
   world.extraLatencyMs.set(link, byMs)
   yield context.after(FETCH_WAIT_MS)
   follower.kill('synced')
-  // Messages of the restarted process must arrive after those of the killed one.
+  // The delay is doubled, because messages from the follower's restarted process must arrive after those from its
+  // killed process.
   world.extraLatencyMs.set(link, 2 * byMs)
   yield context.after(1 + context.random.below(100))
   follower.boot()

@@ -54,7 +54,10 @@ export class ScriptContext {
     for (const { host } of others) this.world.network.cut(node.host, host)
   }
 
-  /** Restores the link, and resets its connections: bytes held back during the cut are lost. */
+  /**
+   * Restores the network link between two nodes, and resets the connections between them. Bytes that were held back
+   * while the link was cut are lost.
+   */
   heal(node: SimNode, other: SimNode): void {
     this.note(`heals ${node.host} -- ${other.host}`)
     this.world.network.reset(node.host, other.host)

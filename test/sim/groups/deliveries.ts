@@ -14,7 +14,7 @@ interface RecordState {
   highestCount: number
   /** True once a member has sent ACCEPT or REJECT for the record, whatever the response was. */
   mayBeFinished: boolean
-  /** The last acknowledgement that a broker has confirmed. */
+  /** The most recent acknowledgement of this record that a broker has confirmed. */
   committed?: { readonly type: number; readonly count: number; readonly atMs: number }
 }
 

@@ -33,7 +33,10 @@ interface Heartbeat {
 interface HeartbeatAnswer {
   readonly errorCode: number
   readonly memberEpoch: number
-  /** The member's assignment, or undefined if it has not changed. */
+  /**
+   * The assignment that the coordinator sent in the heartbeat response, or undefined if the member's assignment has not
+   * changed.
+   */
   readonly assignment: Assignment | undefined
 }
 

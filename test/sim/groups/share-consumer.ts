@@ -26,8 +26,8 @@ interface Session {
 }
 
 /**
- * Acts for one member of the share group. It fetches records from the member's partitions, and acknowledges them with
- * randomly chosen acknowledge types.
+ * The consumer side of one member of the share group. It fetches records from the member's partitions, and acknowledges
+ * them with randomly chosen acknowledge types.
  */
 export class ShareConsumer {
   readonly #world: World
@@ -59,7 +59,10 @@ export class ShareConsumer {
     }
   }
 
-  /** Polls one leader once. Returns false after an error. */
+  /**
+   * Fetches once from a broker that leads `partitions`, and handles the records that it returns. Returns false after an
+   * error.
+   */
   async #poll(leader: Leader, partitions: readonly number[]): Promise<boolean> {
     const session = this.#sessions.get(leader.id) ?? { epoch: 0, partitions: [], pending: [] }
     this.#sessions.delete(leader.id)

@@ -33,7 +33,7 @@ interface Batch extends PartitionWrite {
 type Result = ProduceResponse['responses'][number]['partitionResponses'][number]
 
 export interface BatchSenderOptions {
-  /** Version of Produce. */
+  /** The version of the Produce requests to send. */
   readonly version: number
   /** Number of attempts after which a batch is given up. */
   readonly maxTries: number

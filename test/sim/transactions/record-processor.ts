@@ -35,8 +35,9 @@ export interface ProcessorOptions {
 
 /**
  * Returns the committed offset of a group, or 0 if there is none. As in Apache Kafka, a broker that was paused or cut
- * off may still answer although it is no longer the coordinator. A group member is safe from that, because it has
- * joined through the current coordinator. This client joins no group, so it asks again if such a broker has answered.
+ * off may still answer although it is no longer the coordinator. A group member does not get such an outdated answer,
+ * because it has joined through the current coordinator. This client joins no group, so it asks again if a former
+ * coordinator has answered.
  */
 export async function fetchOffset(
   process: ClientProcess,

@@ -41,7 +41,8 @@ export async function writeTransactions(
     await client.transact(ledger.begin(`${name}#${number}`), async (transaction) => {
       for (let left = 1 + random.below(MAX_WRITES); left > 0; left--) {
         await client.write(newWrites(transaction))
-        // Sometimes sleeps past the timeout, so that the coordinator aborts the transaction.
+        // The producer sometimes sleeps for longer than the transaction timeout, so that the coordinator aborts the
+        // transaction.
         if (random.below(20) === 0) await process.sleep(random.below(2 * timeoutMs))
       }
       return random.below(4) > 0
