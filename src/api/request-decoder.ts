@@ -12,8 +12,8 @@ import { isOfCluster, isOfFollower } from './of-cluster.ts'
 import type { Services } from './services.ts'
 
 /**
- * Returns whether a request is long enough that it might contain more array elements than may be decoded in one step.
- * Each element takes at least one byte.
+ * Returns whether a request is so long that it might have too many array elements to decode without yielding to the
+ * event loop. Each element takes at least one byte.
  */
 export const mayExceedPiece = (body: Reader): boolean => body.remaining > REQUEST_LIMITS.pieceElements
 
@@ -24,8 +24,8 @@ export class RequestDecoder {
   readonly #services: Services
   readonly #kind: ListenerKind
   /**
-   * Large requests are decoded one at a time, because their array elements count towards the broker's limit only after
-   * they have been decoded.
+   * Large requests are decoded one at a time. The broker limits the array elements of all requests in progress, but it
+   * can count the elements of a request only after decoding it.
    */
   readonly #inSteps = new TaskQueue(1)
 

@@ -89,10 +89,16 @@ export interface Services {
   readonly telemetry: ClientTelemetry
   /** Validates record values against their schemas. It is set only if some topics require that. */
   readonly valueCheck?: ValueCheck | undefined
-  /** Current metadata image of this node. Do not keep it across an await. */
+  /**
+   * Returns this node's current, immutable view of the cluster metadata. Do not keep the result across an await,
+   * because it may be outdated by then.
+   */
   image(): MetadataImage
   readonly replicas: ReplicaManager
-  /** Resolves when the replicas and coordinators on this node have applied the node's current metadata image. */
+  /**
+   * Resolves when the replicas and coordinators on this node have applied all cluster metadata that the node currently
+   * has.
+   */
   settled(): Promise<void>
   /** Log directories of this broker, with their logs. */
   logDirs(): readonly LogDirUsage[]

@@ -28,7 +28,7 @@ interface Named {
     | undefined
 }
 
-/** Returns each topic that a topology names. */
+/** Returns the names of all topics that a Kafka Streams topology refers to, without duplicates. */
 export const topicsOfTopology = (topology: Named | null | undefined): string[] => [
   ...new Set(
     topology?.subtopologies?.flatMap((one) => [

@@ -77,7 +77,10 @@ export function offlineReplicas(image: MetadataImage, { replicas, directories }:
   })
 }
 
-/** Returns the live brokers, sorted by node id. Each has the address of its listener that this client uses. */
+/**
+ * Returns the live brokers, sorted by node id. Each broker's address is the one for the listener name that this client
+ * uses.
+ */
 export function liveBrokers(image: MetadataImage, client: Client) {
   return [...image.cluster.brokers.values()]
     .flatMap(({ id }) => {

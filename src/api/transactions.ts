@@ -15,8 +15,8 @@ export const producerIdentity = ({ transactionalId, producerId, producerEpoch }:
 })
 
 /**
- * Replaces PRODUCER_FENCED with INVALID_PRODUCER_EPOCH in API versions below `since`, which do not know it (KIP-588).
- * `since` is 4 for InitProducerId, and 2 for the other APIs.
+ * Replaces PRODUCER_FENCED with INVALID_PRODUCER_EPOCH if the API version is below `since`, because those versions do
+ * not define PRODUCER_FENCED (KIP-588). `since` is 4 for InitProducerId, and 2 for the other APIs.
  */
 export const withFencing = (errorCode: ErrorCode, { apiVersion }: RequestContext, since = 2): ErrorCode =>
   errorCode === ErrorCode.PRODUCER_FENCED && apiVersion < since ? ErrorCode.INVALID_PRODUCER_EPOCH : errorCode

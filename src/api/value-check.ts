@@ -6,8 +6,9 @@ import type { Services } from './services.ts'
 const lastChecks = new WeakMap<object, Promise<unknown>>()
 
 /**
- * Validates the records of a Produce request against their schemas, and appends them for each partition that passes.
- * The requests of a connection are validated one after the other, so that pipelined requests are appended in order.
+ * Validates the records of a Produce request against their schemas, and appends the records of each partition that
+ * passes the validation. The requests of a connection are validated one after the other, so that pipelined requests are
+ * appended in order.
  */
 export async function appendChecked(
   services: Services,

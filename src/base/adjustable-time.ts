@@ -23,7 +23,9 @@ type TimerKind = 'all' | 'sessions'
 
 /** Records how far a test has set the time forward. Several clocks can share one instance. */
 export class ClockShift {
-  /** The adjustments of the wall clock, oldest first. Assigning an earlier list sets the wall clock back. */
+  /**
+   * The adjustments of the wall clock, oldest first. Restoring a previous value of this field sets the wall clock back.
+   */
   steps = REAL_TIME
   /** How far the monotonic clocks are ahead of real time. Unlike the wall clock, they are never set back. */
   readonly monotonicAheadMs: Record<TimerKind, number> = { all: 0, sessions: 0 }

@@ -9,7 +9,10 @@ export type Offset = Branded<number, 'Offset'>
 export type LeaderEpoch = Branded<number, 'LeaderEpoch'>
 /** A counter that is incremented each time a partition's leader, replicas or ISR change (KIP-497). */
 export type PartitionEpoch = Branded<number, 'PartitionEpoch'>
-/** Identifies one run of a broker: the offset of its registration record (KIP-631). */
+/**
+ * Identifies one incarnation of a broker, from its start to its stop. The value is the offset of the broker's
+ * registration record in the metadata log (KIP-631).
+ */
 export type BrokerEpoch = Branded<number, 'BrokerEpoch'>
 /** Identifies a producer for idempotence and transactions (KIP-98). */
 export type ProducerId = Branded<number, 'ProducerId'>

@@ -10,14 +10,17 @@ export interface FileRange extends ExternalBytes {
   /** The file, which stays open until `release`, even if it is renamed or deleted. */
   readonly file: DiskFile
   readonly position: number
-  /** If true, cached bytes are sent at full speed even while other clients are active. It is set for followers. */
+  /**
+   * If true, bytes that are in the page cache are sent at full speed, even while other clients are active. The flag is
+   * set for responses to followers.
+   */
   isUrgent?: boolean
   /**
    * Tells the log that sending this file range has failed with a read error. The log then serves the client's next
    * request from buffers instead of a file range.
    */
   onUnreadable(): void
-  /** Ends the use of the file. Further calls have no effect. */
+  /** Signals that this range no longer needs the file to stay open. Further calls have no effect. */
   release(): void
 }
 

@@ -2,9 +2,9 @@ import { assert } from './assert.ts'
 import { nearestName } from './nearest-name.ts'
 
 /**
- * This file has the building blocks with which each module declares its configuration keys in a table. Parsing,
- * `--help`, DescribeConfigs and the reference page are derived from these tables. Names, types, defaults and bounds are
- * those of Apache Kafka.
+ * This file has the building blocks for tables of configuration keys. Each module declares its keys in such a table.
+ * Parsing, `--help`, DescribeConfigs and the configuration reference in the documentation are derived from these
+ * tables. Names, types, defaults and bounds are those of Apache Kafka.
  */
 
 /** Type codes of DescribeConfigs v3+ (KIP-569). */
@@ -30,7 +30,10 @@ type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide'
 export const LONG_MAX = 2 ** 63
 const INT_MAX = 2 ** 31 - 1
 
-/** A broker key that supplies the default of another key. Its value is multiplied by `multiply` if the units differ. */
+/**
+ * A broker config key that supplies the default of another key. If the two keys have different units, the broker key's
+ * value is multiplied by `multiply`.
+ */
 export type Synonym = string | { readonly key: string; readonly multiply: number }
 
 interface KeyOptions<T> {
@@ -71,7 +74,7 @@ interface NumberOptions<D> extends KeyOptions<number>, Default<D> {
   min?: number
   /** The largest accepted value. */
   max?: number
-  /** Further accepted values outside min..max, such as -1 for "no limit". */
+  /** Values that are accepted although they are outside min..max, such as -1 for "no limit". */
   also?: readonly number[]
 }
 
@@ -89,7 +92,7 @@ export interface ConfigKey<T = unknown> {
   readonly needsRestart: boolean
   /** True for a secret. DescribeConfigs returns null instead of its value, and error messages omit the value. */
   readonly sensitive: boolean
-  /** Describes the accepted values in error messages, for example "a whole number, at least 1". */
+  /** The phrase with which error messages describe the accepted values, for example "a whole number, at least 1". */
   readonly accepts: string
   /** The allowed values if the key is an enumeration or a list of enumeration values; otherwise undefined. */
   readonly values: readonly string[] | undefined
@@ -402,8 +405,9 @@ export function defaultsOf<Table extends ConfigTable>(table: Table): ConfigOf<Ta
 }
 
 /**
- * Returns the default of each key, derived from the broker configuration: the value of the first synonym that is set,
- * else the key's own default. A negative value means "no limit" in every unit and is not multiplied.
+ * Returns the default of each key, derived from the broker configuration. The default is the value of the first broker
+ * key in the key's `synonyms` that is set. If none is set, the key's own default applies. A negative value means "no
+ * limit", so it is not converted between units.
  */
 export function defaultsFromSynonyms<Table extends ConfigTable>(
   table: Table,

@@ -137,7 +137,10 @@ export class DeferringDisk implements Disk {
     return this.#diskFor(file).lock(file)
   }
 
-  /** Returns the underlying disk, after writing the deferred directory that is `file` or contains `file`. */
+  /**
+   * Returns the underlying disk. If `file` is a directory that exists only in memory, or lies in such a directory, that
+   * directory is first written to the disk.
+   */
   #diskFor(file: string): Disk {
     this.#store(file)
     this.#store(path.dirname(file))
@@ -145,8 +148,8 @@ export class DeferringDisk implements Disk {
   }
 
   /**
-   * Returns the underlying disk, after writing to it every in-memory directory that is `root`, contains `root`, or lies
-   * below `root`.
+   * Returns the underlying disk. Every directory that exists only in memory is first written to that disk if it is
+   * `root`, contains `root`, or lies below `root`.
    */
   #diskForTree(root: string): Disk {
     const prefix = root + path.sep
@@ -165,7 +168,10 @@ export class DeferringDisk implements Disk {
     }
   }
 
-  /** Writes a directory to the underlying disk, if it is deferred. After a failure, the call can be repeated. */
+  /**
+   * Writes a directory to the underlying disk if it exists only in memory so far. After a failure, the call can be
+   * repeated.
+   */
   #store(dir: string): void {
     const files = this.#dirs.get(dir)
     if (files === undefined) return
@@ -184,7 +190,10 @@ export class DeferringDisk implements Disk {
   }
 }
 
-/** An open file of a deferred directory. Once the directory is on the disk, all calls go to the real file. */
+/**
+ * A file that was opened while its directory existed only in memory. Once the directory is on the disk, all calls go to
+ * the real file.
+ */
 class Handle implements DiskFile {
   readonly path: string
   /** The real file, which is opened when the directory is written to the disk. */

@@ -10,7 +10,7 @@ import { ExpectedError } from '../../protocol/expected-error.ts'
 export interface Disk {
   /** Number of segment files that may stay open; undefined if there is no known limit. */
   readonly maxOpenFiles?: number | undefined
-  /** Returns whether large file reads are currently being throttled, which keeps them from delaying other clients. */
+  /** Returns whether large file reads are currently being throttled so that they do not delay other clients. */
   isPacing?(): boolean
   /**
    * Opens a file for reading and writing. With `readOnly` it is opened only for reading, which needs fewer permissions.
@@ -30,22 +30,25 @@ export interface Disk {
   setModified(path: string, modifiedMs: number): void
   /** Removes a file, if it exists. */
   remove(path: string): void
-  /** Removes a directory and its content, if it exists. */
+  /** Removes a directory and its content. Does nothing if the directory does not exist. */
   removeTree(path: string): void
   readFile(path: string): Buffer
   /** Writes `<path>.tmp` and renames it to `path`. If `sync` is true, the file and its directory are also synced. */
   replaceFile(path: string, data: Buffer | string, options?: { sync?: boolean }): void
   syncDir(path: string): void
   syncDirAsync(path: string): Promise<void>
-  /** Locks `path` exclusively for this process. @throws DiskError ELOCKED, which names the holder */
+  /**
+   * Locks `path` exclusively for this process. @throws DiskError ELOCKED if the path is already locked; the error says
+   * who holds the lock
+   */
   lock(path: string): { release(): void }
 }
 
 export interface DiskFile {
   readonly path: string
   /**
-   * The innermost file object, of the real or the simulated disk, without any wrappers. Sockets use it to send file
-   * ranges directly.
+   * The file object of the real or the simulated disk itself, without any wrappers around it. Sockets use it to send
+   * file ranges directly.
    */
   readonly underlying: DiskFile
   size(): number

@@ -5,9 +5,9 @@ let lastDir = '.'
 let prefix = ''
 
 /**
- * Joins a directory and a file name like `path.join`, but caches the normalized form of the last directory. With plain
- * `path.join`, the many calls at startup trigger V8's optimizing compiler, which adds 4 MiB to the memory use of an
- * idle broker.
+ * Joins a directory and a file name like `path.join`, but caches the normalized form of the most recently used
+ * directory. With plain `path.join`, the many calls at startup trigger V8's optimizing compiler, which adds 4 MiB to
+ * the memory use of an idle broker.
  */
 export function fileIn(dir: string, name: string): string {
   if (dir !== lastDir) {

@@ -7,7 +7,10 @@ export type LogThreshold = (typeof LOG_THRESHOLDS)[number]
 /** Name of the root logger, whose level is the default of all others. */
 export const ROOT = 'root'
 
-/** The levels of all loggers by name, which can change at runtime. A logger without a level uses the root level. */
+/**
+ * Holds the level of each logger, by logger name. The levels can change at runtime. A logger without a level of its own
+ * uses the level of the root logger.
+ */
 export class LogLevels {
   readonly #levels = new Map<string, LogThreshold | undefined>()
 

@@ -35,7 +35,10 @@ export const counter = (name: string, help: string, value: number | readonly Sam
  */
 const STEPS = 8
 const BUCKETS = 32 * STEPS
-/** The length of a time window. Quantiles cover the current window and the previous window. */
+/**
+ * Values are collected in time windows of this length. A reported quantile covers the current window and the previous
+ * window.
+ */
 const WINDOW_MS = 60_000
 
 /** Histogram of recent durations, with a total count. Recording allocates nothing. */

@@ -99,7 +99,7 @@ export interface Socket {
   handle(handlers: SocketHandlers): void
   /**
    * Registers a callback for the result of the TLS handshake. Only the sockets of a TLS listener have this method. The
-   * handshake begins with `handle`, and `done` is called before the first `onData`.
+   * handshake begins when `handle` is called, and `done` is called before the first `onData`.
    */
   onHandshake?(done: (outcome: Handshake) => void): void
   /**
@@ -134,7 +134,7 @@ export interface SocketHandlers {
   /**
    * Lets the receiver offer a buffer into which the next bytes are read. A network implementation that supports such
    * buffers calls this method before each read, but data may still arrive in other buffers. The network may write to
-   * the buffer until the next call, or until the socket is closed.
+   * the buffer until it calls this method again, or until the socket is closed.
    */
   space?(): Buffer | undefined
   onDrain(): void

@@ -1,6 +1,6 @@
 import type { Timer, Timers } from './time.ts'
 
-/** Runs tasks after a delay, once or periodically, until `stop`. */
+/** Runs tasks after a delay, either once or periodically. Calling `stop` cancels them. */
 export class PeriodicTasks {
   readonly #timers: Timers
   readonly #scheduled = new Set<{ timer: Timer | undefined }>()

@@ -52,8 +52,8 @@ export function parseRecordLine(line: string, place: string): PlacedRecord | und
 
 /**
  * Parses JSON text that holds an array of records, or an object with the field `records` or `record`. It works like
- * JSON.parse, except that a record's key or value may be returned as JSON text. This preserves numbers exactly as they
- * were written.
+ * JSON.parse, except that a record's key or value may be returned as JSON text, so that the numbers in it stay exactly
+ * as they were written.
  */
 export const parseWithRecords = (text: string): unknown => parseRecords(text, 'the text')
 

@@ -125,8 +125,8 @@ export function fromRecordJson(json: unknown): NewRecord {
 }
 
 /**
- * Returns whether an object is arbitrary JSON rather than a record: it has no `value`, and its first unknown field is
- * not a misspelling of a record's field.
+ * Returns whether an object is arbitrary JSON rather than a record. That is assumed if the object has no `value`, has a
+ * field that records do not have, and the first such field does not look like a misspelling of a record field.
  */
 function isPlainDocument(json: Fields): boolean {
   if (json.value !== undefined) return false

@@ -3,7 +3,9 @@ import type { Timers } from './time.ts'
 
 /** For this long after a log line was written, identical lines are only counted instead of being written. */
 const PERIOD_MS = 10_000
-/** At most this many different lines are tracked. Repetitions of further lines are written in full. */
+/**
+ * The repetitions of at most this many different log lines are counted. Any other line is written each time it occurs.
+ */
 const MAX_KEPT = 100
 
 export type WriteLine = (level: LogLevel, message: string, fields: LogFields) => void

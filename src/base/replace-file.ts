@@ -2,8 +2,8 @@ import type { Disk } from './disk.ts'
 
 /**
  * The suffix of the temporary file that `replaceFileAsync` writes. It differs from the suffix of the synchronous
- * `Disk.replaceFile`, because both may be replacing the same file at once. With a shared suffix, the synchronous call
- * would rename a file that is still open, and Windows could then not replace that file again.
+ * `Disk.replaceFile`, because the two functions may be replacing the same file at once. With a shared suffix, the
+ * synchronous call would rename a file that is still open, and Windows could then not replace that file again.
  */
 const TEMPORARY_SUFFIX = '.next.tmp'
 

@@ -17,16 +17,23 @@ import { type Chunk, isFileRange } from './chunks.ts'
  * All four ignore memory that is not a slab.
  */
 
-/** Buffers below this size do not use slabs, because Node allocates them cheaply from a shared pool. */
+/**
+ * Buffers below this size are not taken from the pool of reusable buffers (slabs), because Node already allocates them
+ * cheaply.
+ */
 export const MIN_SLAB_BYTES = 8 * 1024
 /**
- * Buffers above this size do not use slabs, because they are rare and too large to keep. The limit has room for the
- * largest Fetch response that a follower gets by default (replica.fetch.response.max.bytes).
+ * Buffers above this size are not taken from the pool of reusable buffers (slabs), because they are rare and too large
+ * to keep. The limit has room for the largest Fetch response that a follower gets by default
+ * (replica.fetch.response.max.bytes).
  */
 export const MAX_SLAB_BYTES = 12 * 1024 * 1024
 /** The maximum total size of the unused slabs (pooled buffers) that are kept for reuse. */
 const MAX_FREE_BYTES = 16 * 1024 * 1024
-/** The maximum total size of the slabs reserved for requests whose size prefix has arrived, but whose body has not. */
+/**
+ * The maximum total size of the pooled buffers that are reserved for requests whose size prefix has arrived, but whose
+ * body has not.
+ */
 const MAX_AHEAD_BYTES = 16 * 1024 * 1024
 
 interface Slab {
@@ -38,7 +45,7 @@ interface Slab {
 const slabs = new WeakMap<ArrayBufferLike, Slab>()
 const lent = new WeakMap<Uint8Array, Slab>()
 
-/** Prevents the reuse of the slab that contains these bytes, until a matching `release`. */
+/** Prevents the reuse of the pooled buffer (slab) that contains these bytes, until a matching call of `release`. */
 export function hold(part: Uint8Array): void {
   const slab = slabs.get(part.buffer)
   if (slab === undefined) return
@@ -55,7 +62,10 @@ export function release(part: Uint8Array): void {
   if (slab !== undefined) releaseSlab(slab)
 }
 
-/** Prevents the reuse of the slab that contains these bytes, until the same object is passed to `giveBack`. */
+/**
+ * Prevents the reuse of the pooled buffer (slab) that contains these bytes, until the same `part` object is passed to
+ * `giveBack`.
+ */
 export function lend(part: Uint8Array): void {
   const slab = slabs.get(part.buffer)
   if (slab === undefined) return
@@ -87,7 +97,7 @@ function releaseSlab(slab: Slab): void {
   if (slab.holders === 0) slab.pool.add(slab)
 }
 
-/** The free slabs of one size, and the lowest number of free slabs since the last `trim`. */
+/** The free pooled buffers (slabs) of one size, and the lowest count of such buffers since `trim` was last called. */
 interface SizeClass {
   readonly free: Slab[]
   fewest: number
@@ -96,7 +106,7 @@ interface SizeClass {
 export interface SlabPoolOptions {
   maxFreeBytes?: number
   maxAheadBytes?: number
-  /** If true, released slabs are overwritten, so that tests notice a use after release. */
+  /** If true, a pooled buffer is overwritten when it is released, so that tests notice if it is used afterwards. */
   poison?: boolean
 }
 
@@ -105,7 +115,7 @@ export class SlabPool {
   readonly #maxFreeBytes: number
   readonly #maxAheadBytes: number
   readonly #poison: boolean
-  /** Free slabs by their size, least recently used first. */
+  /** The free buffers of the pool, by size. Within each size, the least recently used buffer comes first. */
   readonly #sizeClasses = new Map<number, SizeClass>()
   #freeBytes = 0
   #aheadBytes = 0
@@ -147,7 +157,7 @@ export class SlabPool {
     this.#aheadBytes -= bytes
   }
 
-  /** Frees slabs that were not used since the last call. */
+  /** Frees the pooled buffers that have not been used since the previous call of this method. */
   trim(): void {
     for (const [size, sizeClass] of this.#sizeClasses) {
       sizeClass.free.splice(0, sizeClass.fewest)
@@ -157,7 +167,10 @@ export class SlabPool {
     }
   }
 
-  /** Puts a slab back into the pool. It is called when the last reference to the slab is released. */
+  /**
+   * Puts a reusable buffer (slab) back into the pool. This method is called when the last reference to the buffer is
+   * released.
+   */
   add(slab: Slab): void {
     const size = slab.bytes.length
     if (this.#poison) slab.bytes.fill(0xdb)
@@ -200,8 +213,8 @@ export class SlabPool {
 }
 
 /**
- * Rounds a size up to one of four slab sizes per power of two. This wastes less than a quarter of a slab, and lets
- * requests of similar size reuse the same slabs.
+ * Rounds a size up to the size of a pooled buffer (slab), of which there are four per power of two. This wastes less
+ * than a quarter of a buffer, and lets requests of similar size reuse the same buffers.
  */
 function slabSize(bytes: number): number {
   const step = 1 << (29 - Math.clz32(bytes - 1))

@@ -3,7 +3,8 @@ import { endOfTurn, pause } from './time.ts'
 
 const DEFAULT_SLICE_MS = 2
 /**
- * If a turn of the event loop takes longer than this, the loop is assumed to have other work, such as client requests.
+ * If one iteration of the event loop takes longer than this, the loop is assumed to have other work, such as client
+ * requests.
  */
 const IDLE_TURN_MS = 0.05
 /** After other work was noticed, the event loop counts as busy for this long. */

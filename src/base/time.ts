@@ -1,4 +1,7 @@
-/** Wall clock and monotonic clock, in milliseconds. The monotonic one never goes back; use it for durations. */
+/**
+ * A wall clock and a monotonic clock, both in milliseconds. The monotonic clock never goes back, so use it to measure
+ * durations.
+ */
 export interface Clock {
   wallMs(): number
   monotonicMs(): number
@@ -12,7 +15,7 @@ export interface Clock {
 export const ageMs = (clock: Clock, timestampMs: number): number =>
   clock.ageMs?.(timestampMs) ?? clock.wallMs() - timestampMs
 
-/** A scheduled task. Cancelling it after it ran, or twice, does nothing. */
+/** A scheduled task. Cancelling it does nothing if it has already run or has already been cancelled. */
 export interface Timer {
   cancel(): void
 }
@@ -21,7 +24,10 @@ export interface Timer {
 export interface Timers {
   /** Runs `task` once, after at least `delayMs`. Does not keep the process alive. */
   after(delayMs: number, task: () => void): Timer
-  /** Runs `task` at the end of this turn of the event loop, after its input was handled. Used to batch work. */
+  /**
+   * Runs `task` at the end of the current iteration of the event loop, after that iteration's input has been handled.
+   * Callers use this to batch work.
+   */
   soon(task: () => void): void
 }
 
@@ -29,5 +35,5 @@ export interface Timers {
 export const pause = (timers: Timers, delayMs: number): Promise<void> =>
   new Promise((resolve) => void timers.after(delayMs, resolve))
 
-/** Resolves at the end of this turn of the event loop. */
+/** Resolves at the end of the current iteration of the event loop. */
 export const endOfTurn = (timers: Pick<Timers, 'soon'>): Promise<void> => new Promise((resolve) => timers.soon(resolve))

@@ -14,8 +14,8 @@ export interface ChaosOptions {
    */
   readonly duration?: string | number | undefined
   /**
-   * Pairs of an input topic and an output topic, such as `orders:invoices`. The run checks that every record key in the
-   * input topic also appears in the output topic.
+   * Pairs of an input topic and an output topic, such as `orders:invoices`. The chaos test checks that every record key
+   * in the input topic also appears in the output topic.
    */
   readonly expect?: readonly string[] | undefined
   /**
@@ -24,8 +24,8 @@ export interface ChaosOptions {
    */
   readonly exactlyOnce?: boolean | undefined
   /**
-   * How long the application may make no progress after the last failure, before it counts as stalled. Default: 60
-   * seconds.
+   * How long the application may make no progress after the final injected failure before it counts as stalled. The
+   * default is 60 seconds.
    */
   readonly patience?: string | number | undefined
 }
@@ -35,9 +35,14 @@ export type ProcessedRecord =
   | { readonly topic: string; readonly partition: number; readonly offset: number }
   | { readonly topic: string; readonly key: string }
 
-/** The outcome of a chaos run. If `verdicts` is empty, the run has found no problem. */
+/**
+ * The outcome of a chaos run, in which failures are injected into a cluster. `verdicts` lists the problems that were
+ * found, and is empty if there were none.
+ */
 export interface ChaosReport extends Judgement {
-  /** The random seed of the run. Another run with this seed injects the same failures. */
+  /**
+   * The seed from which the injected failures were chosen at random. Using this seed again injects the same failures.
+   */
   readonly seed: number
   /** The report as `odradek chaos` prints it. A test can use it as the message of an assertion. */
   readonly text: string
@@ -48,13 +53,14 @@ export interface ChaosReport extends Judgement {
  */
 export interface ChaosControls {
   /**
-   * Starts a chaos run, which records what clients send and receive. Resolves at once with the run's random seed. The
-   * injected failures begin with the first traffic of a client. The cluster needs at least three nodes.
+   * Starts a chaos run, which injects failures into the cluster and records what clients send and receive. Resolves at
+   * once with the run's random seed. The injected failures begin with the first traffic of a client. The cluster needs
+   * at least three nodes.
    */
   chaos(options?: ChaosOptions): Promise<{ seed: number }>
   /**
-   * Waits until the failures are over and the application has caught up, and then judges the run. Keep the application
-   * running until this promise resolves.
+   * Waits until the injected failures are over and the application has caught up, and then resolves with a report of
+   * the problems that were found. Keep the application running until this promise resolves.
    */
   verdict(): Promise<ChaosReport>
   /**

@@ -28,7 +28,7 @@ export class ChaosError extends ExpectedError {
   override name = 'ChaosError'
 }
 
-/** What a chaos run needs from the in-process cluster that it disrupts. */
+/** The interface through which a chaos run injects failures into an in-process cluster. */
 export interface ChaosTarget {
   readonly observed: ObservedCluster
   readonly faults: Faults
@@ -38,8 +38,8 @@ export interface ChaosTarget {
 }
 
 /**
- * Gives a chaos run control of its cluster. It provides the nodes and the fault injection, waits for the cluster to
- * reach a state, and restores the cluster after a failure.
+ * Wraps the cluster into which a chaos run injects failures. It gives access to the nodes and to fault injection, waits
+ * for the cluster to reach a given state, and restores the cluster after a failure.
  */
 export class DisruptedCluster {
   readonly view: ClusterView
@@ -94,7 +94,7 @@ export class DisruptedCluster {
 
   /**
    * Resolves with true when a condition holds, or with false after `limitMs`. Only the pauses between the checks count
-   * towards the limit, so a machine that stalls does not use it up.
+   * towards the limit, so a stall of the machine does not cause a timeout.
    */
   async holdsWithin(limitMs: number, holds: () => boolean | Promise<boolean>): Promise<boolean> {
     for (let waitedMs = 0; !(await holds()); waitedMs += LOOK_AGAIN_MS) {
@@ -113,7 +113,10 @@ export class DisruptedCluster {
       throw new ChaosError(`the cluster did not ${what} within ${RECOVERY_MS / 1000} s, so there is no verdict`)
   }
 
-  /** Reconnects and starts all nodes, and resolves when each partition has all its replicas in sync. */
+  /**
+   * Restores the network connections between the nodes, starts the stopped nodes, and resolves when each partition has
+   * all its replicas in sync.
+   */
   async recover(): Promise<void> {
     await this.pause(0)
     for (const node of this.nodes) node.heal()

@@ -1,5 +1,5 @@
-// Implements the failures that a chaos run injects. A cluster with three replicas and min.insync.replicas=2 is designed
-// to survive each of them.
+// This file implements the failures that a chaos run injects. A cluster with three replicas and min.insync.replicas=2
+// is designed to survive each of them.
 import type { Fault } from '../api/faults/fault.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../api/internal-topics.ts'
 import { coordinatorPartition } from '../base/hash.ts'
@@ -16,7 +16,10 @@ import type { FailureKind, PlannedFailure } from './schedule.ts'
 const TARGET_WITHIN_MS = 3000
 /** How long a chaos run waits for traffic from the application after restarting it. */
 const RESTART_WITHIN_MS = 30_000
-/** Lagging followers leave the ISR after this time, instead of after replica.lag.time.max.ms, which is 30 seconds. */
+/**
+ * When a chaos run makes followers lag, they leave the ISR after this time. The usual limit, replica.lag.time.max.ms,
+ * is 30 seconds by default.
+ */
 const MAX_LAG_MS = 500
 
 /** An application under test that the chaos run is allowed to kill and restart. */
@@ -30,9 +33,12 @@ export interface FailureContext extends PlannedFailure {
   readonly cluster: DisruptedCluster
   readonly recorder: Recorder
   readonly application: KillableApplication | undefined
-  /** Returns whether the run is ending early, for example because the application has exited. */
+  /** Returns whether the chaos run is ending early, for example because the application has exited. */
   isCancelled(): boolean
-  /** Notes that the failure begins now. `text` says what happens, and `aim` says which partitions or group it hits. */
+  /**
+   * Records that the injected failure begins now. `text` describes the failure, and `aim` names the partitions or the
+   * group that it affects.
+   */
   begin(text: string, aim?: { partitions?: TopicPartition[]; groupId?: string }): void
 }
 
@@ -203,7 +209,8 @@ async function killApplication(context: FailureContext): Promise<undefined> {
 function choosePartition({ cluster, recorder, choose }: FailureContext) {
   const inUse = recorder.inUse().partitions.filter((one) => cluster.leaderOf(one.topic, one.partition) !== undefined)
   const written = inUse.filter(({ produced }) => produced > 0)
-  // The candidates are sorted by name, because their order by traffic differs from run to run.
+  // The candidate partitions are sorted by name, so that the same seed chooses the same partition. Their order by
+  // amount of traffic is not reproducible.
   const candidates = written.length > 0 ? written : inUse
   const chosen = choose(candidates.toSorted((a, b) => partitionKey(a).localeCompare(partitionKey(b))))
   if (chosen === undefined) return undefined

@@ -4,7 +4,10 @@ import { checkOptionNames } from '../instruments/waits.ts'
 import type { ChaosOptions } from './controls.ts'
 
 const MAX_SEED = 2 ** 31 - 1
-/** The upper bound for randomly generated seeds. It is small, so that a seed is easy to type when repeating a run. */
+/**
+ * The upper bound for randomly generated seeds. It is small, so that a user can easily type a seed to inject the same
+ * failures again.
+ */
 const RANDOM_SEEDS = 1_000_000
 
 /** The options of a chaos run, after they have been validated and the defaults have been filled in. */

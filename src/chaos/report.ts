@@ -1,8 +1,8 @@
-// Writes the report of a chaos run as text.
+// This file formats the report of a chaos run as text.
 import type { ChaosReport } from './controls.ts'
 import type { Verdict } from './verdicts/verdict.ts'
 
-/** The width of the column that holds the kind of a verdict. */
+/** The width of the report's column that names the kind of each problem that was found. */
 const KIND_WIDTH = 10
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
@@ -11,8 +11,8 @@ export const failureLine = ({ atMs, text }: { readonly atMs: number; readonly te
   `${seconds(atMs).padStart(6)}  ${text}\n`
 
 /**
- * Returns the text of the report that comes after the list of injected failures: the verdicts, the counts, the notes
- * and the seed.
+ * Returns the part of the report that follows the list of injected failures: the problems that were found (`verdicts`),
+ * the counts, the notes and the random seed.
  */
 export function verdictText({ verdicts, provedNothing, counts, notes, seed }: Omit<ChaosReport, 'text'>): string {
   const { acknowledged, stored, delivered } = counts

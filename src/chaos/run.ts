@@ -12,7 +12,7 @@ import { drawSchedule, type PlannedFailure } from './schedule.ts'
 const CATCH_UP_CHECK_MS = 250
 
 export interface RunHooks {
-  /** If this is set, the schedule also kills the application and starts it again. */
+  /** If this is set, the injected failures include killing the application and starting it again. */
   readonly application?: KillableApplication | undefined
   /**
    * Called after the cluster has recovered from a failure, with the line of text that describes the failure in the
@@ -33,15 +33,15 @@ export class ChaosRun {
   #failures: Promise<void> = Promise.resolve()
   #isCancelled = false
 
-  /** Begins to record the clients' requests. Create the run before the application connects. */
+  /** Begins to record the clients' requests. Create this object before the application connects. */
   constructor(target: ChaosTarget, options: ChaosOptions, hooks: RunHooks = {}) {
     const settings = chaosSettings(options, target.observed.system.random)
     this.#cluster = new DisruptedCluster(target)
     this.settings = settings
     this.#hooks = hooks
     const { expect, exactlyOnce, patienceMs } = settings
-    // `stallMs` is one polling interval shorter than the wait in `finish`, so that the application already counts as
-    // stalled when that wait ends.
+    // The recorder's stall limit (`stallMs`) is one polling interval shorter than the time for which `finish` waits for
+    // progress, so that the application already counts as stalled when `finish` gives up.
     this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs: patienceMs - CATCH_UP_CHECK_MS })
   }
 
@@ -66,12 +66,14 @@ export class ChaosRun {
     return this.recorder.hasTraffic
   }
 
-  /** Stops the run from injecting further failures after the current one, and ends all waits for the application. */
+  /** Injects no further failure after the current one, and stops waiting for the application. */
   cancel(): void {
     this.#isCancelled = true
   }
 
-  /** Resolves when the failures are over, and the application has caught up or has stopped making progress. */
+  /**
+   * Resolves when the injected failures are over, and the application has either caught up or stopped making progress.
+   */
   async finish(): Promise<void> {
     await this.#failures
     const { recorder } = this

@@ -1,9 +1,11 @@
-// Draws the failures of a chaos run from its seed. Nothing here depends on the clock or on the cluster.
+// This file chooses the failures that a chaos run injects, using only the run's random seed. Nothing here depends on
+// the clock or on the cluster.
 import { SeededRandom } from '../testing/seeded-random.ts'
 
 /**
- * The kinds of failures, each with the milliseconds that the cluster usually needs to notice it and to recover. The
- * schedule counts these times instead of reading the clock, so a slow machine runs the same failures as a fast machine.
+ * The kinds of injected failures, each with the milliseconds that the cluster usually needs to notice it and to
+ * recover. The elapsed time of a chaos run is estimated by adding up these times instead of reading the clock, so a
+ * slow machine injects the same failures as a fast machine.
  */
 const USUAL_MS = {
   'leader cut off': 4500,
@@ -20,7 +22,10 @@ const USUAL_MS = {
 export type FailureKind = keyof typeof USUAL_MS
 
 const ALL_KINDS = Object.keys(USUAL_MS) as FailureKind[]
-/** Every schedule begins with these failures, in a random order, since they reveal the most common mistakes. */
+/**
+ * Every chaos run injects these failures first, in a random order, because they reveal the most common mistakes in
+ * applications.
+ */
 const FIRST_KINDS: readonly FailureKind[] = ['leader cut off', 'answer lost', 'application killed']
 
 export interface PlannedFailure {
@@ -29,9 +34,12 @@ export interface PlannedFailure {
   readonly quietMs: number
   /** How long the failure stays in effect after the cluster has noticed it. */
   readonly holdMs: number
-  /** The time that this failure is assumed to take. It is subtracted from the remaining duration of the run. */
+  /** The time that this failure is assumed to take. It is subtracted from the remaining duration of the chaos run. */
   readonly costMs: number
-  /** Chooses a target. The seed decides the choice, so the same list gives the same item in each run. */
+  /**
+   * Chooses the item, such as a partition, that the failure will affect. The same random seed and the same list always
+   * give the same item.
+   */
   choose<Item>(items: readonly Item[]): Item | undefined
 }
 

@@ -4,12 +4,12 @@ import type { PartitionHistory } from './evidence/partition-history.ts'
 import type { ReplicaSamples } from './evidence/replica-samples.ts'
 import type { Judgement, Verdict } from './verdicts/verdict.ts'
 
-/** A partition's time line shows at most this many ranges of lost records. */
+/** The timeline of a chaos run shows at most this many ranges of lost records for each partition. */
 const MAX_LOST_RANGES = 100
 
 /**
- * Returns the timeline of a chaos run, which the web console draws. Until the run has a final `judgement`, the lost
- * records are taken from `losses`, which has the losses found so far.
+ * Returns the timeline of a chaos run, which the web console draws. The lost records are taken from `judgement`, the
+ * run's final result. Until that result exists, they are taken from `losses`, the losses found so far.
  */
 export function timelineOf(
   history: History,

@@ -21,7 +21,7 @@ import { withClient } from './with-client.ts'
 type ListArguments = BootstrapArguments & ResourceArguments & { principal: string[] }
 type ChangeArguments = BootstrapArguments & EntryArguments
 
-/** `odradek acls list|add|remove`, with the options and the output of kafka-acls. */
+/** Implements `odradek acls list|add|remove`, which has the same options and output as Kafka's kafka-acls. */
 export const aclsCommand: CommandModule = {
   command: 'acls',
   describe: 'list, add and remove ACLs',

@@ -1,6 +1,6 @@
 import { CommandError } from './command-error.ts'
 
-// Prepares the command line before yargs parses it, and checks the parsed values afterwards.
+// This file prepares the command line before yargs parses it, and checks the parsed values afterwards.
 
 const NEGATIVE_DURATION = /^-[\d.]+[a-z]/i
 const OPTION_WITHOUT_VALUE = /^--?[a-z][\w-]*$/i
@@ -8,8 +8,8 @@ const OPTION_WITHOUT_VALUE = /^--?[a-z][\w-]*$/i
 const FRACTIONS: ReadonlySet<string> = new Set(['probability'])
 
 /**
- * Turns `help COMMAND` into `COMMAND --help`, and keeps yargs from reading a duration such as `-2h` as options. The
- * words after `--` stay as they are.
+ * Turns `help COMMAND` into `COMMAND --help`, and keeps yargs from reading a duration such as `-2h` as options.
+ * Arguments after `--` are left unchanged.
  */
 export function prepareWords(words: readonly string[]): string[] {
   const prepared: string[] = []
@@ -31,8 +31,8 @@ interface DeclaredOptions {
 }
 
 /**
- * Refuses values that yargs lets through: an array for a repeated option, false for `--no-option`, and NaN for a bad
- * number.
+ * Refuses invalid values that yargs accepts: the array that it builds for a repeated option, the false that it sets for
+ * `--no-option`, and the NaN that it produces for a malformed number.
  */
 export function checkValues(args: Readonly<Record<string, unknown>>, declared: unknown): true {
   const { key, alias, array, boolean, number } = declared as DeclaredOptions

@@ -99,7 +99,7 @@ async function chaos(args: ChaosArguments): Promise<void> {
  */
 const isRecordFile = (value: string): boolean => value.includes('=')
 
-/** Checks the flags that describe the run, before a cluster is started for it. */
+/** Validates the flags that configure the chaos run, before its cluster is started. */
 async function chaosOptions(args: ChaosArguments): Promise<ChaosOptions & { seed: number }> {
   const [seed, second] = args.seed?.filter((value) => !isRecordFile(value)) ?? []
   if (second !== undefined) throw new CommandError('--seed has more than one number: use --seeds to try several.')

@@ -11,7 +11,8 @@ const ENTITIES = { topic: RESOURCE.TOPIC, broker: RESOURCE.BROKER, group: RESOUR
 type Entity = keyof typeof ENTITIES
 const SOURCE_NAMES = new Map<number, string>(Object.entries(CONFIG_SOURCE).map(([name, code]) => [code, name]))
 /**
- * For each entity type, the config source that marks its dynamic configs. Without --all, `describe` shows only these.
+ * For each entity type, the config source that DescribeConfigs reports for its dynamic configs. Without --all, `odradek
+ * configs describe` shows only the dynamic configs.
  */
 const DYNAMIC_SOURCE = {
   topic: CONFIG_SOURCE.DYNAMIC_TOPIC_CONFIG,
@@ -39,7 +40,7 @@ interface AlterArguments extends EntityArguments {
   allowInternal: boolean
 }
 
-/** `odradek configs describe|alter`, with the output of kafka-configs. */
+/** Implements `odradek configs describe|alter`, which prints the same output as Kafka's kafka-configs. */
 export const configsCommand: CommandModule = {
   command: 'configs',
   describe: 'show and change dynamic configs of topics, brokers and groups',
@@ -60,8 +61,8 @@ export const configsCommand: CommandModule = {
 }
 
 /**
- * Defines the options that name a topic, broker or other entity. Names are parsed as strings, as a topic may be called
- * 007.
+ * Defines the options that name a topic, broker or other entity. Names are parsed as strings rather than numbers,
+ * because a topic may be called 007.
  */
 const entityOptions = (yargs: Argv) =>
   yargs

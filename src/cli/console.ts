@@ -40,7 +40,7 @@ const options = (yargs: Argv) =>
     .options(registryOptions)
     .option('schema-registry', { defaultDescription: '$ODRADEK_SCHEMA_REGISTRY_URL, or none' })
 
-/** `odradek console`: serves the web console for a cluster, until a signal ends it. */
+/** Implements `odradek console`, which serves the web console for a cluster until a signal ends the process. */
 export const consoleCommand: CommandModule = {
   command: 'console',
   describe: 'serve the web console for any Kafka cluster',
@@ -76,7 +76,7 @@ async function serve(args: ConsoleArguments): Promise<void> {
     controlled: undefined,
   })
   process.stdout.write(`console: ${url}\n`)
-  // The HTTP server and its timers do not keep the process running, so this interval has to.
+  // This interval keeps the process running, because the HTTP server and its timers do not.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)
   // Checks the connection to the cluster. A failure only prints a warning, because under Docker Compose the cluster may
   // start after the console.

@@ -1,5 +1,5 @@
-// The loops that read and print records: without a group, as a member of a consumer group, or as a member of a share
-// group.
+// This file has three loops that read and print records: one that reads without a group, one for a member of a consumer
+// group, and one for a member of a share group.
 import type { Client } from '../client/client.ts'
 import { GroupConsumer } from '../client/group-consumer.ts'
 import { describeGroup } from '../client/groups.ts'
@@ -20,7 +20,7 @@ interface Membership {
   readonly commits: boolean
   /**
    * Whether the user gave a start position. If so, the command tells the user that the group's committed offsets take
-   * precedence over it.
+   * precedence over that position.
    */
   readonly isStartNamed: boolean
 }

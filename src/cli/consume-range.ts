@@ -17,7 +17,7 @@ type Start =
 /** Describes where reading starts and stops in each partition. */
 export interface Range {
   readonly start: Start
-  /** Reading stops before the first record with this time or a later one. */
+  /** Reading stops before the first record whose timestamp is at or after this time. */
   readonly untilMs: number | undefined
   readonly isolationLevel: IsolationLevel
 }

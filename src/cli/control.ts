@@ -12,7 +12,10 @@ interface ControlArguments {
   readonly [option: string]: unknown
 }
 
-/** `odradek control OPERATION`: calls the test controls (faults, clock, reset) of a broker started with --controls. */
+/**
+ * Implements `odradek control OPERATION`, which calls the HTTP API that a broker started with --controls offers to
+ * tests. That API can inject faults, advance the clock and reset the broker.
+ */
 export const controlCommand: CommandModule = {
   command: 'control',
   describe: 'make a broker under test misbehave, set its clock, see and reset what it holds',
@@ -58,8 +61,8 @@ const asHelp = (doc: string): string => doc[0]!.toLowerCase() + doc.slice(1).rep
 const kebab = (name: string): string => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 
 /**
- * Returns the base URL of a broker's HTTP API for test controls. `at` may be a port on localhost, a `host:port` pair,
- * or a URL.
+ * Returns the base URL of the HTTP API through which tests control a broker. `at` may be a port on localhost, a
+ * `host:port` pair, or a URL.
  */
 const originOf = (at: string): string =>
   at
@@ -67,7 +70,7 @@ const originOf = (at: string): string =>
     .replace(/^\d+$/, 'localhost:$&')
     .replace(/^(?!https?:\/\/)/, 'http://')
 
-/** Sends one request to the broker's HTTP API for controlling tests, and prints the response. */
+/** Sends one request to the HTTP API through which tests control a broker, and prints the response. */
 async function ask(route: Route, args: ControlArguments): Promise<void> {
   const { method, path } = route
   const { query, body } = fieldsByPlace(route)

@@ -11,9 +11,14 @@ import { withClient } from './with-client.ts'
  * not report its own requests.
  */
 const CLIENT_ID = 'odradek-doctor'
-/** The exit code if there are findings. It differs from 1, which means that the command itself failed. */
+/**
+ * The exit code if `odradek doctor` has found problems. It differs from 1, which means that the command itself failed.
+ */
 const EXIT_WITH_FINDINGS = 2
-/** The exit code if there are no findings, but an unexpected error prevented one of the checks from running. */
+/**
+ * The exit code if `odradek doctor` has found no problems, but an unexpected error prevented one of its checks from
+ * running.
+ */
 const EXIT_NOT_CHECKED = 3
 /**
  * The shortest and the longest time for which `odradek doctor` may watch the cluster. The maximum is below the ten

@@ -81,7 +81,9 @@ function verifyAll(paths: readonly string[]): void {
 
 const isSegment = (name: string): boolean => /^\d{20}\.(log|index)/.test(name)
 
-/** Runs `action`. If the path cannot be read, it adds the reason to `problems` and returns undefined. */
+/**
+ * Runs `action`, which reads `path`. If the path cannot be read, adds the reason to `problems` and returns undefined.
+ */
 function attempt<T>(path: string, problems: string[], action: () => T): T | undefined {
   try {
     return action()

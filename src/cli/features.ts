@@ -4,7 +4,7 @@ import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
 import { withClient } from './with-client.ts'
 
-/** `odradek features list|set`, like kafka-features. */
+/** Implements `odradek features list|set`, which corresponds to Kafka's kafka-features. */
 export const featuresCommand: CommandModule = {
   command: 'features',
   describe: 'list and set the feature levels of the cluster',

@@ -9,7 +9,10 @@ import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer as bootstrapOption } from './options.ts'
 import { withClient } from './with-client.ts'
 
-/** The timeout of a health check. It is shorter than that of other commands, as health checks run every few seconds. */
+/**
+ * The timeout of a health check. It is shorter than the timeout of other commands, because health checks run every few
+ * seconds.
+ */
 const TIMEOUT_MS = 5_000
 
 /**

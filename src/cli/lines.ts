@@ -4,7 +4,7 @@ const LF = 0x0a
 const CR = 0x0d
 /** The longest input line allowed. It equals the default of socket.request.max.bytes, which limits a whole request. */
 const MAX_LINE_BYTES = 100 * 1024 * 1024
-/** If this many bytes of input contain a CR but no LF, the input is taken to end its lines with CR alone. */
+/** If this many bytes of input contain a CR but no LF, the lines of the input are assumed to end with CR alone. */
 const FIRST_LINE_BYTES = 16 * 1024 * 1024
 /** The number of bytes at the start of the input that are examined to detect its encoding. */
 const SAMPLE_BYTES = 4096
@@ -92,7 +92,10 @@ function utf16Decoder(encoding: string): Decode {
   }
 }
 
-/** Detects UTF-16 without a byte-order mark: it has two-byte line ends, and most of its characters are ASCII. */
+/**
+ * Returns whether the sample looks like UTF-16 without a byte-order mark. Such text is recognized by having two-byte
+ * line ends and mostly ASCII characters.
+ */
 function isUnmarkedUtf16(sample: Buffer): boolean {
   const units = Buffer.from(sample.subarray(0, sample.length & ~1))
   return [units.toString('utf16le'), units.swap16().toString('utf16le')].some(

@@ -11,8 +11,8 @@ export interface FileOffset {
 }
 
 /**
- * Matches one field of a CSV line. It also accepts semicolons or tabs as separators, and quoted fields, as spreadsheets
- * write them.
+ * Matches one field of a CSV line. Because spreadsheet programs write such files, the pattern also accepts quoted
+ * fields, and semicolons or tabs as separators.
  */
 const FIELD = /(?:^|[,;\t])\s*(?:"((?:[^"]|"")*)"|([^,;\t]*))/g
 

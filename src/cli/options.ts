@@ -6,7 +6,10 @@ import { clientSecurity } from '../node/connectors.ts'
 import { CommandError } from './command-error.ts'
 import { parseDuration } from './times.ts'
 
-/** The longest timeout allowed. Timers and the protocol's int32 fields hold at most 24.8 days in milliseconds. */
+/**
+ * The longest timeout allowed. Timers and the protocol's timeout fields store milliseconds as an int32, which is enough
+ * for only 24.8 days.
+ */
 const MAX_TIMEOUT_MS = 24 * 86_400_000
 
 /** The options shared by all commands that connect to a cluster. */

@@ -1,7 +1,7 @@
 import { CommandError } from './command-error.ts'
 import { readJsonFile } from './text-input.ts'
 
-/** Validates one field of a partition's entry in the JSON file. */
+/** Validates one field of a partition's entry in a JSON file that lists partitions, such as a reassignment plan. */
 export interface FieldRule {
   readonly expected: string
   accepts(value: unknown): boolean

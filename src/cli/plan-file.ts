@@ -1,7 +1,10 @@
 import type { Move } from '../controller/balance/view.ts'
 import { type FilePartition, readPartitionFile } from './partition-file.ts'
 
-/** Returns the JSON for kafka-reassign-partitions, with the replicas before (`from`) or after (`to`) the moves. */
+/**
+ * Returns a reassignment plan in the JSON format of kafka-reassign-partitions. `side` selects whether it lists the
+ * replicas before (`from`) or after (`to`) the reassignments.
+ */
 export function planJson(moves: readonly Move[], side: 'from' | 'to'): string {
   const partitions = moves.map((move) => ({
     topic: move.topic,

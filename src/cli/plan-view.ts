@@ -34,8 +34,8 @@ export async function planView(client: Client, { drain, topics: wanted }: ViewOp
     }),
   )
   const known = new Map(brokers.map((broker) => [broker.id, broker]))
-  // Finds a broker id in `drain` that is not registered and holds no replicas. An unregistered broker that still holds
-  // replicas may be drained.
+  // Look for an unknown id among the brokers to move replicas away from (`drain`). An id is unknown only if the broker
+  // is unregistered and also holds no replicas, because replicas may be moved away from an unregistered broker.
   const unknown = drain.find((id) => !known.has(id) && !partitions.some(({ replicas }) => replicas.includes(id)))
   if (unknown !== undefined) throw new CommandError(`Broker ${unknown} is not registered, and has no replicas.`)
   const ids = new Set([...known.keys(), ...drain])

@@ -98,8 +98,8 @@ export class TextLines implements LineParser {
 }
 
 /**
- * Yields the items of `source`. It also yields `undefined` whenever the accumulated time spent waiting for items
- * reaches `waitMs`.
+ * Yields the items of `source`. It adds up the time that it spends waiting for items, and yields `undefined` each time
+ * that sum reaches `waitMs`.
  */
 export async function* withPauses<T>(source: AsyncIterator<T>, waitMs: number): AsyncGenerator<T | undefined> {
   let leftMs = waitMs

@@ -130,12 +130,12 @@ export const produceCommand: CommandModule = {
 }
 
 /**
- * Returns whether the schema for record values rejects an empty input line. A schema of type string or bytes accepts
- * one.
+ * Returns whether the schema for record values rejects an empty input line. A schema of type string or bytes accepts an
+ * empty line.
  */
 async function refusesEmptyValue(options: ProduceArguments): Promise<boolean> {
   if (options.valueSubject === undefined) return false
-  // A missing registry or subject is not reported here, but when the first record is encoded.
+  // A missing registry or subject is ignored here. It is reported later, when the first record is encoded.
   return new RecordCodec(registryClient(options)).encode(options.valueSubject, '', options.valueMessage).then(
     () => false,
     () => true,

@@ -104,7 +104,10 @@ async function planned(client: Client, options: { drain: number[]; topics: strin
   return moves
 }
 
-/** Counts the partitions that keep a replica on a drained broker, because too few other brokers are left. */
+/**
+ * Counts the partitions that keep a replica on a broker that was to be emptied (`drain`), because too few other brokers
+ * are left.
+ */
 function keptOnDrained({ partitions }: PlanView, moves: readonly Move[], drain: readonly number[]): number {
   const moved = new Map(moves.map(({ topic, index, to }) => [`${topic}-${index}`, to]))
   return partitions.filter(({ topic, index, replicas, frozen }) => {

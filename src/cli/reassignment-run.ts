@@ -63,8 +63,8 @@ export async function unthrottle(client: Client, moves: readonly Move[]): Promis
 }
 
 /**
- * Removes the next reassignments to start from `waiting`, and returns them. The number of reassignments that copy data
- * is limited to `free`. Those that only reorder replicas do not count towards this limit.
+ * Removes the next reassignments to start from `waiting`, and returns them. At most `free` of them copy data.
+ * Reassignments that only reorder replicas do not count towards this limit.
  */
 function take(waiting: Move[], free: number): Move[] {
   let left = free

@@ -24,7 +24,7 @@ export interface RegistryArguments {
 export function registryClient({ schemaRegistry, schemaRegistryCa }: RegistryArguments): RegistryClient {
   const given = (schemaRegistry ?? (process.env.ODRADEK_SCHEMA_REGISTRY_URL || DEFAULT_URL)).trim()
   const url = /^\d+$/.test(given) ? `http://localhost:${given}` : given.includes('://') ? given : `http://${given}`
-  // The error message does not quote the URL, because it may contain a password.
+  // The error message does not quote the URL, because the URL may contain a password.
   if (!isHttpUrl(url)) {
     const hint = url.includes('@')
       ? ' In a user or a password, write %25 for %, %2F for /, %23 for # and %3F for ?.'

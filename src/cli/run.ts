@@ -2,7 +2,10 @@ import { ExpectedError } from '../../protocol/expected-error.ts'
 import { kafkaTool } from './kafka-tools/names.ts'
 import { createProgram } from './program.ts'
 
-/** Runs the command in `args`. If the command fails, it prints the error to standard error and resolves to false. */
+/**
+ * Runs the command in `args`. If the command fails, this function prints the error to standard error and resolves to
+ * false.
+ */
 export async function runProgram(args: readonly string[]): Promise<boolean> {
   try {
     const runTool = kafkaTool(args[0])

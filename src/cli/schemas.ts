@@ -173,7 +173,8 @@ async function check(client: RegistryClient, args: Arguments): Promise<string> {
 }
 
 async function remove(client: RegistryClient, { subject, number, permanent }: Arguments): Promise<string> {
-  // Resolve `latest` to a number first: after the soft deletion it would mean another version.
+  // Resolve `latest` to a version number first. A permanent deletion takes two requests, and after the first of them
+  // (the soft deletion), `latest` would mean another version.
   const version = number === 'latest' ? (await client.request<Version>('GET', versionPath(subject))).version : number
   const path = version === undefined ? subjectPath(subject) : versionPath(subject, version)
   // The registry requires a soft deletion before a permanent one. For a permanent deletion, ignore the errors that mean

@@ -135,7 +135,7 @@ export const START_OPTIONS = {
   'log-format': { choices: ['text', 'json'], describe: 'format of log lines [default: text]' },
 } satisfies Record<string, Options>
 
-/** `odradek [start]`: runs a broker until a signal ends it. */
+/** Implements `odradek [start]`, which runs a broker until a signal ends the process. */
 export const startCommand: CommandModule = {
   command: ['start', '$0'],
   describe: 'run a broker',
@@ -144,8 +144,8 @@ export const startCommand: CommandModule = {
 }
 
 /**
- * Rethrows an error. In the Docker image, where users set configs through environment variables, it first adds the
- * names of those variables to the message of a ConfigError.
+ * Rethrows an error. In the Docker image, users set configs through environment variables, so there the names of those
+ * variables are first added to the message of a ConfigError.
  */
 function nameVariables(error: unknown): never {
   if (error instanceof ConfigError && imageVolume() !== undefined)
@@ -248,8 +248,9 @@ async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArgumen
 }
 
 /**
- * Returns the broker configs for --controls and --metrics. The HTTP server for the test controls also serves metrics,
- * so a separate metrics server is configured only if --metrics names another address.
+ * Returns the broker configs for --controls and --metrics. --controls starts an HTTP server through which tests control
+ * the broker. That server also serves metrics, so a separate metrics server is configured only if --metrics names
+ * another address.
  */
 function httpSettings({ metrics, controls }: StartArguments): Record<string, string> {
   if (controls === undefined) return metrics === undefined ? {} : { 'odradek.admin.listener': metrics }

@@ -11,7 +11,10 @@ export const unregisterOptions = (yargs: Argv) =>
 
 type UnregisterArguments = BootstrapArguments & { id: number; controller: boolean }
 
-/** `odradek cluster unregister ID`: removes a broker that was drained and stopped, or a controller that was stopped. */
+/**
+ * Implements `odradek cluster unregister ID`, which removes a stopped node from the cluster. The node is either a
+ * controller, or a broker whose replicas have been moved to other brokers.
+ */
 export function unregister(args: unknown): Promise<void> {
   const parsed = args as UnregisterArguments
   return parsed.controller ? removeController(parsed) : removeBroker(parsed)

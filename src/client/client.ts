@@ -93,8 +93,8 @@ export interface TopicMetadata {
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 /**
- * An object that can send the requests that any broker can answer. It is either a single connection or a client. A
- * client sends such requests to its bootstrap server.
+ * Something that can send a request which does not need a particular broker. It is either a single connection or a
+ * client. A client sends such requests to its bootstrap server.
  */
 export type Sender = Pick<Connection, 'send' | 'timeoutMs'>
 
@@ -198,7 +198,7 @@ export class Client {
     }
   }
 
-  /** The addresses of the live brokers in the last metadata response, by node id. */
+  /** The addresses of the live brokers in the most recent Metadata response, by node id. */
   get brokers(): ReadonlyMap<number, HostPort> {
     return this.#brokers
   }
@@ -246,9 +246,9 @@ export class Client {
       return await this.#bootstrap.send(key, body, options)
     } catch (error) {
       const { closedHint } = this.#options
-      // If the server closed the connection, `closedHint` is appended to the error message, but only before the first
-      // Metadata response. A server that has answered Metadata has accepted this client, so the hint would be
-      // misleading.
+      // If the server has closed the connection before its first Metadata response, `closedHint` is appended to the
+      // error message. After that response the hint would be misleading, because the server has evidently accepted this
+      // client.
       if (
         closedHint === undefined ||
         this.#brokers.size > 0 ||
@@ -268,7 +268,7 @@ export class Client {
 
   /**
    * Returns the connection to the broker with this node id, and opens it on first use. The broker's address comes from
-   * the last Metadata response.
+   * the most recent Metadata response.
    */
   broker(nodeId: number): Promise<Connection> {
     return this.#connection(nodeId, `${nodeId}`)

@@ -113,7 +113,10 @@ const withOperations = ({ configs, ...resource }: ConfigChanges) => ({
 const brokerIdOf = ({ resourceType, resourceName }: ConfigResource): number | undefined =>
   resourceType === RESOURCE.BROKER && resourceName !== '' ? Number(resourceName) : undefined
 
-/** Returns where to send a config request: to the broker that it is about, or otherwise to the bootstrap server. */
+/**
+ * Returns where to send a config request. A request about one broker's configs goes to that broker, and any other
+ * request goes to the bootstrap server.
+ */
 async function senderFor(client: Client, brokerId: number | undefined): Promise<Sender> {
   if (brokerId === undefined) return client
   await client.topics([])

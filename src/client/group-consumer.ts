@@ -12,8 +12,8 @@ import { assignRanges, encodeSubscription } from './range-assignor.ts'
 const PROTOCOL_TYPE = 'consumer'
 /**
  * The assignor names that this member offers, so that it has an assignor in common with any other client (kafkajs knows
- * only the last name in the list). As group leader, this member always uses range assignment, whichever name the
- * coordinator chooses. The protocol permits that.
+ * only `RoundRobinAssigner`). As group leader, this member always uses range assignment, whichever name the coordinator
+ * chooses. The protocol permits that.
  */
 const ASSIGNORS = ['range', 'roundrobin', 'RoundRobinAssigner']
 const SESSION_TIMEOUT_MS = 30_000
@@ -75,7 +75,10 @@ export class GroupConsumer {
     }
   }
 
-  /** Tries once to join the group. Returns the member's assignment, or undefined if it must send JoinGroup again. */
+  /**
+   * Tries once to join the group. Returns the member's assignment, or undefined if the member must send JoinGroup
+   * again.
+   */
   async #joinOnce(coordinator: Connection): Promise<Buffer | undefined> {
     const metadata = encodeSubscription(this.#topics)
     const joined = await coordinator.send(

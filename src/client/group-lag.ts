@@ -10,7 +10,7 @@ interface GroupRow {
   readonly partition: number | null
   /** The group's committed offset, or null if it has none. */
   readonly currentOffset: number | null
-  /** The partition's end offset, or null if its topic was deleted or it has no leader. */
+  /** The partition's end offset, or null if the topic was deleted or the partition has no leader. */
   readonly logEndOffset: number | null
   readonly lag: number | null
   readonly consumerId: string | null

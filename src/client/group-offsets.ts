@@ -22,8 +22,8 @@ export interface CommittedOffset extends TopicPartition {
   readonly offset: number
   readonly metadata?: string | null
   /**
-   * The number of records that a share group has yet to process. It cannot be computed from offsets, since members
-   * acknowledge records out of order. It is null if the broker does not know it.
+   * The number of records that a share group has yet to process, or null if the broker does not know that number. It
+   * cannot be computed from offsets, since members acknowledge records out of order.
    */
   readonly lag?: number | null
 }
@@ -31,7 +31,8 @@ export interface CommittedOffset extends TopicPartition {
 export interface GroupOffsets extends Outcome {
   readonly groupId: string
   /**
-   * The group's offset in each partition. For a share group it is -1 in a partition that the group has not started yet.
+   * The group's offset in each partition. A share group has the offset -1 in a partition that it has not begun to
+   * consume.
    */
   readonly offsets: CommittedOffset[]
 }

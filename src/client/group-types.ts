@@ -119,7 +119,8 @@ async function streamsGroups(coordinator: Connection, groupIds: readonly string[
     )
     return { group, inputs, topics: [...new Set([...inputs.values()].flat())] }
   })
-  // Look up the partition counts, since a subtopology may have more tasks than one of its topics has partitions.
+  // Look up the partition counts of the topics. A subtopology may have more tasks than one of its topics has
+  // partitions, so a task's number is not always a partition of that topic.
   const allTopics = described.flatMap(({ topics }) => topics)
   const counts = new Map((await lookUpTopics(coordinator, allTopics)).map((one) => [one.name, one.partitionCount]))
   return described.map(({ group, inputs, topics }) => {

@@ -13,7 +13,10 @@ const NOT_OF_THIS_TYPE: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, Error
 const LEAVE_EPOCH = -1
 
 export interface ListedGroup extends Pick<GroupInfo, 'groupId' | 'type' | 'state'> {
-  /** The protocol type, such as consumer or connect. It is empty for a group that has only committed offsets. */
+  /**
+   * The protocol type, such as consumer or connect. It is empty for a group that is used only to store committed
+   * offsets.
+   */
   readonly protocolType: string
 }
 

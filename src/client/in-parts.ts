@@ -6,8 +6,8 @@ import type { Client } from './client.ts'
  */
 const PART_SIZE = { besideBroker: 50, elsewhere: 2000 }
 /**
- * The longest time that a queued request waits for the response to the previous request. It keeps an unresponsive
- * broker from delaying the requests to other brokers.
+ * The longest time that a queued request waits for the response to the previous request. This limit keeps an
+ * unresponsive broker from delaying the requests to other brokers.
  */
 const MAX_TURN_MS = 20
 

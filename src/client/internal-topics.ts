@@ -1,4 +1,5 @@
-// Protects internal topics. Every function in this folder that can lose records calls this guard first.
+// This file protects internal topics. Every function in this folder that could cause the loss of records first calls a
+// check from this file.
 import { ClientError } from './client-error.ts'
 
 interface InternalTopic {
@@ -31,11 +32,14 @@ const INTERNAL_TOPICS: ReadonlyMap<string, InternalTopic> = new Map([
 /** The topic configs that decide when a broker deletes records. */
 const RETENTION_KEYS: readonly string[] = ['cleanup.policy', 'retention.ms', 'retention.bytes']
 
-/** For each kind of change, the start of the error message that refuses it. */
+/**
+ * For each kind of change to an internal topic, the beginning of the error message with which that change is refused.
+ */
 const CHANGES = {
   create: (topic: string) => `Creating ${topic} without ${configsText(topic)} can lose`,
   delete: (topic: string) => `Deleting ${topic} loses`,
-  // Adding partitions is unsafe, because coordinators compute the partition of a key from the partition count.
+  // Adding partitions is unsafe, because the partition count determines which partition holds the state of a group or
+  // transactional id.
   addPartitions: (topic: string) => `Adding partitions to ${topic} loses`,
   truncate: (topic: string) => `Truncating ${topic} can lose`,
   configure: (topic: string) => `Changing the cleanup policy or the retention of ${topic} can lose`,

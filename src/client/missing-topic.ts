@@ -9,8 +9,9 @@ const MISSING = /There is no topic (\S+)\.(?= \()/g
 const MAX_SUGGESTIONS = 10
 
 /**
- * Adds the most similar existing name to an error about a missing topic, and returns any other error unchanged. The
- * suggestion needs the list of all topics, so call this function only for an error that a user will read.
+ * If the error is about a missing topic, adds the most similar name of an existing topic to its message. Any other
+ * error is returned unchanged. The suggestion needs the list of all topics, so call this function only for an error
+ * that a user will read.
  */
 export async function withNearestTopic(client: Client, error: unknown): Promise<unknown> {
   if (!(error instanceof ClientError) || error.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return error

@@ -57,7 +57,10 @@ async function gather<Question extends 'clients' | 'requests' | 'events'>(
   return { items, unchecked: [...unchecked] }
 }
 
-/** Returns the connected and recent clients of all brokers. A client has an item for each broker that it has used. */
+/**
+ * Returns the connected and recently connected clients of all brokers. A client is listed once for each broker that it
+ * has used.
+ */
 export const seenClients = (client: Client) => gather(client, 'clients')
 
 /**

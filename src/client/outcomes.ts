@@ -3,8 +3,8 @@ import { errorText } from './client.ts'
 import { ClientError } from './client-error.ts'
 
 /**
- * The result for one item of a request, such as one of several topics. Functions return outcomes where some items can
- * succeed while others fail, so that the caller can report both.
+ * The result for one item of a request, such as one of several topics. If some items of a request can succeed while
+ * others fail, a function returns one outcome per item, so that the caller can report successes and failures.
  */
 export interface Outcome {
   /** The name of the item, such as `Topic orders`. An error message about the item begins with it. */

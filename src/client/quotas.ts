@@ -3,7 +3,7 @@ import { check, type Sender } from './client.ts'
 
 const MATCH = { EXACT: 0, DEFAULT: 1 } as const
 
-/** The name that Kafka's tools print for the default quota entity. In the protocol, its name is null. */
+/** The name that Kafka's tools print for the default quota entity. In the protocol, the name of that entity is null. */
 export const DEFAULT_ENTITY = '<default>'
 
 /** The clients to which a quota applies: a user, a client id, both, or an IP address. */

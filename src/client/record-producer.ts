@@ -43,7 +43,7 @@ export class RecordProducer {
   readonly #client: Client
   readonly #options: ProducerOptions
   #batches: Batch[] = []
-  /** The newest batch of each partition. */
+  /** For each partition, the newest unsent batch, to which further records are added while it has room. */
   readonly #open = new Map<string, Batch>()
   #round: number
 

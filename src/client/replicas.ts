@@ -64,7 +64,7 @@ const indexesByTopic = (partitions: readonly TopicPartition[]): { topic: string;
  */
 export type OfReplicas = ReadonlyMap<number, ReadonlyMap<string, number>>
 
-/** Calls `ask` for each broker in the last Metadata response, and collects the answers by node id. */
+/** Calls `ask` for each broker in the most recent Metadata response, and collects the answers by node id. */
 async function ofBrokers(client: Client, ask: (nodeId: number) => Promise<[string, number][]>): Promise<OfReplicas> {
   const answers = await Promise.allSettled(
     [...client.brokers.keys()].map(async (nodeId) => [nodeId, new Map(await ask(nodeId))] as const),

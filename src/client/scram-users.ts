@@ -19,7 +19,7 @@ export async function credentialsOf(client: Client) {
     )
 }
 
-/** Sets a user's password for the SCRAM mechanism `only`, or by default for both mechanisms. */
+/** Sets a user's password for both SCRAM mechanisms. If `only` is given, sets the password for that mechanism alone. */
 export async function setPassword(
   client: Client,
   name: string,

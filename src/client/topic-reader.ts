@@ -48,7 +48,7 @@ export type FetchedRecord = DecodedRecord & {
 export interface Fetched {
   readonly position: Position
   readonly records: readonly FetchedRecord[]
-  /** The offset at which to continue reading, which follows the last fetched batch. */
+  /** The offset after the last fetched batch. Reading continues at this offset. */
   readonly next: number
 }
 

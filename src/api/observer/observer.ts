@@ -44,8 +44,8 @@ export interface ObserverOptions {
 }
 
 /**
- * The permissions of the client that requests the diagnostic data. They say which groups, topics and transactional ids
- * it may describe.
+ * The permissions of the client that requests the diagnostic data: the groups, topics and transactional ids that this
+ * client may describe.
  */
 export interface Rights {
   readonly group: Right
@@ -105,7 +105,10 @@ export class Observer {
     read(request as never, response as never, { histories, broker: this.#options, connection, error, nowMs })
   }
 
-  /** Describes the error of a response. Returns undefined if the error code is a normal step of the protocol. */
+  /**
+   * Describes the error of a response. Returns undefined if clients get this error code in normal operation, unless a
+   * test has injected it.
+   */
   #failure(apiKey: number, request: unknown, response: unknown, code: number): Failure | undefined {
     const isInjected = this.#options.isInjected(code)
     if (!isInjected && isNormalStep(apiKey, code)) return undefined
@@ -242,8 +245,8 @@ export class Observer {
     const { clock, timers } = this.#options
     const dueMs = clock.wallMs() + SAMPLE_MS
     this.#sampler = timers.after(SAMPLE_MS, () => {
-      // If a test has advanced the clock, the sample gets the time at which it was scheduled to run. Nothing can have
-      // changed during the skipped time.
+      // If a test has advanced the clock, the offsets are recorded with the time for which this sampling was scheduled.
+      // They cannot have changed during the skipped time.
       const atMs = Math.min(dueMs, clock.wallMs())
       const age = (timestampMs: number) => ageMs(clock, timestampMs)
       for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)

@@ -23,8 +23,8 @@ class PartitionHistory {
   committedReader: string | undefined = undefined
   committedReadMs = 0
   /**
-   * Samples of the partition's last stable offset, oldest first. Of the samples that are too old to matter for
-   * detecting a stalled consumer (STALL_MS), only the newest is kept.
+   * Samples of the partition's last stable offset, oldest first. Detecting a stalled consumer requires looking back by
+   * STALL_MS, so only one sample older than that is kept.
    */
   readonly samples: { readonly atMs: number; readonly end: number }[] = []
   /**
@@ -71,7 +71,10 @@ export class PartitionHistories {
     history.ends = undefined
   }
 
-  /** Notes a fetch below the start of the log. A fetch at offset 0 is left out: many clients simply begin there. */
+  /**
+   * Records that a client tried to fetch from below the log start offset. A fetch at offset 0 is ignored, because many
+   * clients simply begin there.
+   */
   fetchFailed(partition: Partition, clientId: string, from: number, atMs: number): void {
     const to = partition.log.logStartOffset
     if (from <= 0 || from >= to) return

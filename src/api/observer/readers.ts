@@ -46,8 +46,8 @@ function led({ broker }: Exchange, topic: string | undefined, index: number): Pa
 function sentTo(addresses: readonly HostPort[], { histories, broker, connection, nowMs }: Exchange): void {
   if (histories.client.hasArrived || addresses.length === 0) return
   const isHere = ({ host, port }: HostPort) => isLoopback(host) && broker.isListeningOn(port)
-  // A local client can always reach a local address. If it looks up a leader or coordinator repeatedly, that is
-  // therefore no sign of a failure to connect.
+  // A local client can always reach a local address. So if such a client looks up a leader or coordinator repeatedly,
+  // the reason is not a failure to connect.
   if (isLoopback(connection.remote.host) && addresses.some(isHere)) return
   const texts = addresses.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
   histories.client.searched(texts.slice(0, MAX_ADDRESSES), nowMs)

@@ -61,8 +61,8 @@ export class OffsetTrends {
   }
 
   #take(sample: number): void {
-    // Discard the earlier samples if one was missed, as happens when the process is suspended or the system clock is
-    // set.
+    // Discard the earlier samples if a sample was missed, as happens when the process is suspended or the system clock
+    // jumps.
     if (this.#samples?.last !== sample - 1) this.clear()
     const current: CurrentOffset[] = []
     for (const offset of this.#options.offsets()) {
@@ -81,7 +81,10 @@ export class OffsetTrends {
     this.#note(offsets, this.#samples)
   }
 
-  /** Notes the offsets that have changed, and drops the changes that are older than the first sample. */
+  /**
+   * Records the offsets that have changed since the previous sample, and drops the changes that were superseded by the
+   * time of the oldest retained sample (`first`).
+   */
   #note(offsets: ReadonlyMap<string, number>, { first, last }: { first: number; last: number }): void {
     for (const [key, { changes }] of this.#trends) {
       const offset = offsets.get(key) ?? null

@@ -21,11 +21,14 @@ import { isWanted, Subscriptions, type Wanted } from './subscriptions.ts'
  * the longest time is evicted.
  */
 const MAX_CLIENTS = 16_384
-/** A silent client is forgotten after three of its push intervals, but no sooner than after this time. */
+/**
+ * A client that sends no telemetry requests is forgotten after three of its push intervals, or after this many
+ * milliseconds if that is longer.
+ */
 const MIN_EXPIRY_MS = 60_000
-/** Memory limit for the stored reports of all clients together. */
+/** The memory limit for the stored metrics of all clients together. */
 const MAX_BYTES = 16 * 2 ** 20
-/** Memory limit for the stored report of one client. */
+/** The memory limit for the stored metrics of one client. */
 const MAX_CLIENT_BYTES = 2 ** 20
 /**
  * The compression codecs that clients may use when they push their metrics, in order of preference. Java clients skip
@@ -54,7 +57,10 @@ interface Client {
   series: readonly Series[]
 }
 
-/** Tells clients which metrics the subscriptions ask for, and keeps the last report of each client (KIP-714). */
+/**
+ * Tells clients which metrics the subscriptions ask for, and stores the metrics that each client has pushed most
+ * recently (KIP-714).
+ */
 export class ClientTelemetry {
   readonly #options: ClientTelemetryOptions
   /** The clients by client instance id, in the order of their last requests. */
@@ -72,7 +78,7 @@ export class ClientTelemetry {
     return this.#subscriptions.existIn(this.#options.image().configs)
   }
 
-  /** Answers GetTelemetrySubscriptions. @throws ProtocolError THROTTLING_QUOTA_EXCEEDED */
+  /** Answers GetTelemetrySubscriptions. @throws ProtocolError THROTTLING_QUOTA_EXCEEDED if the client asks too often */
   subscribe(askedId: string, context: RequestContext): typeof GetTelemetrySubscriptionsResponse.Input {
     const clientInstanceId = askedId === ZERO_UUID ? randomUuid(this.#options.random) : askedId
     const client = this.#client(clientInstanceId, context)
@@ -93,7 +99,10 @@ export class ClientTelemetry {
     }
   }
 
-  /** Stores the report of a PushTelemetry request. @throws ProtocolError */
+  /**
+   * Stores the metrics of a PushTelemetry request. @throws ProtocolError if the request is invalid or throttled, or has
+   * an outdated subscription id
+   */
   push(request: PushTelemetryRequest, context: RequestContext): void {
     const { clientInstanceId, subscriptionId, compressionType, terminating } = request
     if (clientInstanceId === ZERO_UUID || clientInstanceId === ONE_UUID)

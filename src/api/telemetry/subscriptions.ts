@@ -35,7 +35,8 @@ class SubscriptionIndex implements MapIndex<Values> {
 }
 
 /**
- * Looks up the client metrics subscriptions in a metadata image. It parses a subscription again only if it has changed.
+ * Looks up the client metrics subscriptions in the cluster metadata. A subscription is parsed again only if it has
+ * changed.
  */
 export class Subscriptions {
   readonly #follower = new MapFollower<Values, SubscriptionIndex>(new SubscriptionIndex())

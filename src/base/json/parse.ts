@@ -2,7 +2,7 @@ import { type Json, type JsonNumber, objectOf, SpelledNumber } from './value.ts'
 
 /**
  * A JSON number may have at most this many characters, and its exponent may be at most this large. The time for exact
- * arithmetic grows quadratically with both.
+ * arithmetic grows quadratically with the length and with the exponent.
  */
 const MAX_NUMBER_SIZE = 1000
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
@@ -28,7 +28,10 @@ export interface JsonOptions {
   readonly lines?: Map<Json, number> | undefined
 }
 
-/** Parses JSON like JSON.parse, but keeps the spelling of numbers and the order of keys, and names the line of an error. */
+/**
+ * Parses JSON like JSON.parse, but preserves how each number is written and the order of keys. A syntax error reports
+ * its line number.
+ */
 export const parseExactJson = (text: string, options: JsonOptions): Json => new Parser(text, options).whole()
 
 class Parser {

@@ -1,4 +1,5 @@
-// JSON values that keep what JSON.parse loses: the spelling of numbers, and the order of keys such as "404".
+// This file defines JSON values that keep two things that JSON.parse loses: how each number is written, and the
+// position of integer-like keys, such as "404", in an object.
 
 /**
  * Keeps the original text of a JSON number that would print differently after conversion to a JavaScript number, such

@@ -33,9 +33,9 @@ const TOKEN_IN_CLASS = new RegExp(String.raw`\[:\^?[a-z]+:\]|\[(?=:)|${ESCAPE}|.
  */
 interface OpenGroup {
   cost: number
-  /** The cost of the last element, which a following quantifier repeats. */
+  /** The cost of the most recently read element of the pattern. If a quantifier follows, it repeats this element. */
   last: number
-  /** Whether the current alternative has matched no character so far. */
+  /** True as long as no element of the current alternative consumes a character. Anchors, for example, consume none. */
   isEmpty: boolean
 }
 

@@ -43,14 +43,20 @@ const ALIASES: Readonly<Record<string, readonly string[]>> = {
 
 export const ANY_CHARACTER: CodePoints = [[0, LAST_CODE_POINT]]
 
-/** Returns the class of an escape such as `\d` or `\W`; undefined if the letter names no class. */
+/**
+ * Returns the code points that an escape such as `\d` or `\W` matches; undefined if the letter does not name a
+ * character class.
+ */
 export function escapedClass(letter: string): CodePoints | undefined {
   if (!/^[dwshv]$/i.test(letter)) return undefined
   const set = codePointsOf(ESCAPES[letter.toLowerCase()]!)
   return letter === letter.toLowerCase() ? set : complement(set)
 }
 
-/** Returns the class of `\p{name}`; undefined for an unknown name, and for Unicode blocks such as `InGreek`. */
+/**
+ * Returns the code points that `\p{name}` matches; undefined for an unknown name, and for Unicode blocks such as
+ * `InGreek`.
+ */
 export function namedClass(name: string): CodePoints | undefined {
   if (Object.hasOwn(POSIX, name)) return codePointsOf(POSIX[name]!)
   if (Object.hasOwn(ALIASES, name)) return union(...ALIASES[name]!.map((alias) => unicodeProperty(alias)!))

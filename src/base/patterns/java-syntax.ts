@@ -22,7 +22,10 @@ export interface Translation {
    * named `gN` in this source.
    */
   readonly source: string
-  /** Whether RE2 accepts `source` too: it has no lookaround, back reference, atomic group or possessive quantifier. */
+  /**
+   * True if RE2 also accepts `source`, which is the case if the pattern has no lookaround, back reference, atomic group
+   * or possessive quantifier.
+   */
   readonly isRegular: boolean
   readonly groupCount: number
   readonly groupNumbers: ReadonlyMap<string, number>
@@ -198,7 +201,7 @@ class Translator {
   #brackets(depth: number): CodePoints {
     const isNegated = this.#take(/\^/y) !== null
     const operands: CodePoints[][] = [[]]
-    // A closing bracket is a literal if it comes first.
+    // A closing bracket is a literal character if it is the first member of the character class.
     do {
       if (this.#take(/&&/y)) operands.push([])
       else operands.at(-1)!.push(this.#member(depth, true))

@@ -4,7 +4,10 @@ import type * as Re2 from 're2js'
 /** Limit for the memory of all compiled patterns of a thread. */
 const MAX_BYTES = 32 * 1024 * 1024
 const PROGRAM_BYTES = 4096
-/** The estimated memory of a compiled pattern per unit of `patternCost`, including the buffers kept after a match. */
+/**
+ * The estimated memory use of a compiled pattern, in bytes per unit of the cost that `patternCost` returns. It includes
+ * the buffers that RE2 keeps after a match.
+ */
 const BYTES_PER_COST = 250
 
 interface Entry {

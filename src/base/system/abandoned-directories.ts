@@ -14,11 +14,15 @@ const WRITABLE_BY_OTHERS = 0o022
 
 /**
  * Returns the path of the file that marks a directory as temporary. The process that uses the directory holds a lock on
- * the file. Its name contains the name of the directory, so a copy under another name does not count as temporary.
+ * the file. The file's name contains the name of the directory, so a copy of the directory under another name does not
+ * count as temporary.
  */
 export const markerOf = (dir: string): string => join(dir, `.${basename(dir)}-temporary`)
 
-/** Removes the abandoned directories in a folder. Never fails: what cannot be listed or removed stays. */
+/**
+ * Removes the temporary directories in `folder` whose process is no longer running. This function never fails: it skips
+ * anything that it cannot list or remove.
+ */
 export async function removeAbandoned(folder: string): Promise<void> {
   const names = await fs.promises.readdir(folder).catch(() => [])
   for (const name of names.filter((name) => name.startsWith(TEMPORARY_PREFIX))) {
@@ -42,8 +46,9 @@ async function removeIfAbandoned(dir: string): Promise<void> {
 }
 
 /**
- * Protects a user's data directory from removal. If it is an abandoned temporary directory, or lies inside such a
- * directory, the file that marks that directory as temporary is deleted.
+ * Protects a user's data directory from automatic removal. The data directory may be, or lie inside, a temporary
+ * directory that a killed process has left behind. In that case, this function deletes the file that marks that
+ * directory as temporary.
  */
 export function keepDirectory(dataDir: string): void {
   for (let dir = fs.realpathSync(dataDir); dir !== dirname(dir); dir = dirname(dir)) {

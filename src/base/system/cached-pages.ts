@@ -7,10 +7,14 @@ const MUNMAP: Signature = ['munmap', 'int', 'long', 'long']
 const [PROT_READ, MAP_SHARED] = [1, 1]
 
 /**
- * The number of bytes that one call of mincore checks. It covers four Fetch responses of 1 MiB and their batch headers.
+ * The number of bytes for which one call of mincore(2) checks whether they are in the page cache. The size is enough
+ * for four Fetch responses of 1 MiB and their batch headers.
  */
 const CHECKED_BYTES = 4352 * 1024
-/** The result of a check is used for this long. Later the kernel may have evicted the pages. */
+/**
+ * Bytes that were found in the page cache are assumed to stay there for this long. Later the kernel may have evicted
+ * them.
+ */
 const VALID_MS = 50
 /**
  * Once a page was found missing from the page cache, the whole file is treated as uncached for this long. Even pages
@@ -29,7 +33,10 @@ export class CachedPages {
   #checkedMs = Number.NEGATIVE_INFINITY
   #missedMs = Number.NEGATIVE_INFINITY
 
-  /** `fd` must be open for writing, because Linux reports all pages of other users' read-only files as cached. */
+  /**
+   * `fd` must be open for writing. If a process neither owns a file nor may write to it, Linux reports all pages of the
+   * file as cached.
+   */
   constructor(fd: number) {
     this.#fd = fd
   }
@@ -49,7 +56,10 @@ export class CachedPages {
     return end <= this.#to
   }
 
-  /** Finds how far the file is cached from `position` on. It maps the file only because mincore needs an address. */
+  /**
+   * Finds how many bytes of the file, starting at `position`, are in the page cache. The file is memory-mapped only
+   * because mincore(2) needs an address.
+   */
   #check(position: number): void {
     pageStates ??= Buffer.alloc(CHECKED_BYTES / callLibc(GETPAGESIZE))
     const pageBytes = CHECKED_BYTES / pageStates.length

@@ -17,8 +17,8 @@ const COORDINATOR_PARTITION = /^__(consumer_offsets|transaction_state|share_grou
 const mayDefer = (dir: string): boolean => isTemporary(dir) && COORDINATOR_PARTITION.test(basename(dir))
 
 /**
- * Returns the disk of this machine. Inside a temporary directory, it delays creating the directories of empty
- * partitions of the coordinators' internal topics (ADR 20).
+ * Returns the disk of this machine. Inside a temporary directory, this disk delays creating the directory of a
+ * partition if the partition is empty and belongs to a coordinator's internal topic (ADR 20).
  */
 const deferringDisk = (): Disk =>
   new DeferringDisk(createSystemDisk(), { clock: systemClock, timers: systemTimers, mayDefer })

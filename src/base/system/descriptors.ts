@@ -56,7 +56,10 @@ function limitOfShell(): number {
   }
 }
 
-/** Returns whether connections have used up their share of the file descriptors. The rest is reserved for log files. */
+/**
+ * Returns whether connections have used up their share of the file descriptors. The other descriptors are reserved for
+ * log files.
+ */
 export const isFullOfConnections = (open: number): boolean => open >= descriptorLimit() * SHARES.connections
 
 export const descriptorLimitText = (): string =>

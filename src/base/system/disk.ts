@@ -220,7 +220,10 @@ export class SystemFile implements DiskFile {
     return !this.#closed && this.#cachedPages.has(position, length)
   }
 
-  /** Runs an operation on the thread pool. The descriptor stays open until it ends, even if the file is closed. */
+  /**
+   * Runs an operation on the thread pool. The file descriptor stays open until the operation ends, even if `close` is
+   * called earlier.
+   */
   async whileOpen<T>(operation: (fd: number) => Promise<T>): Promise<T> {
     if (this.#closed) throw new DiskError('EBADF', `${this.path} is closed: EBADF`)
     this.#running++

@@ -1,4 +1,5 @@
-// Calls functions of Linux's C library that Node does not offer, through the prebuilt binary of ffi-rs (ADR 21).
+// This file calls functions of Linux's C library that Node does not offer. It uses the prebuilt native addon of the
+// package ffi-rs (ADR 21).
 import fs from 'node:fs'
 import { createRequire } from 'node:module'
 import { isMainThread } from 'node:worker_threads'

@@ -2,7 +2,10 @@ import fs from 'node:fs'
 import os from 'node:os'
 import { systemRandom } from './random.ts'
 
-/** Content of a lock file: the process that wrote it. Odradek 0.1.0 writes only the first four fields. */
+/**
+ * The content of a lock file, which identifies the process that holds the lock. Odradek 0.1.0 writes only the first
+ * four fields of this interface.
+ */
 export interface Holder {
   pid: number
   /** The start time of the process, in clock ticks since boot. It is empty if the time is unknown. */
@@ -79,7 +82,8 @@ export function describeHolder(holder: Holder): string {
 }
 
 /**
- * Returns the process in this pid namespace with an fcntl lock on the file, such as an Apache Kafka broker. Linux only.
+ * Returns the pid of the process that holds an fcntl lock on the file, as an Apache Kafka broker does. This works only
+ * on Linux, and only for processes in the same pid namespace.
  */
 export function fcntlHolder(file: string): number | undefined {
   const { ino } = fs.statSync(file)

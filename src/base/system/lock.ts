@@ -77,7 +77,7 @@ export async function awaitLockState(
 /** Reason why a lock was not taken. */
 interface Refusal {
   holder: string
-  /** True if the holder may have ended, and its lock file must be watched for longer to find out. */
+  /** True if the process named in the lock file may have ended, and the file must be watched for longer to find out. */
   isUnsure: boolean
 }
 
@@ -148,7 +148,10 @@ function writeInPlace(file: string, fd: number, text: string): boolean {
   return fs.statSync(file, { throwIfNoEntry: false })?.ino === fs.fstatSync(fd).ino
 }
 
-/** Replaces the lock file, without a kernel lock. Returns false if its content has changed since it was read. */
+/**
+ * Replaces the lock file without holding a kernel lock. Returns false if the file's content is no longer `seen`, the
+ * content that the caller has read.
+ */
 function replace(file: string, seen: string, text: string): boolean {
   const [mine, aside] = [`${file}.${process.pid}`, `${file}.${process.pid}.stale`]
   fs.writeFileSync(mine, text)

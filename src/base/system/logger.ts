@@ -14,7 +14,10 @@ export interface LoggerSettings {
   sink?: { write(line: string): unknown }
 }
 
-/** Returns a logger that writes one line per event and counts repetitions instead of writing them. */
+/**
+ * Returns a logger that writes one line per event. If the same line is repeated, the logger counts the repetitions
+ * instead of writing each of them.
+ */
 export function createLogger({
   level = 'info',
   format = 'text',

@@ -19,8 +19,8 @@ let connections = 0
 /** The last time at which a connection was refused because file descriptors were running out. */
 let refusedMs = Number.NEGATIVE_INFINITY
 /**
- * Limits the error reports during a shortage of file descriptors. A refused connection is reported only if no other
- * connection was refused within this time before it.
+ * A connection that is refused for lack of file descriptors is reported only if the previous refusal is at least this
+ * long ago. This limits the error reports during a shortage.
  */
 const SAME_SHORTAGE_MS = 60_000
 
@@ -29,8 +29,8 @@ export class SystemNetwork implements Network {
   readonly #prove: () => Promise<boolean>
   #proof: Promise<boolean> | undefined
   /**
-   * If true, sockets are read into reused buffers and written through their descriptors. If false, only Node's streams
-   * are used.
+   * If true, incoming data is read into reused buffers, and outgoing data is written directly to each socket's file
+   * descriptor. If false, only Node's streams are used.
    */
   #usesHandles = false
 

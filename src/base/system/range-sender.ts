@@ -60,8 +60,8 @@ export async function sendRange(
 
 /**
  * Sends a part of a file with sendfile(2), and returns the number of bytes sent. Bytes in the page cache are sent
- * synchronously, because using the thread pool costs extra CPU time. While other clients are active, that is done only
- * for urgent ranges.
+ * synchronously, because using the thread pool costs extra CPU time. While other clients are active, the synchronous
+ * call is used only if the range has `isUrgent` set.
  */
 async function sendDirectly(fd: number | undefined, { file, isUrgent }: FileRange, position: number, length: number) {
   const { underlying } = file

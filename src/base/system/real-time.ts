@@ -96,7 +96,10 @@ export const { setTimeout, setInterval, setImmediate, clearTimeout, clearInterva
 
 const { now } = Date
 const isNative = /^function now\(\) \{\s*\[native code\]/.test(Function.prototype.toString.call(now))
-/** The real `Date.now`. If it is faked, the function is taken from a new context, which has its own `Date`. */
+/**
+ * The real `Date.now`. If a test runner has faked it, the function is taken from a new node:vm context, which has its
+ * own `Date`.
+ */
 const wallMs: () => number = isNative ? now : runInNewContext('Date.now')
 
 /** The real `performance.now`. It is taken from the prototype, since a spy replaces it on the object itself. */

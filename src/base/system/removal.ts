@@ -8,7 +8,10 @@ import { retryWhileShared } from './sharing.ts'
  * takes up to 0.5 s for 1 GiB.
  */
 const LARGE_BYTES = 16 * 1024 * 1024
-/** Limit for the removed files that wait to be closed in the background. Further files are freed synchronously. */
+/**
+ * The maximum number of removed files that may wait to be closed in the background. Beyond that number, a file's space
+ * is freed synchronously when the file is removed.
+ */
 const maxWaiting = (): number => Math.min(1000, maxSegmentFiles() / 2)
 
 /** The queue of descriptors of removed files that have yet to be closed. The close of the first one is in progress. */

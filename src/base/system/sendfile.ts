@@ -1,4 +1,4 @@
-// Sends bytes of a file to a non-blocking socket with sendfile(2) of Linux (ADR 21).
+// This file sends bytes from a file to a non-blocking socket with Linux's sendfile(2) (ADR 21).
 import fs from 'node:fs'
 import { callLibc, callLibcOnThread, hasLibc, type Signature } from './libc.ts'
 

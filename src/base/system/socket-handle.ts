@@ -10,8 +10,8 @@ interface HandleHolder {
 
 /**
  * The self-test `provesHandleAccess` gives up after this many timer ticks. It counts ticks because a single timeout
- * would also expire while the event loop is blocked, for example by a test runner that loads files. After such a false
- * failure the process would never use sendfile.
+ * would also expire while the event loop is blocked, for example by a test runner that loads files. The self-test would
+ * then fail wrongly, and the process would never use sendfile.
  */
 const PROOF_TICKS = 20
 const TICK_MS = 50
@@ -41,7 +41,7 @@ export function descriptorOf(socket: net.Socket): number | undefined {
   return fd < 0 ? undefined : fd
 }
 
-/** Returns whether `withOnread` and `descriptorOf` work in this runtime: tries both on a loopback connection. */
+/** Tries `withOnread` and `descriptorOf` on a loopback connection, and returns whether both work in this runtime. */
 export async function provesHandleAccess(): Promise<boolean> {
   const server = net.createServer({ pauseOnConnect: true })
   const sockets: net.Socket[] = []

@@ -37,7 +37,7 @@ export class SocketWriter {
   #backlogBytes = 0
   /** True if `end` was called while a file range was queued. The socket is closed when the backlog is empty. */
   #isEnding = false
-  /** True if the last write had more than WHOLE_BYTES bytes. */
+  /** True if the most recent write was large, which means that it had more than WHOLE_BYTES bytes. */
   isBulk = false
   /** Called when the operating system has accepted all queued bytes. */
   onDrain: () => void = () => {}
@@ -130,8 +130,8 @@ export class SocketWriter {
     await sendRange(this.#socket, this.#fd, range, (bytes) => {
       this.#backlogBytes -= bytes
     })
-    // Replace the file range in the queue by an empty callback, so that the next write step runs even if nothing else
-    // is queued.
+    // Replace the file range in the queue by an empty callback, so that the queue is processed once more even if it
+    // holds nothing else.
     this.#backlog[0] = () => {}
     this.#step(MIN_STEP_BYTES)
   }

@@ -26,8 +26,8 @@ export class ReadTarget {
 
   readonly callback = (bytes: number, into: Uint8Array): boolean => {
     this.handlers!.onData((into as Buffer).subarray(0, bytes))
-    // Returning false tells Node to stop reading. This is needed because a `resume` that was still pending when the
-    // socket was paused starts reading again.
+    // Returning false tells Node to stop reading. Pausing the socket is not always enough: if an earlier `resume` was
+    // still pending at the time of the pause, it makes Node start reading again.
     return !this.paused
   }
 }
@@ -56,7 +56,8 @@ export class SystemSocket implements Socket {
     const { remote, local } = addressesOf(socket)
     this.remote = remote
     this.local = local
-    // This listener keeps Node from throwing socket errors. The 'close' event that follows an error reports it.
+    // This listener keeps Node from throwing socket errors. An error is reported later, by the handler of the 'close'
+    // event that follows it.
     socket.on('error', (error) => {
       this.#error = networkError(error)
     })

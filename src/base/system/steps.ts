@@ -10,7 +10,10 @@ export const MIN_STEP_BYTES = 64 * 1024
  * previous step. The rate is below the speed of a memory copy, so a step takes less time than the wait before it.
  */
 const BYTES_PER_MS = 512 * 1024
-/** After data has arrived from two different connections, several clients count as active for this long. */
+/**
+ * Once data has arrived from two different connections, the broker assumes for this long that several clients are
+ * active.
+ */
 const SHARED_MS = 50
 /** After a file read of at least this size, the reader pauses for REST_MS if other clients are active. */
 const LONG_READ_BYTES = 512 * 1024
@@ -39,8 +42,9 @@ export function noteReceived(connection: number, isBulk: boolean): void {
 }
 
 /**
- * Returns how many bytes the next step of a large copy may have. The limit grows with the time since the previous step,
- * so that consumers and followers keep up when producers keep the event loop busy.
+ * Large reads and writes are split into steps. This function returns how many bytes the next step may copy. The limit
+ * grows with the time since the previous step, so that consumers and followers keep up when producers keep the event
+ * loop busy.
  */
 export const stepBytesAlways = (waitedMs: number): number =>
   Math.max(MIN_STEP_BYTES, Math.floor(waitedMs * BYTES_PER_MS))

@@ -10,7 +10,10 @@ import { type Lock, takeLock } from './lock.ts'
  * this cleanup from slowing down startup.
  */
 const REMOVAL_DELAY_MS = 1000
-/** The removal is retried, because another process may recreate the marker file once its lock is released. */
+/**
+ * The removal of a directory is retried. Once the lock on the file that marks the directory as temporary is released,
+ * another process may create that file again.
+ */
 const REMOVAL = { recursive: true, force: true, maxRetries: 5 }
 
 const locks = new Map<string, Lock>()
@@ -48,8 +51,8 @@ export async function removeTemporaryDirectory(dir: string): Promise<void> {
 }
 
 /**
- * Removes a directory synchronously. This is several times as fast as `rm`, which asks for the type of each file and
- * waits for the thread pool in each step.
+ * Removes a directory synchronously. This is several times as fast as Node's asynchronous `rm`, which looks up the type
+ * of each file and waits for the thread pool in each operation.
  */
 function removeAtOnce(dir: string): void {
   for (const entry of readdirSync(dir, { withFileTypes: true })) {

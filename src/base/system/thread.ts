@@ -8,7 +8,7 @@ export interface ThreadOptions {
   /** The name of the thread, which selects its bundled script: `dist/program/NAME-thread.cjs`. */
   readonly name: string
   /**
-   * The path of the thread's unbundled script below `dist/src`. Tests and benchmarks use it, as they run without
+   * The path of the thread's unbundled script below `dist/src`. Tests and benchmarks use it, because they run without
    * bundles.
    */
   readonly unbundled: string
@@ -34,8 +34,9 @@ type Question = { readonly asked: number; readonly question: unknown }
 type Answer = { readonly asked: number; readonly answer?: unknown; readonly failure?: string }
 
 /**
- * A worker thread whose program answers calls with `answerCalls`. It keeps the process alive only while a call is
- * unanswered. After the thread has ended, for whatever reason, the next call starts a new thread.
+ * A worker thread that the parent thread sends requests to. The worker's script must handle them by calling
+ * `answerCalls`. The thread keeps the process alive only while a call is unanswered. After the thread has ended, for
+ * whatever reason, the next call starts a new thread.
  */
 export class Thread<Request, Response> {
   readonly #options: ThreadOptions
@@ -47,7 +48,7 @@ export class Thread<Request, Response> {
     this.#options = options
   }
 
-  /** Starts the thread ahead of the first call. @throws ExpectedError if its program is not built */
+  /** Starts the thread ahead of the first call. @throws ExpectedError if the thread's script has not been built */
   start(): void {
     this.#worker ??= this.#spawn()
   }
@@ -155,7 +156,10 @@ function findProgram({ name, unbundled }: ThreadOptions): string {
   return program
 }
 
-/** Yarn's Plug'n'Play adds this function to `node:module`. It returns null for a file outside a Yarn project. */
+/**
+ * Describes the function that Yarn's Plug'n'Play adds to `node:module`. The function returns null for a file outside a
+ * Yarn project.
+ */
 interface YarnModule {
   findPnpApi?(file: string): { resolveRequest(request: 'pnpapi', issuer: null): string } | null
 }

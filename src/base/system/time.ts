@@ -35,8 +35,8 @@ class SystemTimer implements Timer {
 }
 
 /**
- * The real timers. All `soon` tasks of one turn of the event loop share one setImmediate. Tasks that they schedule run
- * in the next turn, after new input has been read.
+ * The real timers. All tasks that are passed to `soon` in one iteration of the event loop share one setImmediate. Tasks
+ * that they schedule run in the next iteration, after new input has been read.
  */
 class SystemTimers implements Timers {
   #soon: (() => void)[] = []
@@ -65,7 +65,7 @@ class SystemTimers implements Timers {
 
 export const systemTimers: Timers = new SystemTimers()
 
-/** Resolves after a full turn of the event loop, when every promise that could settle has settled. */
+/** Resolves after a full iteration of the event loop, when every promise that could settle has settled. */
 export function loopTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }

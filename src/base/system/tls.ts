@@ -137,7 +137,7 @@ function refusedByClient(error: NodeJS.ErrnoException): NetworkError {
 
 const reasonOf = (error: Error): string => (error as { reason?: string }).reason ?? error.message
 
-/** Handshakes that wait for a later turn of the event loop. */
+/** The TLS handshakes that are waiting to start in a later iteration of the event loop. */
 const waiting: (() => void)[] = []
 
 function inTurn(begin: () => void): void {
@@ -203,8 +203,8 @@ class ServerHandshake {
       isServer: true,
       secureContext: secureContextOf(context()),
       requestCert: clientAuth !== 'none',
-      // This makes OpenSSL refuse a client without a certificate. An invalid certificate is refused later, when the
-      // handshake is verified.
+      // This option makes OpenSSL refuse a client without a certificate. An invalid certificate is refused later, when
+      // the handshake is verified.
       rejectUnauthorized: clientAuth === 'required',
     })
     this.#secure = socket
@@ -218,7 +218,8 @@ class ServerHandshake {
   #verify(socket: tls.TLSSocket): void {
     const { clientAuth, checkPeer } = this.#server
     const reason = verificationProblem(socket)
-    // The chain is read first, because getPeerX509Certificate removes issuers from it in some versions of Node.
+    // `peerChain` is called first. In some versions of Node, getPeerX509Certificate, which `sentByClient` calls,
+    // removes issuers from the peer's certificate chain.
     const readChain = () => [...peerChain(socket), ...(reason === undefined ? sentByClient(socket) : [])]
     const problem = clientAuth === 'none' ? reason : (checkPeer?.(readChain, reason) ?? reason)
     const certificate = socket.getPeerX509Certificate()

@@ -1,13 +1,13 @@
 import type { ClientConnection } from '../../base/request.ts'
 
-/** All connections of the application that use one client id. */
+/** Represents all connections that the application under test makes with one client id. */
 export interface Client {
   readonly clientId: string
   /** The name of the client library, as `libraryOf` gives it, or null if the client has not named its library. */
   library: string | null
   /**
-   * True if the client has sent the same version of ApiVersions that kafkajs sends. The library can only be guessed,
-   * since kafkajs does not send its software name.
+   * True if the client has sent the same version of ApiVersions that kafkajs sends. This is only a guess at the
+   * library, because kafkajs does not send its software name.
    */
   mayBeKafkajs: boolean
   /** The groups that this client id has joined or committed offsets for. */

@@ -14,7 +14,10 @@ import { gapsInAll, sizeOf } from './ranges.ts'
 /** Records which offsets consumers receive, and which offsets their groups commit. */
 export class ConsumeWitness {
   readonly #history: History
-  /** The last fetch offsets of each connection. A request in a fetch session omits the offsets that have not changed. */
+  /**
+   * The most recent fetch offset of each partition on each connection. They are remembered because a request in a fetch
+   * session omits the offsets that have not changed.
+   */
   readonly #fetchOffsets = new WeakMap<Link, Map<PartitionHistory, number>>()
 
   constructor(history: History) {
@@ -124,8 +127,9 @@ export class ConsumeWitness {
   }
 
   /**
-   * Returns a group's history, so that the caller can record the group's read position in `partition`. If that position
-   * is new, it is counted towards the limit on the number of recorded objects.
+   * Returns the recorded data of a consumer group, so that the caller can store the group's read position in
+   * `partition`. If the group has no position there yet, the new position is counted towards MAX_OBJECTS, which limits
+   * the memory of the recorded data.
    */
   #groupIn(partition: PartitionHistory, groupId: string) {
     const group = this.#history.group(groupId)

@@ -3,10 +3,16 @@ import type { Partition } from '../../replica/partition.ts'
 import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
-/** Records that were written before the recording began may use at most this fraction of the history's record limit. */
+/**
+ * A chaos run tracks a limited number of records. Records that were written before it began to observe the clients may
+ * use at most this fraction of that limit.
+ */
 const MAX_SHARE = 0.5
 
-/** Reads the committed records that a partition already had when the recording began, and adds them to the history. */
+/**
+ * Reads the committed records that a partition already had when the chaos run began to observe the clients, and adds
+ * them to the run's recorded data (`History`).
+ */
 export async function readEarlierRecords(
   history: History,
   partition: PartitionHistory,
@@ -34,8 +40,7 @@ export async function readEarlierRecords(
       partition.earlierReadTo = partition.earlierEnd!
       return
     }
-    // The history stores records in runs of consecutive offsets ("sends"), so a batch is split where compaction has
-    // left gaps.
+    // Each entry in `History.sends` must cover consecutive offsets, so a batch is split where compaction has left gaps.
     for (let start = 0, end = 1; end <= offsets.length; end++) {
       if (offsets[end] === offsets[end - 1]! + 1) continue
       const send = sends.add(sourceIndex, first + end, 0)

@@ -17,8 +17,8 @@ export interface Failure extends FailureNotice {
 }
 
 /**
- * Client traffic counts as affected by a failure if it is at most this long before or after the failure. The margin is
- * needed because some failures last only a moment.
+ * Client traffic counts as affected by an injected failure if it occurs at most this long before or after the failure.
+ * The margin is needed because some failures last only a moment.
  */
 const NEAR_MS = 1000
 /**
@@ -37,7 +37,7 @@ const mayAffect = (failure: FailureNotice, partition: PartitionHistory): boolean
 const isActive = ({ atMs, endMs = Number.POSITIVE_INFINITY }: Failure, nowMs: number, afterMs: number): boolean =>
   atMs <= nowMs && nowMs <= endMs + afterMs
 
-/** The failures of a run, in the order in which they began. */
+/** The failures that a chaos run has injected, in the order in which they began. */
 export class Failures {
   readonly all: Failure[] = []
   #withoutTraffic: Failure[] = []
@@ -59,14 +59,14 @@ export class Failures {
     this.#withoutTraffic = active.filter(({ metTraffic }) => !metTraffic)
   }
 
-  /** Returns whether the first injected failure had begun by `atMs`, or began at most NEAR_MS later. */
+  /** Returns whether the first injected failure began no later than NEAR_MS after `atMs`. */
   hadBegunBy(atMs: number): boolean {
     return this.all.length > 0 && atMs >= this.all[0]!.atMs - NEAR_MS
   }
 
   /**
-   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. If no failure was close to
-   * that time, returns the first failure that began shortly afterwards (within AFTERMATH_MS). On a slow machine, the
+   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. If no failure explains a
+   * problem at that time, returns the first failure that began within AFTERMATH_MS afterwards. On a slow machine, the
    * batch may still have been unanswered or unreplicated when that failure began.
    */
   causeOfSend(sentMs: number, partition: PartitionHistory): Failure | undefined {

@@ -3,8 +3,8 @@ import type { PartitionHistory } from './partition-history.ts'
 import { gapsInAll, type Range } from './ranges.ts'
 
 /**
- * A range of offsets that a group has skipped: it has committed a later offset, but no Fetch response had delivered
- * them.
+ * A range of offsets that a group has jumped over: the group has committed a later offset, although no Fetch response
+ * had delivered the offsets in the range.
  */
 interface Jump extends Range {
   readonly client: Client
@@ -15,11 +15,11 @@ interface Jump extends Range {
 /** Describes how far one consumer group has read in one partition. */
 export interface Position {
   /**
-   * The offset that the group has last committed, or has last read with OffsetFetch. The next commit is checked for
-   * skipped records from this offset on.
+   * The offset that the group has most recently committed, or received in an OffsetFetch response. At the next commit,
+   * the check for skipped records starts at this offset.
    */
   base: number
-  /** The offset at which the group began to read the partition during the recorded run. */
+  /** The offset at which the group began to read the partition during the chaos run. */
   readonly start: number
   jumps: Jump[]
 }
@@ -34,8 +34,8 @@ export interface Commit {
 }
 
 /**
- * The maximum number of skipped offset ranges that are stored per group and partition. A range is skipped if the group
- * commits past it without having fetched it. Further ranges are not checked.
+ * The maximum number of skipped offset ranges ("jumps") that are stored per group and partition. A range is skipped if
+ * the group commits past it without having fetched it. Ranges beyond this number are not reported.
  */
 const MAX_JUMPS = 1000
 const MAX_MEMBERS = 1000
@@ -67,7 +67,8 @@ export class GroupHistory {
 
   /**
    * Records that a member has left the group. Its commits for partitions that it has never fetched then count as an
-   * administrator's offset reset, because the admin client of kafkajs joins a group to set the group's offsets.
+   * administrator's offset reset. The reason is that the admin client of kafkajs resets offsets by joining the group,
+   * committing, and leaving again.
    */
   left(memberId: string): void {
     const joinedMs = this.#joinedMs.get(memberId)
@@ -99,8 +100,8 @@ export class GroupHistory {
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
       // If no known member of the group has fetched from the partition, the clients that did fetch may be unrelated to
-      // the group. The group is then assumed to start at the highest of their start offsets, so that no record is
-      // wrongly reported as skipped.
+      // the group. The group is then assumed to start at the highest offset at which any of those clients began to
+      // read, so that no record is wrongly reported as skipped.
       if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
       return Math.max(...own.map(({ start }) => start))
     })

@@ -10,13 +10,14 @@ import { PartitionHistory } from './partition-history.ts'
 import { Sends, type Source } from './sends.ts'
 
 /**
- * The maximum total number of objects in the history. Each client, group, reader and read position of a group is one
- * object, and so is each combination of connection, producer and partition.
+ * The maximum number of objects in the recorded data of a chaos run. Each of these counts as one object: a client, a
+ * group, a client's reads of one partition, a group's position in one partition, and a combination of connection,
+ * producer and partition.
  */
 export const MAX_OBJECTS = 100_000
 /**
- * Each partition counts as this many objects towards the limit on recorded objects, because it allocates 16 KiB up
- * front for its list of appended batches.
+ * Each partition counts as this many objects towards MAX_OBJECTS, because 16 KiB are allocated up front for its list of
+ * appended batches.
  */
 const PARTITION_WEIGHT = 40
 
@@ -54,16 +55,19 @@ export class History {
   /** The times at which the application was killed. */
   readonly killsMs: number[] = []
   /**
-   * The moment that reports show as 0 s. Like all times in the history, it is in milliseconds since the recording
-   * began.
+   * The moment that the report of a chaos run shows as 0 s. Like all times in this class, it is given in milliseconds
+   * since the recording of client traffic began.
    */
   originMs = 0
   healedMs: number | undefined
   stoppingMs: number | undefined
   exit: (Exit & { readonly atMs: number }) | undefined
-  /** The time at which the history became full. Nothing after that time is recorded. */
+  /** The time at which the recorded data reached its size limit. Nothing after that time is recorded. */
   fullMs: number | undefined
-  /** True if consumers had fetched before the recording began, so that earlier deliveries are unknown. */
+  /**
+   * True if consumers had already fetched records before the recording of client traffic began. It is then unknown
+   * which records they had received.
+   */
   hasEarlierDeliveries = false
   hasShareConsumers = false
   readonly #clock: Clock
@@ -86,8 +90,8 @@ export class History {
   }
 
   /**
-   * Converts a time since the start of the recording into the time that reports show, which counts from the start of
-   * the run.
+   * Converts a time since the recording of client traffic began into the time that the report shows, which counts from
+   * `originMs`.
    */
   shownMs(atMs: number): number {
     return Math.max(Math.round(atMs - this.originMs), 0)
@@ -101,13 +105,16 @@ export class History {
     this.fullMs ??= this.nowMs
   }
 
-  /** Counts a new object of the history against MAX_OBJECTS. */
+  /** Counts a newly recorded object, such as a client or a group, towards the limit MAX_OBJECTS. */
   countObject(weight = 1): void {
     this.#objects += weight
     if (this.#objects >= MAX_OBJECTS) this.markFull()
   }
 
-  /** Returns the history of a partition of the topic with this name or id, or undefined if there is no such partition. */
+  /**
+   * Returns the recorded data of a partition, given its topic's name or id and its index. Returns undefined if there is
+   * no such partition.
+   */
   find(name: string | undefined, topicId: string | undefined, index: number): PartitionHistory | undefined {
     if (this.view.nodes().length === 0) return undefined
     const { topics } = this.view.image
@@ -147,8 +154,8 @@ export class History {
   }
 
   /**
-   * Returns the index of a source (the producer, partition and acks of a batch) in `sends.sources`, and adds the source
-   * if it is new. `known` caches these indexes for one connection.
+   * Returns the index of a source (the producer, partition and acks setting of a batch) in `sends.sources`, and adds
+   * the source if it is new. `known` caches these indexes for one connection.
    */
   sourceIndex(source: Source, known: Map<string, number> = this.#brokerSources): number {
     const { partition, acks, producerId, isTransactional } = source

@@ -8,10 +8,13 @@ import { Ranges } from './ranges.ts'
 /** Records which offsets the client with one client id has fetched from one partition. */
 export interface Reader {
   readonly client: Client
-  /** The offsets that Fetch responses have covered, including those of markers and of compacted records. */
+  /**
+   * The offsets that Fetch responses have covered, including the offsets of transaction markers and of records that
+   * compaction has removed.
+   */
   readonly delivered: Ranges
   readonly firstOffset: number
-  /** The first offset that the client was expected to read. Earlier records do not count as skipped by it. */
+  /** The first offset that the client was expected to read. The client is not blamed for skipping earlier records. */
   readonly start: number
   lastFetchMs: number
   lastDeliveryMs: number
@@ -21,8 +24,8 @@ export interface Reader {
 const MAX_LISTED_OFFSETS = 100
 
 /**
- * Holds the appends to one partition and the reads from it, as recorded during a chaos run. A topic that is deleted and
- * created again gets new histories.
+ * Holds the appends to one partition and the reads from it, as recorded during a chaos run. If a topic is deleted and
+ * created again, its partitions get new instances of this class.
  */
 export class PartitionHistory {
   readonly topic: string
@@ -41,19 +44,26 @@ export class PartitionHistory {
   readonly earlierSends: number[] = []
   readonly readers = new Map<Client, Reader>()
   readonly producers = new Set<Client>()
-  /** The offset below which the records were written before the recording began. Undefined until a leader is seen. */
+  /**
+   * The records below this offset were written before the chaos run began to observe the partition. The field is
+   * undefined until a leader of the partition has been seen.
+   */
   earlierEnd: number | undefined
-  /** The offset up to which the log has been read to fill `earlierSends`. */
+  /** The offset up to which the log has been read in order to add its pre-existing batches to `earlierSends`. */
   earlierReadTo = 0
   /** True if records were deleted from the log before the recorder could read them. */
   hasUnknownRecords = false
-  /** The log end offset when the last failure was healed. The application has to catch up to this offset. */
+  /**
+   * The log end offset at the time when the cluster had recovered from the final injected failure. The application has
+   * to catch up to this offset.
+   */
   healedEnd: number | undefined
   produced = 0
   delivered = 0
   lastUsedMs = Number.NEGATIVE_INFINITY
   /**
-   * The leader epochs in the log of the latest known leader, including the epochs whose records retention has deleted.
+   * The leader epochs in the log of the latest known leader. An epoch stays in this list even after retention has
+   * deleted its records.
    */
   #epochs: readonly EpochEntry[] = []
   #leaderEpoch = -1
@@ -75,14 +85,12 @@ export class PartitionHistory {
     return this.produced > 0 || this.readers.size > 0
   }
 
-  /** Whether the history has every record that the partition has ever had. */
+  /** Whether the chaos run has recorded every record that the partition has ever had. */
   get isComplete(): boolean {
     return !this.hasUnknownRecords && this.earlierReadTo >= (this.earlierEnd ?? Number.POSITIVE_INFINITY)
   }
 
-  /**
-   * Copies the leader epochs from a leader's log into this history. Does nothing if a newer leader is already known.
-   */
+  /** Copies the leader epochs from a leader's log into this object. Does nothing if a newer leader is already known. */
   follow({ leaderEpoch, log }: Partition): void {
     this.earlierEnd ??= log.logEndOffset
     const [first, ...later] = log.epochs.entries
@@ -124,8 +132,8 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the fetch histories of the clients that may belong to a group: its known members, and the clients that are
-   * not known to be in any group.
+   * Returns the recorded fetches of each client that may belong to a group. Such a client is either a known member of
+   * the group, or is not known to be in any group.
    */
   readersFor(groupId: string): Reader[] {
     return [...this.readers.values()].filter(({ client }) => client.groupIds.size === 0 || client.groupIds.has(groupId))

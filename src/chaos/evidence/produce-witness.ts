@@ -59,7 +59,7 @@ export class ProduceWitness {
     }
   }
 
-  /** Notes the end of a request. `response` is undefined if the client gets no response. */
+  /** Records the outcome of a Produce request. `response` is undefined if the client gets no response. */
   answered(request: ProduceRequest, response: Response | undefined): void {
     const history = this.#history
     const { sends, nowMs } = history
@@ -78,8 +78,8 @@ export class ProduceWitness {
   }
 
   /**
-   * Records that a leader has appended a batch. This includes transaction markers, and records that a test writes
-   * through the broker's test controls.
+   * Records that a leader has appended a batch. It is also called for transaction markers, and for records that a test
+   * writes directly to the broker without a Kafka client.
    */
   readonly appended: AppendListener = (leader: Partition, bytes, { firstOffset, duplicate }) => {
     const history = this.#history
@@ -110,8 +110,8 @@ export class ProduceWitness {
   }
 
   /**
-   * Adds a producer's batch to the history, and returns its index in `History.sends`. Returns undefined if the batch is
-   * malformed or the history is full.
+   * Records a producer's batch, and returns its index in `History.sends`. Returns undefined if the batch is malformed
+   * or the recorded data has reached its size limit.
    */
   #add(bytes: Buffer, partition: PartitionHistory, link: Link | undefined, acks: number): number | undefined {
     const history = this.#history

@@ -23,11 +23,14 @@ export interface RecorderOptions {
    * topic.
    */
   readonly expect?: Rules['expect'] | undefined
-  /** If true, an input record may lead to only one output record, and to only one reported effect. */
+  /**
+   * If true, an input record may lead to only one output record, and the application may report only one side effect,
+   * such as a database write, for it.
+   */
   readonly exactlyOnce?: boolean | undefined
-  /** The maximum number of records in the history. A record that is sent again counts again. */
+  /** The maximum number of produced records that are tracked. A record that is sent again counts again. */
   readonly maxRecords?: number | undefined
-  /** An application has stalled if it makes no progress for this long after the last failure. */
+  /** The application counts as stalled if it makes no progress for this long after the final injected failure. */
   readonly stallMs?: number | undefined
 }
 
@@ -48,7 +51,7 @@ export interface InUse {
 const DEFAULT_MAX_RECORDS = 2_000_000
 /**
  * The default time without progress after which the application counts as stalled. It exceeds the default session
- * timeout of 45 seconds, for which a group waits for a killed member.
+ * timeout of 45 seconds, because a group waits that long for a killed member.
  */
 const DEFAULT_STALL_MS = 50_000
 const CONSUMER_APIS = ['Fetch', 'ListOffsets', 'OffsetFetch']
@@ -77,7 +80,9 @@ export class Recorder implements Recording {
   readonly #catchUp: CatchUp
   readonly #samples = new OrderedTasks<'sample'>()
   readonly #replicas: ReplicaSamples
-  /** The run's timeline as of the last call of `judge`. The web console shows this timeline. */
+  /**
+   * The timeline of the chaos run, as computed by the most recent call of `judge`. The web console shows this timeline.
+   */
   #judgedTimeline: ChaosTimeline | undefined
   #timer: Timer | undefined
   #isStopped = false
@@ -104,7 +109,7 @@ export class Recorder implements Recording {
     this.#sampleRegularly()
   }
 
-  /** The time since the recording began, or since `startClock`. */
+  /** The milliseconds since `startClock` was called or, if it was not called, since this recorder was created. */
   get nowMs(): number {
     return this.#history.nowMs - this.#history.originMs
   }
@@ -142,7 +147,10 @@ export class Recorder implements Recording {
     return { partitions, groups, transactionalIds: [...history.transactionalIds] }
   }
 
-  /** Notes that a failure begins. Call `end` when the failure is over, with a fuller description if there is one. */
+  /**
+   * Records that an injected failure begins. Call `end` on the result when the failure is over, optionally with a
+   * fuller description of the failure.
+   */
   failure(notice: FailureNotice): { end(text?: string): void } {
     const history = this.#history
     const failure = history.failures.begin(notice, history.nowMs, history.partitions)
@@ -155,7 +163,9 @@ export class Recorder implements Recording {
     }
   }
 
-  /** Notes that all failures are over. The application then has to catch up with the records that exist now. */
+  /**
+   * Records that all injected failures are over. The application then has to catch up with the records that exist now.
+   */
   healed(): void {
     const history = this.#history
     history.healedMs = history.nowMs
@@ -176,14 +186,14 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Records that the application is about to be asked to stop. Inactivity after this moment is not reported as a stall,
-   * or as giving up on a record.
+   * Records that the application is about to be asked to stop. If the application is inactive after this moment, the
+   * report does not blame it for stalling or for giving up on a record.
    */
   stopping(): void {
     this.#history.stoppingMs ??= this.#history.nowMs
   }
 
-  /** Notes that the application was killed, so that it is not blamed for the sends that it had in flight. */
+  /** Records that the application was killed, so that it is not blamed for the batches that it had in flight. */
   applicationKilled(): void {
     this.#history.killsMs.push(this.#history.nowMs)
   }
@@ -201,7 +211,10 @@ export class Recorder implements Recording {
     addEffects(this.#history, effects)
   }
 
-  /** Judges the evidence so far. The recording goes on, so this method can be called again. */
+  /**
+   * Checks the traffic recorded so far for faults such as lost or duplicated records. Recording continues, so this
+   * method can be called again.
+   */
   async judge(): Promise<Judgement> {
     const history = this.#history
     const hasLeaders = () => history.partitions.every((one) => !history.exists(one) || history.leaderOf(one))
@@ -214,8 +227,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Ends the recording and frees the recorded history. If `judge` was called, the web console can still show the run's
-   * timeline.
+   * Stops recording and frees the recorded data. If `judge` was called, the web console can still show the timeline of
+   * the chaos run.
    */
   stop(): void {
     this.#isStopped = true
@@ -234,8 +247,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Updates the history of each partition from its current leader's log. It first creates histories for the topics that
-   * the `expect` option or a reported side effect names.
+   * Updates the recorded data of each partition from its current leader's log. It first starts to track the topics that
+   * are named in the `expect` option, or in a side effect that the application has reported.
    */
   #followLeaders(): void {
     const history = this.#history

@@ -12,7 +12,10 @@ const MAX_SAMPLES = 600
 interface Series {
   readonly replicas: readonly number[]
   samples: PartitionSample[]
-  /** The least time between two samples that differ only in their offsets. It grows with the length of the run. */
+  /**
+   * The minimum time between two samples that differ only in their offsets. This interval grows as the chaos run goes
+   * on.
+   */
   stepMs: number
 }
 

@@ -56,8 +56,8 @@ export class RequestWitness implements Witness {
     const { header, connection } = decoded.incoming
     const hasResponse = response !== null && !(response instanceof CloseConnection)
     const isSent = hasResponse && connection.isOpen !== false
-    // The response to a Produce request is noted even if the history is full, since the request may have been recorded
-    // earlier.
+    // The response to a Produce request is recorded even if the recorded data has reached its size limit, because the
+    // request may have been recorded before that.
     if (header.apiKey === API_KEY.PRODUCE)
       this.produces.answered(decoded.request as never, (isSent ? response : undefined) as never)
     const link = this.#linkOf(decoded)
@@ -103,7 +103,7 @@ export class RequestWitness implements Witness {
 
   /**
    * Returns the connection of a request. Returns undefined if the request does not come from the application under
-   * test, or if the history is full.
+   * test, or if the recorded data has reached its size limit.
    */
   #linkOf({ incoming: { header, connection } }: DecodedRequest): Link | undefined {
     if (this.#history.isFull) return undefined

@@ -43,7 +43,10 @@ export class Sends {
   readonly answeredMs = new Column(Float32Array)
   /** For each batch that was sent, the error code in the response, or NO_ANSWER if the client received no response. */
   readonly answers = new Column(Int16Array)
-  /** The offset that the leader gave the first record of each send, or -1 if the send was not appended. */
+  /**
+   * For each attempt to write a batch, the offset that the leader gave the first record, or -1 if the batch was not
+   * appended.
+   */
   readonly offsets = new Column(Float64Array)
   readonly leaderEpochs = new Column(Int32Array)
   readonly producerEpochs = new Column(Int16Array)

@@ -1,5 +1,5 @@
-// Finds the records for the verdict `gave up`: an attempt to write the record failed, the producer never retried it,
-// and so the record was never stored.
+// This file finds the records that the report of a chaos run lists as `gave up`: an attempt to write the record failed,
+// the producer never retried it, and so the record was never stored.
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { History } from '../evidence/history.ts'
@@ -12,7 +12,7 @@ import { nameOf, type Report } from './report.ts'
 import type { Attempt } from './retries.ts'
 import type { Rules } from './verdict.ts'
 
-/** A record that its producer failed to write in the last attempt. */
+/** A record for which the producer's final write attempt has failed. */
 interface Failed {
   readonly first: Attempt
   readonly last: Attempt
@@ -76,7 +76,7 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
 
 /**
  * Returns the time until which the application was observed. That is when it was stopped, when it exited, or when the
- * history became full. If none of these has happened, it returns the current time.
+ * recorded data reached its size limit. If none of these has happened, returns the current time.
  */
 export const observedUntilMs = ({ stoppingMs, exit, fullMs, nowMs }: History): number =>
   Math.min(stoppingMs ?? nowMs, exit?.atMs ?? nowMs, fullMs ?? nowMs)

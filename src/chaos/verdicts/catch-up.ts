@@ -13,8 +13,8 @@ import type { Rules } from './verdict.ts'
  */
 const RESULTS_MS = 10_000
 /**
- * After each check of the application's progress, the run pauses for this multiple of the check's duration. The pause
- * leaves CPU time for the brokers.
+ * After each check of the application's progress, the chaos run pauses for this multiple of the check's duration. The
+ * pause leaves CPU time for the brokers.
  */
 const REST_FACTOR = 5
 

@@ -58,7 +58,10 @@ export class Fates {
     return this.#fates[send]!
   }
 
-  /** Returns the error code that the producer has received, or NO_ANSWER. A send with acks=0 counts as acknowledged. */
+  /**
+   * Returns the error code that the producer has received for a batch, or NO_ANSWER if it received no response. A batch
+   * sent with acks=0 counts as acknowledged.
+   */
   answerTo(send: number): number {
     return this.#answers[send]!
   }

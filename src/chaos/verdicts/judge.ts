@@ -11,10 +11,10 @@ import { findSkipped } from './skipped.ts'
 import { findStalled } from './stalled.ts'
 import type { Judgement, Rules, Verdict } from './verdict.ts'
 
-/** The verdict `exited` quotes at most this many characters of the program's output. */
+/** If the application under test has exited by itself, the report quotes at most this many characters of its output. */
 const MAX_ERROR_LINE = 300
 
-/** Runs all checks on the evidence of a run. */
+/** Runs all checks, such as those for lost and duplicated records, on the data that a chaos run has recorded. */
 export function judge(history: History, rules: Rules): Judgement {
   const report = new Report(history)
   const fates = new Fates(history)
@@ -48,7 +48,10 @@ export function judge(history: History, rules: Rules): Judgement {
   return { verdicts: report.verdicts, provedNothing, notes: report.notes, failures, counts: countsOf(history, fates) }
 }
 
-/** Runs only the check for lost records, and returns its verdicts. It can be used before the chaos run has ended. */
+/**
+ * Runs only the check for lost records, and returns the problems that it finds. It can be used before the chaos run has
+ * ended.
+ */
 export function judgeLosses(history: History): Verdict[] {
   const report = new Report(history)
   const fates = new Fates(history)
@@ -56,7 +59,7 @@ export function judgeLosses(history: History): Verdict[] {
   return report.verdicts
 }
 
-/** Adds notes to the report about the parts of the run that could not be recorded or checked. */
+/** Adds notes to the report that say what the chaos run was unable to record or to check. */
 function noteGaps(history: History, fates: Fates, report: Report): void {
   if (history.fullMs !== undefined)
     report.note(

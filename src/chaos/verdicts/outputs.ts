@@ -1,5 +1,6 @@
-// Checks that each input record has led to one result: an output record, or a side effect that the application
-// reported. A record without a result gets the verdict `missing`, and one with several gets the verdict `twice`.
+// This file checks that each input record has led to one result: an output record, or a side effect that the
+// application reported. A record without a result is reported as `missing`, and a record with several results is
+// reported as `twice`.
 import type { Client } from '../evidence/clients.ts'
 import { Column, type SortedNumbers } from '../evidence/column.ts'
 import { hashOfPosition } from '../evidence/effects.ts'
@@ -46,8 +47,8 @@ export class Outputs {
     const onMissing: OnMissing = (partition, record, offset, send, output) => {
       const { client, groupId } = this.#consumerOf(partition)
       const sentMs = sends.sentMs.get(send)
-      // The loss is dated to the first kill of the application after the record was sent. If a record's offset is
-      // committed before the record is processed, the record is lost when the application is killed in between.
+      // The report gives the first kill of the application after the record was sent as the time of the loss. An
+      // application that commits an offset before it processes the record loses that record if it is killed in between.
       const atMs = killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs
       const outcome =
         output === undefined ? 'that were never reported as processed' : `whose keys never reached ${output}`
@@ -135,8 +136,8 @@ export class Outputs {
   }
 
   /**
-   * Returns the range of records that were written before the failures ended, and that some group has not committed
-   * yet. These records would be delivered again, so their outputs do not count as missing.
+   * Returns the range of records that were written before the injected failures ended, and that some group has not
+   * committed yet. These records would be delivered again, so their outputs do not count as missing.
    */
   #unfinishedIn(partition: PartitionHistory): Range {
     const history = this.#history
@@ -158,7 +159,7 @@ export class Outputs {
   /**
    * Returns whether a topic has no consumers left: the cluster has recovered, and yet no client has fetched from the
    * topic for `stallMs`. Returns false if a group stopped reading after the injected failures began, because that group
-   * gets the verdict `stalled` instead.
+   * is reported as `stalled` instead.
    */
   #isUnread(topic: string): boolean {
     const { failures, healedMs, hasShareConsumers } = this.#history
@@ -243,8 +244,8 @@ export class Outputs {
   }
 
   /**
-   * Returns whether all partitions of a topic exist and have a leader, so that they can be checked. With `isComplete`,
-   * the history must also have all of the topic's records.
+   * Returns whether all partitions of a topic exist and have a leader, so that they can be checked. If `isComplete` is
+   * true, the chaos run must also have recorded all of the topic's records.
    */
   #isKnown(topic: string, isComplete = false): boolean {
     const known = this.#partitionsOf(topic).filter((partition) => !isComplete || partition.isComplete)
@@ -264,8 +265,8 @@ export class Outputs {
   }
 
   /**
-   * Returns the client and the group that consume a partition. Either is left out if it is ambiguous, as the group is
-   * when several groups read the partition.
+   * Returns the client and the group that consume a partition. The client or the group is left out if it is ambiguous.
+   * For example, no group is returned if several groups read the partition.
    */
   #consumerOf(partition: PartitionHistory): { client?: Client | undefined; groupId?: string | undefined } {
     const groups = [...this.#history.groups.values()].filter(

@@ -1,5 +1,5 @@
-// Finds the records that were acknowledged but lost (the verdict `lost`), or stored more than once (the verdict
-// `doubled`).
+// This file finds the records that were acknowledged but lost (reported as `lost`), and the records that were stored
+// more than once (reported as `doubled`).
 import type { History } from '../evidence/history.ts'
 import { Flag } from '../evidence/sends.ts'
 import { Fate, type Fates } from './fates.ts'
@@ -7,7 +7,7 @@ import { remedyFor } from './remedies.ts'
 import { type Charge, nameOf, type Report } from './report.ts'
 import type { Attempt } from './retries.ts'
 
-/** The evidence from which the verdicts about producers are drawn. */
+/** The input of the checks that look for faults of producers, such as lost or duplicated records. */
 export interface ProducerCase {
   readonly history: History
   readonly fates: Fates
@@ -28,7 +28,7 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
   for (let send = 0; send < sends.length; send++) {
     const { link, partition, acks, isTransactional } = sends.sourceOf(send)
     if (link === undefined || isTransactional || !fates.isAcknowledged(send) || fates.of(send) !== Fate.ABSENT) continue
-    // A send with acks=0 counts as acknowledged at once, but the broker may not have appended it yet.
+    // A batch sent with acks=0 counts as acknowledged at once, but the broker may not have appended it yet.
     if (acks === 0 && sends.offsets.get(send) < 0 && sends.answeredMs.get(send) === Number.POSITIVE_INFINITY) continue
     const charge = lossCharge(history, send)
     for (let record = sends.firstRecord(send); record < sends.recordEnd(send); record++)

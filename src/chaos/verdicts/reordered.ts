@@ -1,5 +1,5 @@
-// Finds the records for the verdict `reordered`. Such a record was stored only when it was retried, and so it follows a
-// record that the same producer had sent later.
+// This file finds the records that the report of a chaos run lists as `reordered`. Such a record was stored only when
+// it was retried, and so it follows a record that the same producer had sent later.
 import { firstIndex } from '../evidence/column.ts'
 import type { History } from '../evidence/history.ts'
 import { Fate } from './fates.ts'

@@ -4,7 +4,10 @@ import type { History } from '../evidence/history.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'
 import type { JudgedRecord, Verdict } from './verdict.ts'
 
-/** The kind, the client, the cause and the remedy that all records of one verdict share. */
+/**
+ * Describes one problem in the report of a chaos run. All records that are listed under the problem share its kind of
+ * fault, its client, its cause and its remedy.
+ */
 export interface Charge {
   readonly kind: Verdict['kind']
   readonly client: Client | undefined
@@ -12,8 +15,8 @@ export interface Charge {
   readonly atMs: number | undefined
   readonly cause: Failure | undefined
   /**
-   * The phrase that describes the records in a verdict's message, such as "that client shop sent with acks=1". It is
-   * printed after the number of records and before their offsets.
+   * The phrase that describes the affected records in the message about a problem, such as "that client shop sent with
+   * acks=1". It is printed after the number of records and before their offsets.
    */
   readonly what: string
   readonly remedy: string
@@ -27,8 +30,8 @@ interface Entry {
 
 const MAX_LISTED_RECORDS = 10_000
 /**
- * The maximum number of records that a report lists across all verdicts. Each verdict lists its first record even when
- * this limit has been reached.
+ * The maximum number of records that a report lists for all problems together. The first record of each problem is
+ * listed even when this limit has been reached.
  */
 const MAX_LISTED_IN_ALL = 100_000
 const MAX_NAMED = 4
@@ -40,8 +43,8 @@ export const nameOf = ({ clientId }: Client): string =>
   clientId === '' ? 'a client without an id' : `client ${clientId}`
 
 /**
- * Collects the faulty records that the checks find. Records with the same client, the same kind of fault and the same
- * injected failure as their cause are merged into one verdict.
+ * Collects the faulty records that the checks of a chaos run find. Records are reported together as one problem (a
+ * `Verdict`) if they have the same client, the same kind of fault and the same injected failure as their cause.
  */
 export class Report {
   readonly #history: History
@@ -54,7 +57,8 @@ export class Report {
   }
 
   /**
-   * Returns the report's entry for the given kind, text, remedy and cause. Creates an empty entry if there is none yet.
+   * Returns the report's entry for the problem that `charge` describes by its kind, text, remedy and cause. Creates an
+   * entry without records if there is none yet.
    */
   charge(charge: Charge): Entry {
     const key = [charge.kind, charge.what, charge.remedy, charge.cause?.atMs].join('\n')

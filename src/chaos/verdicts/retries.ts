@@ -110,7 +110,7 @@ class RetryFinder {
 
   /**
    * Returns whether the broker's acknowledgement of a batch may have been lost in transit, because an injected failure
-   * ended the connection at about the time when it was sent.
+   * ended the connection at about the time when the acknowledgement was sent.
    */
   #isAnswerInTransit(send: number): boolean {
     const { sends, failures } = this.#history
@@ -124,7 +124,10 @@ class RetryFinder {
     )
   }
 
-  /** Finds the retries among one client's equal records: by sequence number, then by timestamp, then by content alone. */
+  /**
+   * Finds the retries among write attempts of one client that have the same topic, key and value. Attempts are matched
+   * first by sequence number, then by timestamp, and finally by content alone.
+   */
   #link(attempts: readonly Attempt[]): void {
     const { sends, records } = this.#history
     const isUnconfirmed = ({ send }: Attempt) => this.#isUnconfirmed(send)
@@ -197,8 +200,8 @@ class RetryFinder {
   }
 
   /**
-   * Returns whether the second attempt can be a retry of the first. It must have come on another connection, or after
-   * the first attempt had failed.
+   * Returns whether the later attempt to write a record can be a retry of the earlier attempt. A retry must have
+   * arrived on another connection, or after the earlier attempt had failed.
    */
   #canFollow({ send: earlier }: Attempt, { send: later }: Attempt): boolean {
     const { sends } = this.#history
@@ -207,8 +210,8 @@ class RetryFinder {
   }
 
   /**
-   * Returns whether the application was killed between an attempt and the previous attempt. The second attempt is then
-   * work that the restarted application has repeated, and not a retry by the producer.
+   * Returns whether the application was killed between this attempt to write a record and the previous attempt. If so,
+   * this attempt is work that the restarted application has repeated, and not a retry by the producer.
    */
   #isKilledBefore({ send, previous }: Attempt): boolean {
     const { sends, killsMs } = this.#history

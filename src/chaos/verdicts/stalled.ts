@@ -1,5 +1,5 @@
-// Finds the consumers for the verdict `stalled`: they make no progress, although the cluster has recovered and records
-// are waiting.
+// This file finds the consumers that the report of a chaos run lists as `stalled`: they make no progress, although the
+// cluster has recovered and records are waiting.
 import type { Client } from '../evidence/clients.ts'
 import type { GroupHistory } from '../evidence/group-history.ts'
 import type { History } from '../evidence/history.ts'
@@ -30,7 +30,10 @@ export interface Backlog extends Range {
 const AFTER_KILL =
   'After a kill, the group also waits for the session timeout and the transaction timeout: lower these.'
 
-/** Returns the backlogs of the groups that were still consuming when the failures began. */
+/**
+ * Returns the ranges of records that groups have yet to commit. Only groups that were still consuming when the injected
+ * failures began are included.
+ */
 export const backlogsOf = (history: History, fates: Fates): Backlog[] =>
   [...history.groups.values()].flatMap((group) =>
     fates.partitions.flatMap((partition) => backlogIn(history, fates, group, partition) ?? []),

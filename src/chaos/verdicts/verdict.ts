@@ -1,21 +1,24 @@
-/** A record that a verdict is about. */
+/** A record that is affected by a problem that a chaos run has found. */
 export interface JudgedRecord {
   readonly topic: string
   readonly partition: number
   /**
-   * The offset that the record has, or that a lost record had. It is null for a record that was never stored. In the
-   * verdicts `doubled` and `twice`, this is the offset of an extra copy. In the verdict `missing`, it is the offset of
-   * the input record.
+   * The offset that the record has, or that a lost record had. It is null for a record that was never stored. For the
+   * problem kinds `doubled` and `twice`, this is the offset of an extra copy. For the kind `missing`, it is the offset
+   * of the input record.
    */
   readonly offset: number | null
   /** The first 64 bytes of the key as text, or null if the record has no key. */
   readonly key: string | null
 }
 
-/** A fault of the application that the evidence proves. */
+/**
+ * A fault of the application under test, such as lost records, that is proved by the traffic recorded during a chaos
+ * run.
+ */
 export interface Verdict {
   readonly kind: 'lost' | 'doubled' | 'reordered' | 'skipped' | 'gave up' | 'stalled' | 'exited' | 'missing' | 'twice'
-  /** Says which client and which records the verdict is about. */
+  /** Describes the fault, and says which client and which records it concerns. */
   readonly text: string
   /** Says how to fix the fault. The text names settings as the client's library names them. */
   readonly remedy: string
@@ -23,20 +26,21 @@ export interface Verdict {
   /** The client's library, such as `Java`, `librdkafka` or `kafkajs`, or null if it is unknown. */
   readonly library: string | null
   readonly groupId: string | null
-  /** The time at which the first of these records was affected, in milliseconds since the run began. */
+  /** The time at which the fault first affected a record, in milliseconds since the chaos run began. */
   readonly atMs: number | null
   /** The injected failure that caused the fault, or null if no failure was injected around the time of the fault. */
   readonly cause: { readonly kind: string; readonly text: string; readonly atMs: number } | null
-  /** The number of records. `records` lists at most 10,000 of them. */
+  /** The number of records that the fault affects. `records` lists at most 10,000 of them. */
   readonly count: number
   readonly records: readonly JudgedRecord[]
 }
 
-/** The outcome of a run, as plain data. */
+/** The results of the checks of a chaos run, as plain data. */
 export interface Judgement {
   readonly verdicts: readonly Verdict[]
   /**
-   * True if the application had no traffic during any injected failure. An empty list of verdicts then proves nothing.
+   * True if the application had no traffic during any injected failure. If no problem was found, that result then
+   * proves nothing.
    */
   readonly provedNothing: boolean
   /**
@@ -52,7 +56,8 @@ export interface Judgement {
     readonly metTraffic: boolean
   }[]
   /**
-   * The record counts of the run. `sent` includes every retry, and `stored` counts the application's committed records.
+   * The record counts of the chaos run. `sent` includes every retry, and `stored` counts the application's committed
+   * records.
    */
   readonly counts: {
     readonly sent: number

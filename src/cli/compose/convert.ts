@@ -1,4 +1,4 @@
-// Converts the parsed content of a compose file, so that its Kafka services run Odradek.
+// This file converts the parsed content of a Docker Compose file, so that its Kafka services run Odradek.
 import { groupBy } from '../../base/group-by.ts'
 import { formQuorum, hasSecurity } from './quorum.ts'
 import { leaveRedpanda, REDPANDA_REMARK } from './redpanda.ts'

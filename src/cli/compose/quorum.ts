@@ -1,4 +1,4 @@
-// Turns brokers that shared a ZooKeeper into one KRaft cluster, in which each broker is also a controller.
+// This file turns brokers that shared a ZooKeeper into one KRaft cluster, in which each broker is also a controller.
 import { securityProtocolOf } from '../../net/listener.ts'
 import type { Service } from './service.ts'
 

@@ -1,4 +1,5 @@
-// Converts a single Redpanda broker: its command-line flags become the equivalent environment variables.
+// This file converts the Compose service of a standalone Redpanda broker to Odradek. Redpanda's command-line flags
+// become the equivalent environment variables.
 import type { Service } from './service.ts'
 import { allText } from './values.ts'
 

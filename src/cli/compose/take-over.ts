@@ -38,7 +38,8 @@ export function reasonToKeep(service: Service, part: Part, brokers: readonly Ser
     )
     return isRestricted ? 'it has a login or is read-only, which you must set up yourself for --console' : undefined
   }
-  // Brokers that require a login or have ACLs refuse to start with a schema registry that has no login.
+  // Odradek refuses to start its built-in schema registry without authentication if the broker requires a login or has
+  // ACLs.
   if (!brokers.every(isOpen))
     return 'the brokers require a login or have ACLs, so --schema-registry needs TLS and a login, which you must set up yourself'
   const isSecured = [...service.variables].some(([name, value]) => /AUTHENTICATION/.test(name) || /^https:/.test(value))
@@ -110,7 +111,7 @@ const targetOf = (entry: Value): string =>
 const withTarget = (entry: Value, port: string): Value =>
   isMapping(entry) ? { ...entry, target: port } : textOf(entry).replace(TARGET, () => port)
 
-/** Makes a broker reachable under the names of a service, in each network of that service. */
+/** Makes a broker reachable under the host names of `service`, in each Docker network to which that service belongs. */
 function addHostNames(broker: Mapping, service: Service): void {
   if (broker.network_mode !== undefined) return
   const namesOf = ({ networks }: Mapping) => (namesIn(networks).length > 0 ? namesIn(networks) : ['default'])

@@ -1,5 +1,5 @@
-// Edits the nodes of a YAML document so that it represents a given value. Nodes that remain in the document keep their
-// comments and anchors.
+// This file edits the nodes of a YAML document so that the document represents a given value. Nodes that remain in the
+// document keep their comments and anchors.
 import {
   type Alias,
   type Document,
@@ -32,7 +32,7 @@ export class Editor {
   readonly changed = new Set<Node>()
   readonly #document: Document
   readonly #errorAt: (node: Node, problem: string) => Error
-  /** The nodes with YAML anchors that the walk through the document has passed so far, by anchor name. */
+  /** The nodes with YAML anchors that the editor has visited so far in the document, by anchor name. */
   readonly #anchors = new Map<string, Node>()
   #visited = 0
   #changes = 0
@@ -100,8 +100,8 @@ export class Editor {
 
   /**
    * Returns the node to put in the place of a YAML alias, so that the document has the wanted content there. If the
-   * alias refers to a map that needs other entries, the result is a new map. It inherits from the alias through a merge
-   * key (`<<`), and adds those entries.
+   * alias refers to a map and the wanted map has additional or changed entries, the result is a new map. The new map
+   * inherits from the alias through a merge key (`<<`), and lists those entries itself.
    */
   #updateAlias(alias: Alias, wanted: Value): Node | null {
     const current = this.#current(alias)
@@ -153,7 +153,7 @@ export class Editor {
 }
 
 /**
- * Returns the entries inherited through a merge key (`<<`). Its value is a map or a list of maps, in which earlier maps
- * take precedence.
+ * Returns the entries inherited through a merge key (`<<`). The value of a merge key is a map or a list of maps. In a
+ * list, earlier maps take precedence.
  */
 const inheritedFrom = (merged: Value): Mapping => Object.assign({}, ...[merged].flat().filter(isMapping).reverse())

@@ -1,4 +1,5 @@
-// Reads a YAML file as plain values, and writes changed values back with as few changes to its text as possible.
+// This file reads a YAML file as plain values, and writes changed values back with as few changes to the YAML text as
+// possible.
 import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml'
 import { CommandError } from '../command-error.ts'
 import { isEqual, type Value } from './values.ts'
@@ -50,8 +51,9 @@ export class YamlFile {
     this.#document.contents = root
     const text = this.#document.toString({ ...style, lineWidth: 0, nullStr: '' })
     const restored = withOriginalParts(text, root, this.#text, editor.changed)
-    // `restored` is the printed YAML with the original text of the unchanged entries put back. That text can mean
-    // something else at another indentation, so it is used only if it still parses to the wanted content.
+    // `restored` is the newly printed YAML in which each unchanged entry has its original text again. An entry's
+    // original text can mean something else at another indentation, so `restored` is used only if it still parses to
+    // the wanted content.
     return isDocumentOf(restored, content) ? restored : text
   }
 

@@ -12,8 +12,8 @@ import { warn } from '../progress.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 import type { PlannedTopic } from './plan.ts'
 
-// The next three constants limit the size and the number of concurrent Fetch requests, so that the memory use of a dump
-// does not grow with the cluster.
+// The next three constants limit the size and the number of concurrent Fetch requests, so that the memory use of
+// `odradek dump` does not grow with the size of the cluster that it copies.
 const FETCH_BYTES = 2 * 1024 * 1024
 const PARTITIONS_PER_FETCH = 64
 const LEADERS_AT_ONCE = 4
@@ -32,8 +32,8 @@ export interface CopyOptions {
 }
 
 /**
- * Copies the remaining records of all partitions from their current leaders. It fails if a leader moves, and can then be
- * called again to continue.
+ * Copies the remaining records of all partitions from their current leaders. If a leader moves, this function fails,
+ * and can then be called again to continue.
  */
 export async function copyRecords(client: Client, options: CopyOptions): Promise<void> {
   const unfinished = options.copies.filter(({ isDone }) => !isDone)
@@ -48,8 +48,8 @@ export async function copyRecords(client: Client, options: CopyOptions): Promise
   const work = async () => {
     for (let next = byLeader.pop(); next !== undefined; next = byLeader.pop()) await fetcher.copyFrom(...next)
   }
-  // All workers must have ended before a failure is reported. Otherwise the next attempt would write to partitions that
-  // a worker is still writing to.
+  // Several workers copy from different leaders concurrently. All of them must have ended before a failure is reported.
+  // Otherwise the caller's retry would write to partitions that a worker is still writing to.
   const workers = Array.from({ length: LEADERS_AT_ONCE }, () => work().catch((error) => fetcher.fail(error)))
   await Promise.all(workers)
   if (fetcher.failure !== undefined) throw fetcher.failure
@@ -57,7 +57,7 @@ export async function copyRecords(client: Client, options: CopyOptions): Promise
 
 /**
  * The part of a Fetch response that concerns one partition, together with the object that writes that partition's
- * records to the dump.
+ * records to the output directory.
  */
 type Answer = CommittedBatches & { readonly copy: PartitionCopy }
 
@@ -91,7 +91,10 @@ class Fetcher {
     this.failure ??= error
   }
 
-  /** Copies the given partitions from the broker that leads them, until all are done or any worker has failed. */
+  /**
+   * Copies the given partitions from the broker that leads them, until all are done or the copying from any broker has
+   * failed.
+   */
   async copyFrom(leaderId: number, copies: PartitionCopy[]): Promise<void> {
     if (leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(copies[0]!))
     const leader = await this.#client.broker(leaderId)
@@ -124,8 +127,8 @@ class Fetcher {
   }
 
   /**
-   * Stores the error of a failed file write, which ends the dump. It replaces any earlier error, because the earlier
-   * error might be retriable, and the dump must not be retried after a failed write.
+   * Stores the error of a failed file write, which makes `odradek dump` fail. It replaces any earlier error, because
+   * the earlier error might be retriable, and the copying must not be retried after a failed write.
    */
   #failForGood(error: Error): void {
     this.failure = error
@@ -175,7 +178,9 @@ class Fetcher {
     return true
   }
 
-  /** Waits after a Fetch, for as long as the dump's rate limit or the source broker's throttle time requires. */
+  /**
+   * Waits after a Fetch, for as long as the limit on the transfer rate or the source broker's throttle time requires.
+   */
   async #pause(partitions: readonly CommittedBatches[], sentMs: number, throttleTimeMs: number): Promise<void> {
     const bytes = partitions.reduce((sum, partition) => sum + partition.bytes, 0)
     this.#nextFetchMs = Math.max(this.#nextFetchMs, sentMs) + (1000 * bytes) / this.#options.bytesPerSecond

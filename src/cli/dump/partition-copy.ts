@@ -53,9 +53,9 @@ export class PartitionCopy {
   }
 
   /**
-   * Returns the batch without the records that lie outside the offset range to be copied. Those records must stay out
-   * of the dump, since they may have been deleted on purpose. A message set from before Kafka 0.11 is converted to a
-   * batch of the current format.
+   * Returns the batch without the records that lie outside the offset range to be copied. Those records must not be
+   * copied, since they may have been deleted on purpose. A message set from before Kafka 0.11 is converted to a batch
+   * of the current format.
    */
   #withinRange(batch: BatchView): BatchView | undefined {
     const from = this.#written ?? this.#start
@@ -68,9 +68,9 @@ export class PartitionCopy {
   }
 
   /**
-   * Finishes the copy, and returns its offset range and its segments. If the range ends in aborted or compacted
-   * records, an empty batch is written at the last offset. A log loaded from the dump then has the same end offset as
-   * the source. Compaction in Apache Kafka uses the same technique.
+   * Finishes the copy, and returns its offset range and its segments. If the range ends in records that were aborted or
+   * removed by compaction, an empty batch is written at the last offset of the range. A log that is restored from the
+   * copy then has the same end offset as the source. Compaction in Apache Kafka uses the same technique.
    */
   finish(): DumpedPartition {
     if ((this.#written ?? this.#start) < this.end)

@@ -1,5 +1,6 @@
-// Decides which topics, offset ranges and groups go into a dump. It sends only requests that change nothing in the
-// cluster. It avoids FindCoordinator, which creates `__consumer_offsets` if that topic is missing.
+// This file decides which topics, offset ranges and groups `odradek dump` copies from a cluster. It sends only requests
+// that change nothing in the cluster. It avoids FindCoordinator, which creates `__consumer_offsets` if that topic is
+// missing.
 import { groupBy } from '../../base/group-by.ts'
 import { type Client, check, type TopicMetadata } from '../../client/client.ts'
 import { CONFIG_SOURCE, type Config, topicConfigs } from '../../client/configs.ts'
@@ -17,12 +18,12 @@ import { CommandError } from '../command-error.ts'
 import { startPositions } from '../consume-range.ts'
 
 /**
- * The topic configs that a dump includes even if the topic only inherits them from the brokers. They decide which
+ * The topic configs that `odradek dump` copies even if the topic only inherits them from the brokers. They decide which
  * records a topic accepts and keeps.
  */
 const INHERITED = ['cleanup.policy', 'max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms']
 
-/** The user's choice of what to include in the dump. An empty list means that no names were given. */
+/** The user's choice of what `odradek dump` copies. An empty list means that the user gave no names of that kind. */
 export interface Selection {
   readonly topics: readonly string[]
   readonly groups: readonly string[]
@@ -39,13 +40,14 @@ export interface PlannedTopic extends Pick<TopicMetadata, 'name' | 'topicId'> {
 export interface Plan {
   readonly topics: readonly PlannedTopic[]
   readonly groups: readonly DumpedGroup[]
-  /** Warnings for the user about data that will be missing from the dump. */
+  /** Warnings for the user about data that `odradek dump` will not copy. */
   readonly notes: readonly string[]
 }
 
 export async function planDump(client: Client, selection: Selection): Promise<Plan> {
   const { sinceMs, untilMs } = selection
-  // The groups are read before the end offsets, so that no group is ahead of the records in the dump.
+  // The groups' committed offsets are read before the partitions' end offsets, so that no committed offset lies beyond
+  // the copied records.
   const allGroups = await readGroups(client, selection.groups)
   const topics = await chooseTopics(client, selection, allGroups)
   const names = topics.map(({ name }) => name)
@@ -159,7 +161,7 @@ function ownConfigs(configs: readonly Config[]): Record<string, string> {
   return Object.fromEntries(configs.filter(isSet).flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
 }
 
-/** Returns a warning for each group that has a committed offset outside the range of offsets in the dump. */
+/** Returns a warning for each group that has a committed offset outside the range of offsets that is copied. */
 function positionsOutside(groups: readonly DumpedGroup[], ranges: readonly Position[]): string[] {
   const byKey = new Map(ranges.map((range) => [partitionKey(range), range]))
   return groups.flatMap(({ groupId, offsets }) => {

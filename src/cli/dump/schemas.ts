@@ -1,4 +1,4 @@
-// Copies schemas from any registry that has Confluent's REST API.
+// This file copies schemas from any schema registry that has Confluent's REST API.
 import { ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
@@ -10,9 +10,9 @@ import { type RegistryClient, subjectPath } from '../../registry/records/registr
 import { warn } from '../progress.ts'
 
 /**
- * If records refer to more schemas than this, the dump copies the whole registry, which is cheaper than requesting each
- * schema. Binary keys that begin with a zero byte look like schema ids, so records can seem to refer to millions of
- * schemas.
+ * If records refer to more schemas than this, `odradek dump` copies the whole registry, which is cheaper than
+ * requesting each schema. Binary keys that begin with a zero byte look like schema ids, so records can seem to refer to
+ * millions of schemas.
  */
 const MAX_NAMED = 1000
 const REQUESTS_AT_ONCE = 8
@@ -24,8 +24,8 @@ const MAX_SHOWN = 5
  */
 export class NamedSchemas {
   /**
-   * The ids and GUIDs of the schemas that the records refer to. It becomes undefined if the needed schemas cannot be
-   * determined, and the dump then copies all schemas.
+   * The ids and GUIDs of the schemas that the records refer to. The field becomes undefined if the needed schemas
+   * cannot be determined, and `odradek dump` then copies all schemas.
    */
   names: Set<number | string> | undefined = new Set()
 
@@ -37,8 +37,8 @@ export class NamedSchemas {
         if (record.value !== null) this.#add(() => unframe(record.value!, record.headers, 'value')?.name)
       }
     } catch (error) {
-      // A batch that cannot be decoded stays in the dump, since it may be what the user is investigating. Its schemas
-      // are unknown, so the dump copies all schemas.
+      // A batch that cannot be decoded is still copied, since it may be what the user is investigating. Its schemas are
+      // unknown, so all schemas are copied.
       if (!(error instanceof ProtocolError)) throw error
       this.names = undefined
     }

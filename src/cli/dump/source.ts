@@ -11,7 +11,7 @@ import { withClient } from '../with-client.ts'
 
 const CLIENT_ID = 'odradek-dump'
 const RETRY_MS = 200
-/** The temporary errors that occur while a leader or a coordinator moves. The dump retries after them. */
+/** The temporary errors that occur while a leader or a coordinator moves. `odradek dump` retries after them. */
 const PASSING: ReadonlySet<number | undefined> = new Set([
   ...LEADER_CHANGED,
   ...COORDINATOR_PENDING,
@@ -22,8 +22,8 @@ const PASSING: ReadonlySet<number | undefined> = new Set([
 ])
 
 /**
- * The cluster from which a dump is taken. The dump continues if a broker fails, even if that broker is the bootstrap
- * server.
+ * The cluster from which `odradek dump` copies data. The copying continues if a broker fails, even if that broker is
+ * the bootstrap server.
  */
 export class Source {
   readonly #bootstrap: Bootstrap
@@ -33,21 +33,22 @@ export class Source {
    */
   readonly #brokers = new Set<string>()
   /**
-   * The client's timeout, which also limits how long the dump retries without progress. It is undefined until the
-   * cluster has answered for the first time.
+   * The client's timeout, which also limits how long `odradek dump` retries without making progress. It is undefined
+   * until the cluster has answered for the first time.
    */
   #timeoutMs: number | undefined
   /**
-   * The time of the first failure since the dump last made progress. It is undefined if nothing has failed since then.
+   * The time of the first failure since the copying last made progress. It is undefined if nothing has failed since
+   * then.
    */
   #failingSinceMs: number | undefined
 
   constructor(bootstrap: Bootstrap) {
-    // Reusing the buffers of Fetch responses saves the time to allocate and collect them.
+    // A pool lets Fetch responses reuse buffers, which saves the time for allocating and garbage-collecting them.
     this.#bootstrap = { ...bootstrap, slabs: new SlabPool() }
   }
 
-  /** Records that the dump has made progress. This resets the timeout for retrying after failures. */
+  /** Records that the copying has made progress. This resets the timeout for retrying after failures. */
   progressed(): void {
     this.#failingSinceMs = undefined
   }

@@ -15,15 +15,15 @@ const PROGRESS_MS = 200
 export interface DumpOptions {
   readonly selection: Selection
   readonly bytesPerSecond: number
-  /** If true, the dump ends only when its files are synced to the disk. */
+  /** If true, `odradek dump` finishes only after the files that it has written are synced to the disk. */
   readonly sync: boolean
-  /** The registry from which schemas are taken. Without it, the dump has no schemas. */
+  /** The schema registry from which schemas are copied. If it is undefined, no schemas are copied. */
   readonly registry: RegistryClient | undefined
 }
 
 /**
- * Writes a dump into a directory, and returns a summary line with the numbers of records, groups and schemas. If the
- * dump fails, the files written so far are removed.
+ * Copies a cluster's data into a directory (a "dump"), and returns a summary line with the numbers of records, groups
+ * and schemas. If the copying fails, the files written so far are removed.
  */
 export async function takeDump(bootstrap: Bootstrap, dir: string, options: DumpOptions): Promise<string> {
   const writer = new DumpWriter(dir)

@@ -11,8 +11,8 @@ export interface Syntax {
   /** Maps each alternative spelling of an option (a short form, or its name in older releases) to the option's name. */
   readonly aliases?: Readonly<Record<string, string>>
   /**
-   * The options of Apache Kafka's tool that this imitation rejects. Each maps to a sentence that tells the user what to
-   * do instead.
+   * The options that Apache Kafka's tool accepts but Odradek's version of the tool rejects. Each maps to a sentence
+   * that tells the user what to do instead.
    */
   readonly refused?: Readonly<Record<string, string>>
 }

@@ -45,7 +45,10 @@ interface ConnectOptions {
   readonly patienceMs?: number | undefined
 }
 
-/** Runs `use` with a client of the cluster that the command line names. It waits for a broker that is still starting. */
+/**
+ * Connects to the cluster that the command line names, and runs `use` with the client. If the broker is still starting,
+ * this function waits for it.
+ */
 export async function connected<T>(
   line: CommandLine,
   use: (client: Client) => Promise<T>,

@@ -1,5 +1,5 @@
-// Imitates the Java behaviour that shows in the output of Apache Kafka's tools, such as exception names and the
-// iteration order of a HashMap.
+// This file imitates the Java behaviour that is visible in the output of Apache Kafka's tools, such as exception names
+// and the iteration order of a HashMap.
 import { ErrorCode, errorMessage, errorName } from '../../../protocol/errors.ts'
 import { JavaPattern } from '../../base/java-pattern.ts'
 import { ClientError } from '../../client/client-error.ts'

@@ -21,8 +21,8 @@ export function lineReader(properties: Properties): (line: Buffer) => NewRecord 
   let lineNumber = 0
 
   /**
-   * Splits the bytes at the first separator. If there is no separator it throws, or returns `[null, bytes]` if the
-   * reader is set to ignore errors.
+   * Splits the bytes at the first separator. If there is no separator, this function throws, unless the property
+   * `ignore.error` is set. In that case it returns `[null, bytes]`.
    */
   function cut(bytes: Buffer, separator: string, problem: () => string): [Buffer | null, Buffer] {
     const at = bytes.indexOf(separator)

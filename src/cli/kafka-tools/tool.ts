@@ -7,8 +7,8 @@ const KAFKA_VERSION = '4.4.0'
 export interface Tool extends Syntax {
   readonly about: string
   /**
-   * The help text of each subcommand, keyed by its usage. Only tools with subcommands, such as `kafka-storage`, have
-   * it.
+   * The help text of each subcommand, keyed by the subcommand's syntax. Only tools with subcommands, such as
+   * `kafka-storage`, have this field.
    */
   readonly commands?: Readonly<Record<string, string>>
   /** Runs the tool. Resolves to true on success, or to false if it has failed and has already printed the reason. */
