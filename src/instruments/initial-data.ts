@@ -12,8 +12,9 @@ import { Waits } from './waits.ts'
  */
 export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'dump'> {
   /**
-   * The broker's data directory. A marker file there records that the files from `odradek dump` have been imported, so
-   * that a restart does not import them again. It is undefined during `reset()`, which always imports them.
+   * The broker's data directory. A marker file there records that a dump (the output of `odradek dump`) has been
+   * imported, so that a restart does not import the dump again. `reset()` leaves this field undefined, and so always
+   * imports the dump.
    */
   readonly dataDir?: string | undefined
 }

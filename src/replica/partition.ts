@@ -376,7 +376,10 @@ export class Partition {
     return true
   }
 
-  /** Calls `waiter` when everything that is in the log now is written. */
+  /**
+   * Calls `waiter` once all records that have been appended so far are written to the segment file, and also synced if
+   * the topic's flush settings require that.
+   */
   whenWritten(waiter: WriteWaiter): void {
     this.#writeWaiters.push(waiter)
   }

@@ -208,7 +208,7 @@ t.test(
   },
 )
 
-t.test('a node that does not lead can stop at once', async (t) => {
+t.test('a node with no leadership to hand over shuts down without waiting', async (t) => {
   const { sim, node } = isolatedVoter()
   node.shutdown()
   t.ok(node.raft.isShutDown, 'unattached')

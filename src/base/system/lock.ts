@@ -141,7 +141,8 @@ function writeInPlace(file: string, fd: number, text: string): boolean {
     fs.writeSync(fd, text, 0)
     fs.ftruncateSync(fd, Buffer.byteLength(text))
   } catch (error) {
-    // On a full disk the lock file cannot name this process, but the kernel lock alone is sufficient.
+    // On a full disk, the id of this process cannot be written to the lock file. That is harmless, because the kernel's
+    // lock on the file keeps other processes out.
     if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error
     fs.ftruncateSync(fd, 0)
   }

@@ -85,8 +85,8 @@ class WatchedBroker {
   #pause: Timer | undefined
   #retryMs = FIRST_RETRY_MS
   /**
-   * Whether this address has ever accepted a connection. Until then a refusal proves nothing: a firewall may block the
-   * address, or it may lead to another machine.
+   * Whether the broker's address has ever accepted a connection. Until it has, a refused connection does not prove that
+   * the broker has died: a firewall may block the address, or the address may belong to another machine.
    */
   #wasReached = false
   /** The monotonic time at which the broker first refused a connection since it was last connected. */

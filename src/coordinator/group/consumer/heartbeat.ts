@@ -128,8 +128,9 @@ function openGroup(shard: GroupShard, { groupId, memberEpoch }: HeartbeatCommand
 }
 
 /**
- * Starts the session timers for the members of a classic group that was converted to a consumer group. Their waiting
- * JoinGroup and SyncGroup requests fail when the tombstone of the classic group is replayed.
+ * Starts the session timers for the members of a classic group that was converted to a consumer group. This function
+ * need not answer their waiting JoinGroup and SyncGroup requests: those fail later, when the coordinator applies the
+ * record that deletes the classic group.
  */
 function adoptClassicMembers(shard: GroupShard, { group }: GroupChange): void {
   for (const member of group.members.values()) renewSession(shard, group.groupId, member)
