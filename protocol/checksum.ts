@@ -7,8 +7,8 @@ import { Crc32cFolder } from './crc32c-folder.ts'
 /** Below this size plain JavaScript is faster than a call into native code. */
 const NATIVE_FROM_BYTES = 400
 /**
- * An input of at least this size is first reduced to a short buffer that has the same CRC-32C. For large inputs, that
- * is faster than computing the checksum directly.
+ * If the input of `crc32c` has at least this size, `Crc32cFolder` first computes a short buffer that yields the same
+ * CRC-32C. Computing and checksumming the short buffer is faster than checksumming a large input directly.
  */
 const SHORTEN_FROM_BYTES = 32 * 1024
 /**
@@ -51,8 +51,8 @@ function nativeChecksums({ length }: Buffer): NativeChecksums | null {
 let folder: Crc32cFolder | null | undefined
 
 /**
- * Returns the shared `Crc32cFolder`, which shortens the input of a CRC-32C, and creates it at the first call. Returns
- * null if this process cannot run its WebAssembly code.
+ * Returns the shared `Crc32cFolder`, which shortens the input of a CRC-32C. The first call creates the folder. Returns
+ * null if this process cannot run the folder's WebAssembly code.
  */
 function crc32cFolder(): Crc32cFolder | null {
   if (folder === undefined) {
@@ -78,7 +78,10 @@ export function crc32c(buffer: Buffer, start = 0, end = buffer.length, sofar = 0
   return (checksums === null ? plainCrc32c.buf(bytes, sofar) : checksums.crc32c(bytes, sofar)) >>> 0
 }
 
-/** Returns the CRC-32C of the concatenated buffers. To continue a checksum over earlier bytes, pass it as `sofar`. */
+/**
+ * Returns the CRC-32C of the concatenated buffers. If other bytes precede the buffers, pass the checksum of those bytes
+ * as `sofar`.
+ */
 export function crc32cOf(buffers: readonly Buffer[], sofar = 0): number {
   let crc = sofar
   for (const buffer of buffers) crc = crc32c(buffer, 0, buffer.length, crc)

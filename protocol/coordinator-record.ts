@@ -5,11 +5,12 @@ import { Writer } from './wire/writer.ts'
 
 /**
  * Defines one type of record in the internal topic of a group, transaction or share coordinator. The record's key
- * begins with the record type, and its value begins with a version, each as an int16. A null value is a tombstone.
+ * begins with the record type as an int16. The record's value begins with a version as an int16. A record with a null
+ * value is a tombstone.
  */
 
 interface CoordinatorRecordType {
-  /** The definition of the record's key. Its property `key` is the number of the record type. */
+  /** The schema of the record's key. `key.key` holds the number that identifies the record type. */
   readonly key: AnyMessage
   readonly value: AnyMessage
 }

@@ -2,8 +2,8 @@ import { compileWasm, instantiateWasm } from './compression/webassembly.ts'
 import { CRC32C_FOLDING } from './crc32c-folding.ts'
 
 /**
- * The degree of the polynomial x^5275 + x^4508 + x^2751 + 1, which is used to shorten the input of a CRC-32C. Of all
- * four-term multiples of the CRC-32C polynomial, it has the lowest degree.
+ * The degree of x^5275 + x^4508 + x^2751 + 1, the polynomial with which this file shortens the input of a CRC-32C. No
+ * other four-term multiple of the CRC-32C polynomial has a lower degree.
  */
 const DEGREE = 5275
 /** The input is processed in chunks of this size, which is small enough to stay in the processor's cache. */
@@ -45,10 +45,10 @@ export class Crc32cFolder {
   }
 
   /**
-   * Returns a short buffer that can replace `bytes` as the input of a CRC-32C. `sofar` is the checksum of the data
-   * before `bytes`. It is already merged into the short buffer, so the caller must pass 0xffffffff as the previous
-   * checksum when it checksums that buffer. The next call overwrites the short buffer. `bytes` must be at least 4 bytes
-   * longer than the short buffer.
+   * Returns a buffer of DEGREE bytes that can replace `bytes` as the input of a CRC-32C. `bytes` must have at least
+   * DEGREE + 4 bytes. `sofar` is the checksum of the data before `bytes`. The result already includes the effect of
+   * `sofar`, so the caller must checksum the result with 0xffffffff as the previous checksum. The next call of this
+   * method overwrites the result.
    */
   shorten(bytes: Buffer, sofar: number): Buffer {
     const memory = this.#memory
@@ -62,8 +62,9 @@ export class Crc32cFolder {
       this.#fold(CHUNK_AT, CHUNK_AT + length, HISTORY_AT)
       memory.copyWithin(HISTORY_AT, HISTORY_AT + length, CHUNK_AT + length)
     }
-    // The last DEGREE bytes become the result. They receive the XORs of earlier bytes, but must not be XORed into each
-    // other. So the area from which `#fold` would read them is filled with zeros.
+    // The last DEGREE bytes of the input become the result. Earlier bytes must still be XORed into the result, but no
+    // byte of the result may be XORed into a later one. `#fold` would read such bytes from CHUNK_AT, so that area is
+    // filled with zeros.
     memory.fill(0, CHUNK_AT, CHUNK_AT + DEGREE)
     bytes.copy(memory, RESULT_AT, cleared)
     this.#fold(RESULT_AT, RESULT_AT + DEGREE, HISTORY_AT)

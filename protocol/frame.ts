@@ -12,11 +12,14 @@ import { Writer } from './wire/writer.ts'
 
 export interface RequestFrame {
   readonly api: Api
-  /** The API version that the client has sent. It may be a version that the API does not have. */
+  /** The API version that the client has sent. The version has not been validated, so it may be unsupported. */
   readonly version: number
   readonly correlationId: number
   readonly clientId: string | null
-  /** A reader at the first byte of the request body. It refuses more array elements than REQUEST_LIMITS allows. */
+  /**
+   * A reader that is positioned at the first byte of the request body. The reader throws a DecodeError if the request
+   * has more array elements than REQUEST_LIMITS allows.
+   */
   readonly body: Reader
 }
 

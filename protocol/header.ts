@@ -5,8 +5,9 @@ import { int16, int32, string } from './schema/types.ts'
 /** This file defines the headers of requests and responses (protocol guide, "Headers"; KIP-482). */
 
 /**
- * The header of a request. v0 was only used by ControlledShutdown, and v2 adds tagged fields. The client id keeps its
- * int16 length in v2, so that a broker can parse the header of an ApiVersions request whose version it does not know.
+ * The header of a request. v0 was only used by ControlledShutdown, and v2 adds tagged fields. Although v2 is flexible,
+ * the client id still has an int16 length instead of a varint. A broker can therefore parse the header of an
+ * ApiVersions request even if the broker does not know the request's version.
  */
 export const RequestHeader = message(
   'RequestHeader',

@@ -31,13 +31,13 @@ type Range = readonly [oldest: number, newest: number]
 /** What has changed in a Kafka release since the previous release. */
 interface Changes {
   /**
-   * The client APIs whose versions changed. A number is the new highest version, a range gives the lowest and the
-   * highest version, and null means that the API was removed.
+   * The client APIs whose supported versions changed in this release. A number is the new highest version. A pair is
+   * the new lowest and highest version. Null means that the API was removed.
    */
   readonly apis?: Readonly<Partial<Record<ApiName, number | Range | null>>>
   /**
-   * The features whose levels changed in this release. A number is the new highest level. A pair gives the highest
-   * level and the level of a newly formatted cluster, where the two differ.
+   * The features whose levels changed in this release. A pair gives the new highest level, and then the level that a
+   * newly formatted cluster starts with. A single number is used if those two levels are equal.
    */
   readonly features?: Readonly<Record<string, number | readonly [highest: number, fresh: number]>>
   /** Maps each configuration key whose default changed in this release to the default that it had before. */
@@ -137,8 +137,8 @@ const CHANGES: Readonly<Record<KafkaRelease, Changes>> = {
         'org.apache.kafka.coordinator.group.assignor.RangeAssignor',
       ],
       'group.consumer.migration.policy': 'disabled',
-      // Kafka 3.8 and 3.9 declare a default of 10 ms, but their coordinator of classic groups ignores this setting and
-      // writes at once. The value -1 is used here to imitate that.
+      // Kafka 3.8 and 3.9 declare a default of 10 ms for the setting below, but their coordinator of classic groups
+      // ignores the setting and writes at once. The value -1 makes Odradek imitate those immediate writes.
       'group.coordinator.append.linger.ms': -1,
       'group.coordinator.rebalance.protocols': ['classic'],
       'group.coordinator.threads': 1,
@@ -221,7 +221,10 @@ export function featuresOf(release: KafkaRelease): ReadonlyMap<string, FeatureLe
   )
 }
 
-/** Returns the defaults of the release that differ from those of the newest one, by configuration key. */
+/**
+ * Returns the configuration defaults that differ between `release` and the newest Kafka release. The result maps each
+ * configuration key to its default in `release`.
+ */
 export function formerDefaultsOf(release: KafkaRelease): Readonly<Record<string, unknown>> {
   const later = KAFKA_RELEASES.slice(KAFKA_RELEASES.indexOf(release) + 1)
   return Object.assign({}, ...later.toReversed().map((each) => CHANGES[each].formerDefaults))

@@ -51,11 +51,14 @@ export interface ObservedRequests {
 }
 
 /**
- * The placeholder that is recorded as the API name of a failure if the connection was closed before the client had
- * logged in.
+ * If a connection closes before the client has logged in, the broker records a failure. The `api` field of that failure
+ * holds this placeholder instead of the name of a Kafka API.
  */
 export const LOGIN = 'Login'
-/** The error names for a failed login. Only SASL_AUTHENTICATION_FAILED is an error of the Kafka protocol. */
+/**
+ * The error names that the broker records for a failed login. SASL_AUTHENTICATION_FAILED is an error of the Kafka
+ * protocol. The other two names are Odradek's own.
+ */
 export const LOGIN_ERROR = {
   SASL: 'SASL_AUTHENTICATION_FAILED',
   TLS: 'TLS_HANDSHAKE_FAILED',
@@ -63,8 +66,8 @@ export const LOGIN_ERROR = {
 } as const
 
 /**
- * A series of requests from one client that all failed in the same way. No request of the same kind has succeeded since
- * the series began.
+ * A series of failed requests from one client, all with the same API, error, topic, group and transactional id. A
+ * successful request for the same API, topic and group ends the series, unless the error is a fencing error.
  */
 export interface Refusal {
   readonly api: string
@@ -82,8 +85,8 @@ interface TopicUse {
   readonly topic: string
   readonly lastMs: number
   /**
-   * A suspicious timestamp from a record that the client has recently written. It is set if the timestamp seems to be
-   * in seconds instead of milliseconds.
+   * The timestamp of a record that the client has recently produced to this topic. This field is set only if the
+   * timestamp seems to be in seconds instead of milliseconds.
    */
   readonly inSeconds?: number | undefined
 }
@@ -110,12 +113,13 @@ export interface ClientEvidence {
   readonly reads: readonly TopicUse[]
   readonly refusals: readonly Refusal[]
   /**
-   * The time of the client's most recent Metadata request. Such a request proves that the client had logged in by then.
+   * The time of the client's most recent Metadata request. Only a client that has logged in can send a Metadata
+   * request, so this time shows whether the client has recovered from an earlier failed login.
    */
   readonly metadataMs?: number | undefined
   /**
-   * Describes a client that seems to open a new connection for every write. It is set after a recent series of Produce
-   * requests that were each the first on their connection.
+   * This field is set if the client seems to open a new connection for every write. The sign of this is a recent series
+   * of Produce requests in which each request was the first Produce request on its connection.
    */
   readonly singleUse?: { readonly connections: number; readonly withinMs: number; readonly atMs: number } | undefined
   /** Whether the client has sent any request besides the requests that clients use to discover brokers. */
@@ -125,7 +129,10 @@ export interface ClientEvidence {
    * several times in a row, and has sent no requests other than those that discover brokers.
    */
   readonly search?: { readonly listener: string; readonly addresses: readonly string[]; readonly sinceMs: number }
-  /** Topics that did not exist when the client asked for them, with the time of its first request. */
+  /**
+   * The topics that did not exist when the client asked for them. `sinceMs` is the time at which the client first asked
+   * for the missing topic.
+   */
   readonly unknownTopics?: readonly { readonly topic: string; readonly sinceMs: number }[]
 }
 
@@ -161,8 +168,9 @@ export interface PartitionEvidence {
   /** The last stable offset that the partition had ten minutes (`STALL_MS`) ago. */
   readonly earlierEnd?: number | undefined
   /**
-   * Describes records that consumers have skipped. It is set if the first consumer started at the end of the log, and
-   * no consumer has read the records before `offset`.
+   * Describes records that consumers have skipped. This field is set if the first consumer to fetch from the partition
+   * started at the end of the log, and no consumer has read an earlier record since. `offset` is where that first
+   * consumer started.
    */
   readonly skip?: { readonly clientId: string; readonly offset: number; readonly atMs: number } | undefined
   /**
@@ -189,9 +197,10 @@ export interface TruncationEvidence {
   readonly partition: number
   readonly atMs: number
   /**
-   * Says why a producer may have considered the truncated records safely written. `acks=1` means that this broker
-   * acknowledged them to a producer that uses acks=1. `replicated` means that the high watermark had passed them.
-   * `unknown` is used for other records that were written before the broker started.
+   * Says why a producer may have believed that the removed records were safe. `acks=1` means that this broker
+   * acknowledged the records to a producer that uses acks=1. `replicated` means that the records were below the high
+   * watermark. `unknown` means that the records were already in the log when the broker started, and the broker cannot
+   * tell whether it acknowledged them.
    */
   readonly reason: 'acks=1' | 'replicated' | 'unknown'
   readonly leaderEpoch: number
@@ -242,8 +251,9 @@ export interface OffsetTrend {
   readonly topic: string
   readonly partition: number
   /**
-   * The changes of the offset, oldest first. Each is a pair of the sample's number and the new offset. The offset is
-   * null if the broker had no value at that time.
+   * The changes of the offset, oldest first. Each change is a pair: the number of the sample that first showed the
+   * change (see `Trends`), and the new offset. The new offset is null if the broker had no value when it took that
+   * sample.
    */
   readonly changes: readonly (readonly [sample: number, offset: number | null])[]
 }

@@ -30,8 +30,8 @@ const ANY_VALUE = { string: 1 }
 const CUMULATIVE = 2
 
 /**
- * Yields the data points of each metric for whose name `isWanted` returns true. Histograms and summaries are skipped,
- * because no Kafka client sends them. Attributes whose values are not text are skipped too.
+ * Calls `isWanted` with the name of each metric, and yields the metric's data points if the result is true. Histograms
+ * and summaries are skipped, because no Kafka client sends them. Attributes whose values are not text are skipped too.
  *
  * @throws DecodeError if `metricsData` is not valid Protobuf
  */

@@ -2,8 +2,8 @@ import { message } from './schema/message.ts'
 import { boolean, string } from './schema/types.ts'
 
 /**
- * The client's principal in an Envelope request (KIP-590). As in Kafka's DefaultKafkaPrincipalBuilder, it is serialized
- * as an int16 version followed by this message.
+ * The client's principal in an Envelope request (KIP-590). The principal is serialized as an int16 version followed by
+ * the fields below, as in Kafka's DefaultKafkaPrincipalBuilder.
  */
 
 export const DefaultPrincipalData = message(

@@ -8,18 +8,18 @@ export const REQUEST_LIMITS = {
   /** The maximum total number of array elements and tagged fields in a request. */
   elements: 1_000_000,
   /**
-   * The most array elements that the broker handles without yielding to other work. If the broker splits a large
-   * request into smaller requests, the limit applies to each of them.
+   * The most array elements that the broker handles without yielding to other work. A request may have more elements
+   * only if the broker can divide it into parts, for example by topic or by group. The limit then applies to each part.
    */
   pieceElements: 100_000,
   /**
-   * The limit on a request's number of array elements multiplied by the length of its longest string. It bounds the
-   * memory that is needed when a topic's name is copied once for each partition.
+   * The limit on the product of two numbers: the count of array elements in a request, and the length of the request's
+   * longest string. The limit bounds the memory that is needed when a topic's name is copied once for each partition.
    */
   elementTextBytes: 1024 * MIB,
   /**
-   * The broker builds a response incrementally if its request has many array elements. This is the maximum size of such
-   * a response.
+   * The maximum size of the response to a request with many array elements. The limit applies only if the broker
+   * divides the request into parts and builds the response part by part.
    */
   responseBytes: 128 * MIB,
   /** The maximum total size of the batches of one Produce request after decompression. */
@@ -28,7 +28,10 @@ export const REQUEST_LIMITS = {
    * The maximum size of one key in a compressed batch. It is limited because compaction holds each key in memory whole.
    */
   compressedKeyBytes: 16 * MIB,
-  /** The most invalid records that a Produce response lists, besides the first invalid record of each batch. */
+  /**
+   * Once a Produce response lists this many invalid records, it lists only the first invalid record of each further
+   * batch.
+   */
   recordErrors: 1000,
   /** The most bytes of records that are converted to a legacy message format for one Fetch request below v4. */
   convertedBytes: 16 * MIB,

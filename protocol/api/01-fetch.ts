@@ -4,11 +4,12 @@ import { array, int8, int16, int32, int53, int64, records, string, struct, uuid 
 /**
  * Fetch reads record batches from partitions, for consumers and for followers. v1 adds the throttle time. v3 adds a
  * size limit for the whole response (KIP-74). v4 adds the isolation level and aborted transactions (KIP-98). v5 adds
- * the log start offset. v7 adds fetch sessions (KIP-227). v9 adds the current leader epoch (KIP-320). v10 allows zstd.
- * v11 adds the client's rack and the preferred read replica (KIP-392). v12 is flexible, and adds the last fetched epoch
- * and the diverging epoch (KIP-595). v13 uses topic ids in place of names (KIP-516). v14 can report that an offset has
- * moved to tiered storage (KIP-405). v15 replaces the replica id with the replica state (KIP-903). v16 adds node
- * endpoints (KIP-951). v17 adds the replica's directory id (KIP-853). v18 adds the fetcher's high watermark (KIP-1166).
+ * the log start offset to the request and the response. v7 adds fetch sessions (KIP-227). v9 adds the current leader
+ * epoch (KIP-320). v10 allows zstd. v11 adds the client's rack and the preferred read replica (KIP-392). v12 is
+ * flexible, and adds the last fetched epoch and the diverging epoch (KIP-595). v13 uses topic ids in place of names
+ * (KIP-516). v14 can report that an offset has moved to tiered storage (KIP-405). v15 replaces the replica id with the
+ * replica state (KIP-903). v16 adds the endpoints of the current leaders to the response (KIP-951). v17 adds the
+ * replica's directory id (KIP-853). v18 adds the fetcher's high watermark (KIP-1166).
  */
 
 export const FetchRequest = message(

@@ -2,12 +2,12 @@ import { message } from '../schema/message.ts'
 import { array, int8, int16, int32, int53, int64, string } from '../schema/types.ts'
 
 /**
- * ListOffsets finds the offset for a timestamp. Negative timestamps are special: -1 asks for the log end, -2 for the
- * log start, -3 for the greatest timestamp, -4 for the local log start, -5 for the last tiered offset, and -6 for the
- * earliest offset not yet tiered. v0 returns a list of segment start offsets, and v1 returns one offset and its
- * timestamp (KIP-79). v2 adds the isolation level. v4 adds leader epochs (KIP-320). v6 is flexible. v7 allows -3
- * (KIP-734), v8 allows -4 (KIP-405), and v9 allows -5 (KIP-1005). v10 adds a timeout for lookups in remote storage
- * (KIP-1075). v11 allows -6 (KIP-1023).
+ * ListOffsets finds the offset for a timestamp. v0 returns a list of segment start offsets, and v1 returns one offset
+ * and its timestamp (KIP-79). v2 adds the isolation level. v4 adds leader epochs (KIP-320). v6 is flexible. v10 adds a
+ * timeout for lookups in remote storage (KIP-1075). Negative timestamps are special: -1 asks for the log end, -2 for
+ * the log start, -3 for the record with the greatest timestamp (from v7, KIP-734), -4 for the local log start (from v8,
+ * KIP-405), -5 for the last tiered offset (from v9, KIP-1005), and -6 for the earliest offset not yet tiered (from v11,
+ * KIP-1023).
  */
 
 export const ListOffsetsRequest = message(

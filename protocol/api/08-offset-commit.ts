@@ -2,10 +2,10 @@ import { message } from '../schema/message.ts'
 import { array, exactInt53, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
 /**
- * OffsetCommit commits offsets of a group. v0 wrote them to ZooKeeper. v1 adds the generation and the member id. Only
- * v1 has a timestamp per partition, and only v2 to v4 have a retention time. v3 adds the throttle time. v6 adds the
- * leader epoch (KIP-320). v7 supports static members (KIP-345). v8 is flexible. v9 supports groups of the consumer
- * protocol, and v10 uses topic ids in place of names (KIP-848).
+ * OffsetCommit commits offsets of a group. In Apache Kafka, v0 stored the offsets in ZooKeeper. v1 adds the generation
+ * and the member id. Only v1 has a timestamp per partition, and only v2 to v4 have a retention time. v3 adds the
+ * throttle time. v6 adds the leader epoch (KIP-320). v7 supports static members (KIP-345). v8 is flexible. v9 supports
+ * groups of the consumer protocol, and v10 uses topic ids in place of names (KIP-848).
  */
 
 export const OffsetCommitRequest = message(

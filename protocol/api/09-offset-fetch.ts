@@ -3,10 +3,10 @@ import { message } from '../schema/message.ts'
 import { array, boolean, type Field, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
 /**
- * OffsetFetch returns the offsets that a group has committed. v0 read them from ZooKeeper. v2 accepts null to request
- * all topics, and adds a top-level error code. v3 adds the throttle time. v5 adds the leader epoch (KIP-320). v6 is
- * flexible. v7 can require stable offsets (KIP-447). v8 takes several groups at once (KIP-709). v9 adds the member id
- * and epoch, and v10 uses topic ids in place of names (KIP-848).
+ * OffsetFetch returns the offsets that a group has committed. In Apache Kafka, v0 read the offsets from ZooKeeper. v2
+ * accepts a null list of topics, which requests all topics. v2 also adds a top-level error code. v3 adds the throttle
+ * time. v5 adds the leader epoch (KIP-320). v6 is flexible. v7 can require stable offsets (KIP-447). v8 takes several
+ * groups at once (KIP-709). v9 adds the member id and epoch, and v10 uses topic ids in place of names (KIP-848).
  */
 
 export const OffsetFetchRequest = message(
@@ -33,8 +33,9 @@ export const OffsetFetchRequest = message(
 export type OffsetFetchRequest = typeof OffsetFetchRequest.T
 
 /**
- * The wire type of a committed offset. Encoding accepts any 64-bit value, so that an offset above 2^53 is sent back
- * exactly as it was committed. Decoding returns a JavaScript number.
+ * The wire type of a committed offset. Encoding accepts any 64-bit value, so that the broker can return an offset above
+ * 2^53 exactly as the client committed it. Decoding, which only the receiver of the response does, yields a JavaScript
+ * number.
  */
 const committedOffset: Field<number, Int64> = int53
 

@@ -2,11 +2,11 @@ import { message } from '../schema/message.ts'
 import { array, boolean, bytes, int16, int32, string } from '../schema/types.ts'
 
 /**
- * JoinGroup joins a classic group, or rejoins it for the next generation. v1 adds a separate rebalance timeout
- * (KIP-62). v2 adds the throttle time. From v4 on, a new member first receives its id with MEMBER_ID_REQUIRED, and then
- * joins with it (KIP-394). v5 supports static members (KIP-345). v6 is flexible. v7 adds the protocol type to the
- * response (KIP-559). v8 adds the reason for joining (KIP-800). v9 can tell the group leader to skip the assignment
- * (KIP-814).
+ * With JoinGroup, a member joins a classic group, or rejoins the group for the next generation. v1 adds a separate
+ * rebalance timeout (KIP-62). v2 adds the throttle time. From v4 on, the first response to a new member has the error
+ * MEMBER_ID_REQUIRED and a member id. The member then joins again with that id (KIP-394). v5 supports static members
+ * (KIP-345). v6 is flexible. v7 adds the protocol type to the response (KIP-559). v8 adds the reason for joining
+ * (KIP-800). v9 can tell the group leader not to compute an assignment (KIP-814).
  */
 
 export const JoinGroupRequest = message(

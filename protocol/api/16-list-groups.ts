@@ -3,7 +3,8 @@ import { array, int16, int32, string } from '../schema/types.ts'
 
 /**
  * ListGroups lists the groups that a broker coordinates. v1 adds the throttle time. v3 is flexible. v4 returns the
- * state of each group and can filter by it (KIP-518). v5 does the same for the group type (KIP-848).
+ * state of each group and can filter by state (KIP-518). v5 returns the type of each group and can filter by type
+ * (KIP-848).
  */
 
 export const ListGroupsRequest = message(

@@ -2,9 +2,10 @@ import { message } from '../schema/message.ts'
 import { array, boolean, int16, int32, int64, string } from '../schema/types.ts'
 
 /**
- * AddPartitionsToTxn adds partitions to a transaction before it writes to them (KIP-98). v2 may return PRODUCER_FENCED.
- * v3 is flexible. v4 is sent only by brokers: it takes several transactions at once, and can verify partitions without
- * adding them (KIP-890). v5 may return TRANSACTION_ABORTABLE (KIP-890).
+ * AddPartitionsToTxn adds partitions to a transaction before the producer writes to those partitions (KIP-98). v2 may
+ * return PRODUCER_FENCED. v3 is flexible. v4 is sent only by brokers, and takes several transactions at once. v4 can
+ * also just verify that partitions are already in a transaction (KIP-890). v5 may return TRANSACTION_ABORTABLE
+ * (KIP-890).
  */
 
 const AddPartitionsToTxnTopic = { name: string, partitions: array(int32) }

@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { int16, int32, int64, string } from '../schema/types.ts'
 
 /**
- * AddOffsetsToTxn adds a group to a transaction, so that its offsets can be committed with the transaction (KIP-98). v2
- * may return PRODUCER_FENCED. v3 is flexible. v4 may return TRANSACTION_ABORTABLE (KIP-890).
+ * AddOffsetsToTxn adds a group to a transaction, so that the group's offsets can be committed as part of the
+ * transaction (KIP-98). v2 may return PRODUCER_FENCED. v3 is flexible. v4 may return TRANSACTION_ABORTABLE (KIP-890).
  */
 
 export const AddOffsetsToTxnRequest = message(

@@ -3,9 +3,9 @@ import { array, exactInt53, int16, int32, int64, string, uuid } from '../schema/
 
 /**
  * TxnOffsetCommit commits offsets of a group as part of a transaction (KIP-98). v2 adds the leader epoch (KIP-320). v3
- * is flexible, and adds the generation and the member id (KIP-447). v4 may return TRANSACTION_ABORTABLE. v5 adds the
- * offsets partition to the transaction, so that no AddOffsetsToTxn is needed (KIP-890). v6 uses topic ids in place of
- * names (KIP-1319).
+ * is flexible, and adds the generation and the member id (KIP-447). v4 may return TRANSACTION_ABORTABLE. From v5 on,
+ * the broker adds the group's partition of __consumer_offsets to the transaction, so that no AddOffsetsToTxn is needed
+ * (KIP-890). v6 uses topic ids in place of names (KIP-1319).
  */
 
 export const TxnOffsetCommitRequest = message(

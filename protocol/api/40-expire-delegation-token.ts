@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { bytes, int16, int32, int53 } from '../schema/types.ts'
 
 /**
- * ExpireDelegationToken changes when a delegation token expires. A negative period expires it at once (KIP-48). v2 is
- * flexible.
+ * ExpireDelegationToken changes the expiry time of a delegation token (KIP-48). If `expiryTimePeriodMs` is negative,
+ * the token expires at once. v2 is flexible.
  */
 
 export const ExpireDelegationTokenRequest = message(

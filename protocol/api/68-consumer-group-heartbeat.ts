@@ -47,7 +47,7 @@ export const ConsumerGroupHeartbeatResponse = message(
 export type ConsumerGroupHeartbeatResponse = typeof ConsumerGroupHeartbeatResponse.T
 
 /**
- * Builds the error response to a ConsumerGroupHeartbeat. It also serves for ShareGroupHeartbeat, whose response has the
+ * Builds the error response to a ConsumerGroupHeartbeat or a ShareGroupHeartbeat. The responses of both APIs have the
  * same fields.
  */
 export const failedHeartbeat = (errorCode: number, errorMessage: string | null = null) => ({

@@ -53,8 +53,8 @@ export const ConsumerGroupDescribeResponse = message(
 export type ConsumerGroupDescribeResponse = typeof ConsumerGroupDescribeResponse.T
 
 /**
- * Builds the ConsumerGroupDescribe response entry for a group that could not be described. It also serves for
- * ShareGroupDescribe, whose entries have the same fields.
+ * Builds the response entry for a group that ConsumerGroupDescribe or ShareGroupDescribe could not describe. The
+ * entries of both APIs have the same fields.
  */
 export const undescribedGroup = (groupId: string, errorCode: number, errorMessage: string | null = null) => ({
   errorCode,

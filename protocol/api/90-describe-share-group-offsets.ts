@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
 /**
- * DescribeShareGroupOffsets returns the start offset of share groups in each partition (KIP-932). v1 adds the lag
- * (KIP-1226).
+ * DescribeShareGroupOffsets returns, for each requested share group, the group's start offset in each partition
+ * (KIP-932). v1 adds the group's lag in each partition (KIP-1226).
  */
 
 export const DescribeShareGroupOffsetsRequest = message(

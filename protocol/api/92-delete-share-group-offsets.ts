@@ -1,7 +1,10 @@
 import { message } from '../schema/message.ts'
 import { array, int16, int32, string, uuid } from '../schema/types.ts'
 
-/** DeleteShareGroupOffsets deletes the offsets of topics from an empty share group (KIP-932). */
+/**
+ * DeleteShareGroupOffsets deletes a share group's offsets for the given topics. The group must have no members
+ * (KIP-932).
+ */
 
 export const DeleteShareGroupOffsetsRequest = message(
   'DeleteShareGroupOffsetsRequest',

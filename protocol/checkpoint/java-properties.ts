@@ -66,8 +66,8 @@ function unescapeText(text: string): string {
 }
 
 /**
- * Formats entries as `java.util.Properties.store` does, in the order given, after the comment lines. The result
- * contains only ASCII characters.
+ * Returns the text of a properties file: first a `#` line for each of `comments`, then the entries in the order given.
+ * Keys and values are escaped as in `java.util.Properties.store`, so the entries contain only ASCII characters.
  */
 export function formatJavaProperties(
   entries: Iterable<readonly [key: string, value: string]>,

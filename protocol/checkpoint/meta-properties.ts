@@ -4,8 +4,8 @@ import { formatJavaProperties, javaDate, parseJavaProperties } from './java-prop
 import { parseInt32 } from './numbers.ts'
 
 /**
- * The content of meta.properties, which names the cluster and the node that own a log directory. An absent entry is
- * null. Version 1 always has the cluster id and the node id.
+ * The content of meta.properties, which names the cluster and the node that own a log directory. A field is null if the
+ * file has no entry for that field. A file of version 1 always has the cluster id and the node id.
  */
 export interface MetaProperties {
   version: 0 | 1

@@ -7,7 +7,8 @@ import { Writer } from '../wire/writer.ts'
 
 /**
  * The content of an `<offset>.snapshot` file, which holds the producer state of a partition up to that offset (KIP-98).
- * The file has an int16 version and then this message, whose `crc` is the CRC-32C of all bytes after it.
+ * The file starts with an int16 version, followed by the fields below. `crc` is the CRC-32C of all bytes that follow
+ * the `crc` field.
  */
 
 export const ProducerSnapshot = message(

@@ -3,8 +3,8 @@ import { isUuid, ZERO_UUID } from '../wire/uuid.ts'
 import { JsonFields } from './json.ts'
 
 /**
- * The election state that a voter must keep across restarts (KIP-595, KIP-853). An id of -1 or a zero UUID means that
- * there is no known leader or no vote.
+ * The election state that a voter must keep across restarts (KIP-595, KIP-853). If no leader is known, `leaderId` is
+ * -1. If the voter has not voted, `votedId` is -1 and `votedDirectoryId` is the zero UUID.
  */
 export interface QuorumState {
   leaderId: number

@@ -9,15 +9,16 @@ export type Magic = 0 | 1 | 2
 export interface Decoding {
   readonly magic: Magic
   /**
-   * If true, data that the Java client cannot read is refused, even if Odradek's decoders can read it. Records from a
-   * producer are read strictly. Stored records are not, because earlier releases of Odradek accepted such data.
+   * If true, data that the Java client cannot read is refused, even if Odradek's decoders can read it. The option is
+   * true for records from a producer. It is false for stored records, because earlier releases of Odradek may have
+   * stored data that the Java client cannot read.
    */
   readonly strict: boolean
 }
 
 /**
- * The values of `compression.type` that name a codec, which are all values except `producer`. Kafka calls the absence
- * of compression `uncompressed` here, and does not accept `none`.
+ * The values of `compression.type` that name a codec, which are all values except `producer`. In this config, the value
+ * for no compression is `uncompressed`. Kafka does not accept the value `none`.
  */
 export type CompressionType = 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 

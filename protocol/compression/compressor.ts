@@ -5,9 +5,9 @@ const FIRST_BUFFER_BYTES = 4096
 /** Data is compressed in parts of this size, which is a multiple of the block sizes of snappy and LZ4. */
 const PART_BYTES = 256 * 1024
 /**
- * The largest input that is compressed with zstd. Larger input is compressed with gzip instead. Neither Node nor the
- * zstd package can build one zstd frame incrementally, and writing several frames would break clients that read only
- * the first frame of a batch.
+ * The largest input that is compressed with zstd. Larger input is compressed with gzip instead. The limit exists
+ * because zstd needs the whole input in memory: neither Node nor the zstd package can build one zstd frame
+ * incrementally. Writing several frames would break clients that read only the first frame of a batch.
  */
 const MAX_ZSTD_BYTES = 8 * 1024 * 1024
 
@@ -21,7 +21,10 @@ export interface CompressorOptions {
   maxBytes?: number | undefined
 }
 
-/** Compresses bytes as they are written, so that only the compressed result is kept in memory. */
+/**
+ * Compresses the bytes that are passed to `write`, part by part. Only the current part of the input and the compressed
+ * output are kept in memory.
+ */
 export class Compressor {
   #codec: Codec
   #encoder: Encoder

@@ -15,8 +15,8 @@ export function undecodable(codec: string, reason: string, cause?: unknown): Pro
 }
 
 /**
- * Returns the error for a decompressed size above the limit. On MESSAGE_TOO_LARGE the client splits the batch and
- * retries.
+ * Returns the error for data that decompresses to more than `maxBytes`. The error code is MESSAGE_TOO_LARGE, which
+ * makes the client split the batch and retry.
  */
 export function tooLarge(codec: string, maxBytes: number): ProtocolError {
   return new ProtocolError(ErrorCode.MESSAGE_TOO_LARGE, `${codec} data decompresses to more than ${maxBytes} bytes`)

@@ -20,8 +20,9 @@ const PIECE_BYTES = 256 * 1024
 const GZIP_WINDOW_BITS = 31
 
 /**
- * gzip data may consist of several concatenated streams, called members. This byte pattern marks the end of an empty
- * member: an all-zero trailer, followed by the start of the next member's header.
+ * gzip data may consist of several concatenated streams, called members. These bytes appear where an empty member is
+ * followed by another member. They are the all-zero trailer of the empty member, and the first two bytes of the next
+ * header.
  */
 const AFTER_EMPTY_MEMBER = Buffer.concat([Buffer.alloc(TRAILER_BYTES), HEADER.subarray(0, 2)])
 /**
@@ -34,7 +35,8 @@ let reusedStream: ZlibStream | undefined
 let idleOutput: Buffer | undefined
 
 /**
- * Compresses all data into a single gzip stream. librdkafka would read only the first of several concatenated streams.
+ * Compresses the data of all `encode` calls into a single gzip stream. One stream per call would not work, because
+ * librdkafka reads only the first of several concatenated streams.
  */
 export class GzipEncoder {
   readonly #level: number
@@ -47,8 +49,8 @@ export class GzipEncoder {
 
   encode(data: Buffer, isLast: boolean): Buffer[] {
     const parts: Buffer[] = this.#bytes === 0 ? [HEADER] : []
-    // Every part but the last ends with Z_SYNC_FLUSH. It pads the output to a whole byte without ending the stream, so
-    // that the next part can be appended.
+    // Every call of `encode` but the last uses Z_SYNC_FLUSH. This flush mode pads the output to a whole byte without
+    // ending the stream, so that the output of the next call can be appended.
     const finishFlush = isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH
     parts.push(deflateRawSync(data, { level: this.#level, finishFlush }))
     this.#crc = crc32(data, 0, data.length, this.#crc)
@@ -66,8 +68,8 @@ export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
   // Strict mode must count the empty members (concatenated gzip streams), but Node's zlib does not report where a
   // member ends. So zlib is not used for data that may contain an empty member.
   if (strict && data.includes(AFTER_EMPTY_MEMBER)) return yield* inflateInPieces(data, strict)
-  // The reusable buffer is removed from `idleOutput` while the caller reads from it, because other data may be
-  // decompressed in the meantime.
+  // The reusable buffer is removed from `idleOutput` while the caller reads from the buffer. Otherwise another call of
+  // `gzipPieces` could overwrite the buffer in the meantime.
   const output = idleOutput ?? Buffer.allocUnsafeSlow(PIECE_BYTES)
   idleOutput = undefined
   try {
@@ -89,8 +91,9 @@ function declaredBytes(data: Buffer): number {
 }
 
 /**
- * Decompresses small data into `output`, with a zlib stream that is reused for every call. Returns undefined unless all
- * of the data decompresses to exactly its declared size. The slower functions below then decode or refuse the data.
+ * Decompresses small data into `output`, with a zlib stream that is reused for every call. Returns a result only if
+ * zlib consumes all of `data`, and produces exactly as many bytes as the gzip trailer declares. Otherwise returns
+ * undefined, and the slower functions below decode or refuse the data.
  */
 function inflateInto(output: Buffer, data: Buffer): Buffer | undefined {
   const declared = declaredBytes(data)
@@ -99,8 +102,8 @@ function inflateInto(output: Buffer, data: Buffer): Buffer | undefined {
   const stream = reusedStream
   if (typeof stream._handle?.writeSync !== 'function' || stream._writeState === undefined) return undefined
   stream.reset()
-  // The output has room for one byte more than the size in the gzip trailer. zlib therefore reads to the end of the
-  // data, where it verifies the checksum.
+  // zlib gets room for one byte more than the gzip trailer declares, so that it does not stop early on a full output
+  // buffer. zlib thus reads on to the end of the data, where it verifies the checksum.
   stream._handle.writeSync(constants.Z_FINISH, data, 0, data.length, output, 0, declared + 1)
   const [unusedOutput, unusedInput] = stream._writeState
   return !stream.destroyed && unusedOutput === 1 && unusedInput === 0 ? output.subarray(0, declared) : undefined

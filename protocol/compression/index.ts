@@ -35,8 +35,8 @@ export interface DecompressOptions extends DecodingOptions {
 /** Compresses one stream of data, which the caller passes in several buffers. */
 export interface Encoder {
   /**
-   * Returns the next compressed bytes, which may share memory with `data`. `data` may be empty only if `isLast` is
-   * true.
+   * Compresses `data`, and returns the buffers to append to the compressed stream. The returned buffers may share
+   * memory with `data`. An empty `data` is allowed only if `isLast` is true.
    */
   encode(data: Buffer, isLast: boolean): Buffer[]
 }
@@ -138,8 +138,8 @@ let scratch: Scratch | undefined
 
 /**
  * Decompresses the records of a producer's v2 batch into a shared buffer, which the next call overwrites. Data that the
- * Java client cannot read is refused. Returns undefined if the output exceeds 8 MiB, or if the codec splits it into
- * very many buffers.
+ * Java client cannot read is refused. Returns undefined if the output exceeds 8 MiB, or if the decoder yields the
+ * output in more than MAX_SCRATCH_PIECES buffers.
  *
  * @throws any error that `decompressInPieces` throws
  */

@@ -5,8 +5,9 @@ import type { Scratch } from './scratch.ts'
 import { xxhash32 } from './xxhash32.ts'
 
 /**
- * The npm package lz4-napi represents a block as 4 bytes with the decompressed size (little-endian), then the raw LZ4
- * block. For `uncompressSync` that size is an upper limit, and the function may overwrite it.
+ * The npm package lz4-napi puts a 4-byte prefix before each raw LZ4 block. The prefix holds the decompressed size
+ * (little-endian). `uncompressSync` treats that size as an upper limit, and may overwrite the prefix in the buffer that
+ * is passed in.
  */
 interface Lz4Package {
   compressSync(data: Buffer): Buffer
@@ -24,9 +25,9 @@ const STORED_BLOCK = 0x80000000
 /** A block decompresses to at most 255 times its size, as each byte of a match length stands for up to 255 bytes. */
 const MAX_EXPANSION = 255
 /**
- * The upper bound for a block's decompressed size is 255 times its compressed size, plus this margin. The margin is
- * needed because LZ4 stores the first part of each length in a separate token byte, which the factor does not account
- * for.
+ * The upper bound for a block's decompressed size is MAX_EXPANSION times its compressed size, plus this margin.
+ * MAX_EXPANSION accounts only for the extra bytes that encode a long match length. The margin covers the first part of
+ * the length, which LZ4 stores in a separate token byte.
  */
 const EXPANSION_SLACK = 64
 const MATCH_OFFSET_BYTES = 2
@@ -47,8 +48,9 @@ const FLAG_BLOCK_CHECKSUM = 0x10
 const FLAG_INDEPENDENT = 0x20
 
 /**
- * The WebAssembly package that is used if the native LZ4 package is missing. It contains an older release of the same
- * library, which must be told the exact decompressed size of a block.
+ * The WebAssembly package that is used if the native package lz4-napi is missing. Both packages wrap the same LZ4
+ * library. The WebAssembly package has an older release of that library, which must be told the exact decompressed size
+ * of a block.
  */
 const FALLBACK = {
   packageName: 'lz4-wasm-nodejs',
@@ -97,9 +99,10 @@ function measure(block: Buffer): BlockLayout {
 }
 
 /**
- * Throws if an LZ4 block has a match (a copy of earlier output) too close to its end. The format forbids such blocks,
- * and the reference library liblz4 relies on that rule, but the npm packages accept them. As in liblz4, the start of
- * the last match is compared with the maximum block size, not with the block's actual size.
+ * Throws if the last match (a copy of earlier output) of an LZ4 block is too close to the end of the block. The format
+ * forbids such blocks, and the reference library liblz4 relies on that rule, but the npm packages accept such blocks.
+ * Like liblz4, the check of LAST_MATCH_DISTANCE assumes that the block ends at the maximum block size (`maxBytes`),
+ * even if the block is shorter.
  */
 function checkBlockEnd(block: Buffer, maxBytes: number): void {
   const { size, lastMatch } = measure(block)
@@ -138,8 +141,8 @@ export class Lz4Encoder {
       const block = compressSync(plain)
       const length = block.length - SIZE_PREFIX_BYTES
       if (length < plain.length) {
-        // The LZ4 package puts the decompressed size in the first 4 bytes. They are overwritten with the compressed
-        // length, which an LZ4 frame needs there.
+        // The LZ4 package starts `block` with 4 bytes that hold the decompressed size. In an LZ4 frame a block must
+        // start with its compressed size, so those 4 bytes are overwritten.
         block.writeUInt32LE(length)
         parts.push(block)
       } else {
@@ -226,8 +229,8 @@ function readFrameHeader(data: Buffer, magic: Magic): FrameHeader {
   if (sizeId < 4) throw undecodable('lz4', `unknown block size id ${sizeId}`)
   const descriptorEnd = (flags & FLAG_CONTENT_SIZE) === 0 ? 6 : 14
   if (data.length <= descriptorEnd) throw undecodable('lz4', 'truncated frame header')
-  // The header checksum is not verified for record format 0, because some clients compute it wrongly in that format.
-  // The constructor of Lz4Encoder explains why.
+  // The header checksum is not verified for record format 0. In that format some clients include the frame's magic
+  // number in the checksum, as Kafka's first LZ4 implementation wrongly did.
   if (magic !== 0 && data[descriptorEnd] !== headerChecksum(data, 4, descriptorEnd)) {
     throw undecodable('lz4', 'wrong header checksum')
   }

@@ -76,7 +76,10 @@ export function resolvePackage(packageName: string): string {
   return require.resolve(packageName)
 }
 
-/** Reads a source file of an npm package. Like an import, this bypasses the broker's `Disk` interface. */
+/**
+ * Reads a source file of an npm package. The file is program code, so it is read directly from the file system, as an
+ * imported module is. The read does not go through the broker's `Disk` interface.
+ */
 export function readPackageFile(path: string): Buffer {
   return require('node:fs').readFileSync(path)
 }

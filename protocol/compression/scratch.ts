@@ -60,9 +60,9 @@ export class Scratch {
   }
 
   /**
-   * Decompresses one LZ4 or snappy block into this buffer, after the bytes that it already holds, and returns the
-   * output. Returns undefined if that fails. The caller then falls back to the codec's npm package, which decodes the
-   * block or reports what is wrong with it.
+   * Decompresses one LZ4 or snappy block into this buffer, after the buffer's current content, and returns the
+   * decompressed bytes. Returns undefined if the block could not be decompressed here. The caller then passes the block
+   * to the codec's npm package, which either decodes the block or reports why the block is invalid.
    */
   decode(codec: keyof Decoders, block: Buffer, maxBytes: number): Buffer | undefined {
     if (this.#decoders === undefined || block.length > MAX_BLOCK_BYTES) return undefined

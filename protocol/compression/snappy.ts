@@ -22,12 +22,15 @@ const XERIAL_HEADER_BYTES = 16
 const XERIAL_VERSION = 1
 const XERIAL_BLOCK_BYTES = 32 * 1024
 /**
- * Raw snappy encodes at most 64 bytes in 3 bytes, so a block that declares more than this many times its own size is
- * invalid.
+ * A raw snappy block is invalid if its declared decompressed length is more than this many times its compressed length.
+ * The limit is safe because snappy's best ratio is lower: 3 compressed bytes expand to at most 64 bytes.
  */
 const MAX_EXPANSION = 32
 
-/** The WebAssembly package that is used if the native snappy package is missing. Both contain the same library. */
+/**
+ * The WebAssembly package that is used if the native snappy package is missing. The two packages are builds of the same
+ * snappy implementation.
+ */
 const FALLBACK = {
   packageName: 'snappy-wasm',
   adapt: (wasm: Record<'compress_raw' | 'decompress_raw', (data: Uint8Array) => Uint8Array>): SnappyPackage => ({
@@ -81,8 +84,8 @@ function* xerialBlocks(data: Buffer, strict: boolean, scratch: Scratch | undefin
   let at = XERIAL_HEADER_BYTES
   while (at < data.length) {
     if (isXerial(data.subarray(at))) {
-      // A further header means that another stream follows. Its version is checked here because snappy-java checks the
-      // version of every header except the first.
+      // A further header means that another stream follows. snappy-java checks the version in every header except the
+      // first, so strict mode checks the version in the same headers.
       const version = data.readInt32BE(at + XERIAL_MAGIC.length)
       if (strict && version < XERIAL_VERSION) throw undecodable('snappy', `unsupported framing version ${version}`)
       at += XERIAL_HEADER_BYTES

@@ -94,8 +94,8 @@ class Decoder {
 
   /**
    * The output buffer size to use for the next call of libzstd in strict mode. Strict mode must refuse the same frames
-   * as the Java client. Whether libzstd refuses a frame depends on the size of the output buffer at the start of that
-   * frame.
+   * as the Java client, and the output buffer size at the start of a frame affects whether libzstd refuses the frame.
+   * So at the start of each frame, `outputBytesAt` chooses a size that gives the same result as in the Java client.
    */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)

@@ -4,8 +4,8 @@
 /** The maximum number of decompressed bytes that one call into libzstd returns. */
 export const PIECE_BYTES = 1024 * 1024
 /**
- * The maximum number of compressed bytes that are passed to libzstd in one call. If a whole frame fits in the input and
- * output buffers, libzstd needs no extra buffer for earlier output (the window).
+ * The maximum number of compressed bytes that are passed to libzstd in one call. This limit and PIECE_BYTES are large
+ * so that a whole frame can be decoded in one call. libzstd then needs no extra buffer for earlier output (the window).
  */
 export const INPUT_BYTES = 1024 * 1024
 /** A decoder is discarded instead of reused if its memory has grown beyond this size while it decoded a frame. */
@@ -21,8 +21,8 @@ const FLAG_SINGLE_SEGMENT = 0x20
 const FLAG_CHECKSUM = 0x04
 const CHECKSUM_BYTES = 4
 /**
- * The sizes in bytes of the frame header's dictionary id and content size. Each array is indexed by that field's
- * two-bit flag in the header's descriptor byte.
+ * These two arrays give the size in bytes of two fields of the frame header: the dictionary id and the content size.
+ * The header's descriptor byte has a two-bit flag for each field, and the flag's value is the index into the array.
  */
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4]
 const CONTENT_SIZE_BYTES = [0, 2, 4, 8]
@@ -34,9 +34,10 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Returns the size of the output buffer with which to begin decompressing a producer's frame. libzstd checks a frame's
- * window size only if the frame's content does not fit in that buffer. A buffer as small as the Java client's therefore
- * makes libzstd refuse the same frames as that client.
+ * Returns the size of the output buffer for the first call of libzstd on a frame in strict mode. libzstd checks the
+ * window size that a frame declares only if the decompressed frame does not fit in the output buffer. A frame that
+ * declares a window size therefore gets a buffer as small as the Java client's, so that libzstd refuses the same frames
+ * as the Java client does.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES

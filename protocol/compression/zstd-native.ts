@@ -9,8 +9,8 @@ import { INPUT_BYTES, isOneFrame, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES 
  */
 const CONTINUE = 0
 /**
- * A zstd frame that holds the text "ok". This file relies on private properties of Node's zlib streams, and decodes
- * this frame before their first use to check that they work.
+ * A zstd frame that holds the text "ok". This file decodes the frame as a test before decoding any real data. The test
+ * is needed because this file relies on private properties of Node's zlib streams.
  */
 const SAMPLE_FRAME = '28b52ffd20021100006f6b'
 
@@ -64,8 +64,8 @@ export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer,
     return undefined
   } finally {
     idleOutput = output
-    // Keep the stream for reuse only if it has read the whole frame and the output was small. After a large output, the
-    // decoder may hold a buffer of that size.
+    // Keep the stream for reuse only if the stream has read the whole frame and the output was small. After a large
+    // output, the stream may still hold an internal buffer as large as that output.
     if (read === frame.length && yielded <= KEEP_MEMORY_BYTES) idleStream = stream
     else stream.destroy()
   }

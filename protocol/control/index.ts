@@ -58,9 +58,10 @@ export function decodeControlRecord(type: number, value: Buffer): ControlRecord 
   const reader = new Reader(value)
   const version = reader.int16()
   if (version < 0) throw new DecodeError(`control record: invalid version ${version}`)
-  // Only a transaction marker has its version before the message. In all other control records the version is the first
-  // field of the message, so the reader goes back to the start. A version that is newer than any known version is
-  // decoded as the newest known one, because new versions may only append fields.
+  // In a transaction marker, the version is not one of the fields that `message` decodes. In all other control records
+  // the version is the first of those fields, so the reader must go back to the start. The call below decodes a record
+  // with an unknown, newer version as the newest known version. This is safe because new versions may only append
+  // fields.
   if (!isMarker(type)) reader.position = 0
   return {
     type: type as ControlType,

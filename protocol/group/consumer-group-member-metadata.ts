@@ -28,8 +28,9 @@ export const ConsumerGroupMemberMetadataValue = message(
     subscribedTopicRegex: string.nullable(),
     rebalanceTimeoutMs: int32.default(-1),
     serverAssignor: string.nullable(),
-    // This field's default must not be null. The encoder omits a tagged field that equals its default, and Apache Kafka
-    // treats the member as a classic member if this field is omitted. A null must therefore be written explicitly.
+    // If this field is omitted, Apache Kafka treats the member as a classic member. For any other member, the encoder
+    // must therefore write an explicit null. The encoder omits a tagged field that equals its default, so the default
+    // of this field must not be null.
     classicMemberMetadata: struct({
       sessionTimeoutMs: int32,
       supportedProtocols: array({ name: string, metadata: bytes }),

@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { int32, int64, string } from '../schema/types.ts'
 
 /**
- * This record stores the epoch of a consumer group (KIP-848). Since Kafka 4.1 it also has a hash of the metadata of the
- * group's topics, which replaces the record ConsumerGroupPartitionMetadata (KIP-1101).
+ * This record stores the epoch of a consumer group (KIP-848). Since Kafka 4.1 the record also stores a hash of the
+ * metadata of the group's topics. The hash replaces the record ConsumerGroupPartitionMetadata (KIP-1101).
  */
 
 export const ConsumerGroupMetadataKey = message(

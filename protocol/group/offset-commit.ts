@@ -2,9 +2,10 @@ import { message } from '../schema/message.ts'
 import { exactInt53, int32, int53, string, uuid } from '../schema/types.ts'
 
 /**
- * This record stores a committed offset. Only v1 has an expire timestamp. v3 adds the leader epoch (KIP-320). v4 is
- * flexible and may have the topic id. Odradek writes v3, unless the offset has an expire timestamp or a topic id. Old
- * Kafka releases wrote the same key fields under record type 0, which is the legacy key.
+ * This file defines the two record types that store a committed offset. Both have the same key fields. Old Kafka
+ * releases wrote type 0 (LegacyOffsetCommit). The current type is 1 (OffsetCommit), whose value has several versions.
+ * Only v1 has an expire timestamp. v3 adds the leader epoch (KIP-320). v4 is flexible and may have the topic id.
+ * Odradek writes v3, unless the offset has an expire timestamp or a topic id.
  */
 
 export const LegacyOffsetCommitKey = message(

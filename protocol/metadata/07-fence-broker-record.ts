@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { int32, int64 } from '../schema/types.ts'
 
 /**
- * This record fences a broker. Controllers write it only at old levels of metadata.version, but it is still applied
- * when a log contains it.
+ * This record fences a broker. Controllers write this record only at old levels of metadata.version. Nodes still apply
+ * the record if they find it in the metadata log.
  */
 
 export const FenceBrokerRecord = message(

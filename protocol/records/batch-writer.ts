@@ -14,8 +14,8 @@ const FRONT = Buffer.alloc(32)
 
 export interface BatchWriterOptions extends CompressorOptions {
   /**
-   * The time from which compaction may remove tombstones and transaction markers. It is stored as the base timestamp
-   * (KIP-534).
+   * The time in ms from which compaction may remove the batch's tombstones and transaction markers. The batch header
+   * stores this time in its base timestamp field (KIP-534).
    */
   deleteHorizonMs?: Int64 | undefined
 }

@@ -5,13 +5,16 @@ import { type Int64, readInt16, readInt32, readInt64, writeInt32, writeInt64 } f
 
 /** The combined size of the offset field and the size field, with which every batch and legacy message begins. */
 export const LOG_OVERHEAD = 12
-/** The number of bytes from the start of a batch up to and including its magic byte. It is the same in all formats. */
+/**
+ * The number of bytes from the start of a batch up to and including its magic byte. This number is the same for v2
+ * batches and legacy messages.
+ */
 export const HEADER_UP_TO_MAGIC = 17
 /** Size of a v2 batch's header, after which the records begin. */
 export const BATCH_OVERHEAD = 61
 /**
- * The fixed size of a legacy message in bytes, indexed by its magic (0 or 1). It does not count the key, the value, or
- * the offset and size fields before the message.
+ * The size in bytes of the fixed part of a legacy message, indexed by the message's magic (0 or 1). The key and the
+ * value are not counted. The offset field and the size field, which precede the message, are not counted either.
  */
 export const MESSAGE_OVERHEAD = [14, 22] as const
 export const MAX_SEQUENCE = 0x7fffffff
@@ -294,8 +297,8 @@ export function claimedBatchSize(buffer: Buffer, at: number): number {
 }
 
 /**
- * Returns the size of the batch or legacy message at `at`, or 0 if it does not end before `end`. The last batch in a
- * Fetch response may be truncated.
+ * Returns the size of the batch or legacy message that starts at `at`. Returns 0 if that batch or message extends
+ * beyond `end`, as the last batch in a Fetch response may do.
  *
  * @throws ProtocolError CORRUPT_MESSAGE for an invalid size or magic
  */

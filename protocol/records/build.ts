@@ -54,8 +54,8 @@ export interface BatchHeader {
    */
   deleteHorizonMs?: number | undefined
   /**
-   * The batch's last offset delta, by default that of its last record. Compaction keeps this value even if it removes
-   * that record.
+   * The batch's last offset delta, by default the offset delta of the last record. A compacted batch keeps its original
+   * last offset delta, even if compaction has removed the last record.
    */
   lastOffsetDelta?: number
 }

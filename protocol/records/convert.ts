@@ -23,7 +23,10 @@ export interface ConversionBudget {
 
 export interface DownConvertOptions {
   budget?: ConversionBudget
-  /** The fetch offset. Records before this offset are left out if their batch is uncompressed. */
+  /**
+   * The offset from which the client fetches. When an uncompressed batch is converted, records before this offset are
+   * left out. A compressed batch keeps all its records.
+   */
   firstOffset?: number
   /**
    * The minimum size of the result. A shorter result is padded to this size with a truncated batch, which the client
@@ -98,8 +101,8 @@ function readLegacyEntry(entry: BatchView, budget: ConversionBudget): Iterable<L
 }
 
 /**
- * Runs `decompress` and returns its result. A failed call is charged to the conversion budget at the highest cost that
- * a batch may have, because it is unknown how much work it did before it failed.
+ * Runs `decompress` and returns its result. If `decompress` throws, the amount of work that it has done is unknown. In
+ * that case the maximum cost of a batch is subtracted from `budget`.
  */
 function charged<T>(budget: ConversionBudget, decompress: () => T): T {
   try {
@@ -111,8 +114,9 @@ function charged<T>(budget: ConversionBudget, decompress: () => T): T {
 }
 
 /**
- * Returns padding for a Fetch response that a client will ignore as a truncated batch. The padding declares the offset
- * -1, and a size greater than the bytes that follow.
+ * Returns `bytes` bytes of padding for a Fetch response. The padding starts like a batch header, with the offset -1 and
+ * a size greater than the number of bytes that follow. A client therefore takes the padding for a truncated batch and
+ * ignores it.
  */
 function overflowHeader(bytes: number): Buffer {
   const filler = Buffer.alloc(Math.max(bytes, LOG_OVERHEAD))

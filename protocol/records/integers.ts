@@ -45,8 +45,8 @@ export function writeInt64(buffer: Buffer, value: Int64, at: number): void {
     writeInt32(buffer, value, at + 4)
     return
   }
-  // The value is capped at the largest int64. `readInt64` rounds the very largest int64 values up to 2^63, and that
-  // number does not fit in an int64.
+  // `value` may be 2^63, because `readInt64` rounds the very largest int64 values up to that number. 2^63 does not fit
+  // in an int64, so the largest int64 is written instead.
   const exact = BigInt(value)
   buffer.writeBigInt64BE(exact > MAX_INT64 ? MAX_INT64 : exact, at)
 }

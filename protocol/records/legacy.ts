@@ -14,7 +14,10 @@ import { invalidRecord } from './failures.ts'
 import { readInt64, writeInt64 } from './integers.ts'
 import type { ReadOptions } from './record.ts'
 
-/** A message of magic 0 or 1, possibly from a compressed wrapper. Key and value share memory with the input. */
+/**
+ * A decoded message of magic 0 or 1. It is either a top-level message or one of the messages inside a compressed
+ * wrapper. `key` and `value` share memory with the buffer from which they were decoded.
+ */
 export interface LegacyRecord {
   offset: number
   /** The timestamp in milliseconds, or -1 for none, which is always the case in magic 0. */
@@ -57,8 +60,9 @@ export function readMessages(
 }
 
 /**
- * Gives the messages in a magic 1 wrapper their absolute offsets. They store relative offsets, and the wrapper has the
- * absolute offset of the last message. With LogAppendTime, all messages get the wrapper's timestamp.
+ * Converts the offsets of the messages inside a magic 1 wrapper from relative to absolute. The conversion uses the
+ * wrapper's own offset, which is the absolute offset of the last message. If the wrapper has LogAppendTime, all
+ * messages also get the wrapper's timestamp.
  */
 function applyWrapper(messages: LegacyRecord[], wrapper: BatchView): LegacyRecord[] {
   const lastInner = messages.at(-1)!.offset

@@ -3,13 +3,13 @@ import { invalidRecord } from './failures.ts'
 import { Cursor } from './varint.ts'
 
 /**
- * The reading methods are generators, and they yield to their caller after at most this many decompressed bytes. If the
- * codec returns a larger buffer, they yield several times while they read it.
+ * The most decompressed bytes that the generator methods of `PieceInput` read between two yields. If the codec returns
+ * a larger buffer, that buffer is read in several steps, with a yield before each step.
  */
 const MAX_STEP_BYTES = 256 * 1024
 /**
- * The minimum work, in bytes, that the reader reports to its caller each time it yields. Even a tiny buffer counts as
- * this much, because it costs a call of the codec.
+ * `PieceInput` yields a number of bytes to tell its caller how much work a step takes. This is the smallest number that
+ * it yields, because even a tiny buffer costs a call of the codec.
  */
 const MIN_STEP_BYTES = 512
 const EMPTY: Buffer = Buffer.alloc(0)
@@ -32,12 +32,11 @@ export class PieceInput {
   readonly #pieces: Iterator<Buffer>
   /** The most recent buffer of decompressed bytes that the codec has returned. */
   #piece = EMPTY
-  /** The position in the most recently decompressed buffer up to which bytes are read before the next yield. */
+  /** The position in `#piece` at which the current step ends. Reading beyond this position requires another yield. */
   #stepEnd = 0
   /**
-   * The position in the most recently decompressed buffer up to which bytes have been made available through `cursor`.
-   * It normally equals `#stepEnd`. It is lower while `cursor` reads from a temporary copy of bytes that span two
-   * buffers.
+   * The bytes of `#piece` before this position have been made available through `cursor`. The position normally equals
+   * `#stepEnd`. It can be lower while `cursor` reads from a temporary copy of bytes that span two pieces or two steps.
    */
   #taken = 0
   /** The total size of all buffers that the codec has returned, except the most recent one. */

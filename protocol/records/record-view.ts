@@ -9,8 +9,8 @@ import type { ByteSink } from './piece-input.ts'
 export const MAX_SMALL_TIMESTAMP = 2 ** 50
 
 /**
- * Describes the record that `walkRecords` is currently visiting. It holds the fields that precede the record's value,
- * including the key. One object is reused for all records.
+ * Describes the record that `walkRecords` is currently visiting. The view holds the record's key and the other fields
+ * that precede the record's value. The same view object is reused for all records.
  */
 export class RecordView {
   /** The index of this record within its batch. */
@@ -72,10 +72,10 @@ export type RecordVisitor = (record: RecordView) => boolean | void
 
 export interface WalkOptions {
   /**
-   * Turns on three extra checks. (1) The value and the headers must fill the rest of the record's declared size
-   * exactly. (2) A key must not exceed the size limit for keys. (3) The Java client must be able to decompress the
-   * records. With this option, the callback that visits a record cannot ask for its value and headers by setting
-   * `sink`.
+   * Turns on three extra checks. (1) The value and the headers of a record must end exactly where the record's declared
+   * size says. (2) A key must not exceed the size limit for keys. (3) The Java client must be able to decompress the
+   * records. This option cannot be combined with `RecordView.sink`, so the visitor callback cannot receive a record's
+   * value and headers.
    */
   verify?: boolean
 }

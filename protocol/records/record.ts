@@ -80,8 +80,8 @@ function readHeaders(cursor: Cursor, count: number): RecordHeader[] {
 }
 
 /**
- * A summary of a produced batch's records, with which the batch is validated. It is collected without decoding the
- * records into objects.
+ * A summary of the records in a batch that a producer has sent. The broker uses the summary to validate the batch. The
+ * summary is collected without decoding the records into objects.
  */
 export interface RecordScan {
   /** Largest timestamp of the records in ms; -1 if none has one. */

@@ -139,8 +139,8 @@ class MessageWalk implements ByteSink {
   }
 
   /**
-   * Reads the rest of the current legacy message, starting at its value. If verification is on, compares the message's
-   * checksum with `crc`.
+   * Reads the remaining `bytes` bytes of the current legacy message, starting at its value. If verification is on,
+   * compares the checksum computed over the message with `crc`, the checksum stored in the message's header.
    */
   *#readRest(crc: number, bytes: number): Steps<void> {
     const { sink, valueLength, offset } = this.#record

@@ -76,8 +76,8 @@ class BatchWalk {
   }
 
   /**
-   * Visits the records that lie completely within the current buffer of uncompressed data. This is the fast path for
-   * nearly all records, so it is not a generator.
+   * Visits the records that lie completely within the current buffer of uncompressed data. Nearly all records are read
+   * here, so this method must be fast. It is not a generator, because a plain method is faster.
    */
   #wholeRecords(): void {
     const { cursor } = this.#input

@@ -8,9 +8,9 @@ import { defaultOf, type FieldSpec, minBytes, type Type } from './types.ts'
 const STEP_ELEMENTS = 2048
 
 /**
- * Decodes a message with long arrays as a generator, so that the caller can do other work at each yield. It yields only
- * between two elements of a top-level array. The number of array elements nested in each such element is limited by the
- * reader's `pieceElements`.
+ * Decodes a message that has long arrays. This function is a generator, so that the caller can do other work at each
+ * yield. It yields only after a complete element of a top-level array. The reader's `pieceElements` limits how many
+ * array elements may be nested inside one top-level element.
  *
  * @throws DecodeError if the message is malformed or exceeds the reader's limits
  */

@@ -1,9 +1,9 @@
 import type { Writer } from '../wire/writer.ts'
 
 /**
- * A placeholder for an array field in a message, which holds the array's elements as already encoded bytes. It lets the
- * broker build a long response without keeping every element in memory as an object. Only the encoder sees the bytes,
- * and all other code sees an empty array.
+ * Takes the place of an array in a message, and holds the array's elements as already encoded bytes. With this class,
+ * the broker can build a long response without keeping every element in memory as an object. Only the encoder sees the
+ * bytes, and all other code sees an empty array.
  */
 export class EncodedArray extends Array<never> {
   count = 0

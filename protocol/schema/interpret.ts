@@ -15,9 +15,9 @@ import {
 } from './types.ts'
 
 /**
- * This file builds message encoders and decoders from nested closures, without generating source code. They are used
- * when Node runs with `--disallow-code-generation-from-strings`. Tests also use them as a reference for the generated
- * encoders and decoders.
+ * This file builds message encoders and decoders from nested closures, without generating source code. These encoders
+ * and decoders replace the generated ones when Node runs with `--disallow-code-generation-from-strings`. Tests also
+ * check that both kinds give the same results.
  */
 
 type Struct = Record<string, unknown>

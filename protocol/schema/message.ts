@@ -28,8 +28,8 @@ export interface MessageOptions {
 
 /**
  * Encodes and decodes all versions of a message. A decoded value has the fields of every version, with defaults for the
- * fields that the decoded version lacks. Encoding fails if a field that the version lacks has a non-default value,
- * unless the field is ignorable.
+ * fields that the decoded version lacks. When a value is encoded, each field that the target version lacks must have
+ * its default or be marked as ignorable. Otherwise encoding fails.
  */
 export class Message<F extends Fields> {
   declare readonly T: ValueOf<F>
@@ -99,7 +99,7 @@ export class Message<F extends Fields> {
     return { name: this.name, struct: this.struct, version, flexible: version >= this.flexible }
   }
 
-  // Creates the decoder for a version when it is first needed, because a broker uses only a few dozen of the roughly
+  // Each encoder and decoder is created only at its first use, because a broker uses only a few dozen of the roughly
   // 1,000 possible encoders and decoders.
 
   #makeDecoder(version: number): Decoder<ValueOf<F>> {

@@ -90,7 +90,10 @@ export abstract class Source {
   }
 }
 
-/** Returns the name of a Reader or Writer method, such as `compactNullableString`. */
+/**
+ * Returns the name of the Reader or Writer method that handles values of this kind. For example, the name for a
+ * compact, nullable string is `compactNullableString`.
+ */
 export function methodName(kind: string, compact: boolean, nullable: boolean): string {
   const name = `${compact ? 'compact-' : ''}${nullable ? 'nullable-' : ''}${kind}`
   return name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())

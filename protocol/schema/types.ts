@@ -41,7 +41,10 @@ export interface FieldSpec {
   readonly defaultValue: unknown
   /** Tag of a tagged field (KIP-482); undefined for an ordinary field. */
   readonly tag: number | undefined
-  /** If true, encoding a version that lacks this field drops its value. Otherwise a non-default value is an error. */
+  /**
+   * Says what happens when a message is encoded in a version that lacks this field. If true, the field's value is
+   * dropped. If false, encoding fails unless the field has its default value.
+   */
   readonly ignorable: boolean
   /** If true, the field keeps its int16 or int32 length in flexible versions, instead of a compact length. */
   readonly neverCompact: boolean

@@ -7,8 +7,8 @@ export const SESSION_LIMITS = {
   partitionsOfSession: 20_000,
   partitionsOfBroker: 200_000,
   /**
-   * The most partitions unknown to this broker that one share session may keep. Some are allowed, because the client
-   * may learn of a new partition before this broker does.
+   * A share session may keep at most this many partitions that the broker does not know. The limit is not 0, because
+   * the client may learn of a new partition before the broker does.
    */
   unknownOfSession: 1000,
   /**
@@ -33,18 +33,18 @@ export const TOO_MANY_SHARE_PARTITIONS = `The broker serves ${MAX_SHARE_PARTITIO
  */
 export const STATE_RANGES = {
   /**
-   * The most offset ranges with their own delivery state that one share partition may have. The limit is close to the
-   * number of ranges that fit in one record of `__share_group_state`.
+   * The most offset ranges that one share partition may have. A range is a run of consecutive records with the same
+   * delivery state. The limit is close to the number of ranges that fit in one record of `__share_group_state`.
    */
   ofPartition: 50_000,
   /**
-   * The most offset ranges with their own delivery state that a broker keeps for all share partitions together. The
-   * limit applies separately to its roles as partition leader and as share coordinator.
+   * The most offset ranges that a broker keeps for all share partitions together. A broker may keep this many ranges as
+   * a partition leader, and as many again as a share coordinator.
    */
   ofBroker: 250_000,
   /**
-   * Each share partition may always keep this many offset ranges with their own delivery state, even if other
-   * partitions have used up the broker-wide limit.
+   * Each share partition may always keep this many offset ranges, even if other share partitions have used up the limit
+   * `ofBroker`.
    */
   guaranteed: 500,
 } as const

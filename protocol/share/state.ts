@@ -30,7 +30,7 @@ export interface ShareKey {
 
 /**
  * Returns the FindCoordinator key of a share partition. The hash of this key selects the partition of
- * `__share_group_state` that stores its state.
+ * `__share_group_state` that stores the share partition's state.
  */
 export const coordinatorKey = ({ groupId, topicId, partition }: ShareKey): string =>
   `${groupId}:${topicId}:${partition}`
@@ -61,12 +61,15 @@ export interface StateBatch extends OffsetRange {
 export interface Progress {
   /** All records below this offset are finished, and will not be delivered again. */
   readonly startOffset: number
-  /** Number of finished records at or above the start offset; -1 if unknown (KIP-1226). */
+  /**
+   * The number of records at or above `startOffset` that will not be delivered again, or -1 if the number is unknown
+   * (KIP-1226).
+   */
   readonly deliveryCompleteCount: number
   readonly stateBatches: StateBatch[]
 }
 
-/** For each of the share coordinator's five operations, the request fields that apply to one share partition. */
+/** Maps each operation of the share coordinator to the fields that its request carries for one share partition. */
 export interface StateRequests {
   initialize: { readonly stateEpoch: number; readonly startOffset: number }
   read: { readonly leaderEpoch: number }

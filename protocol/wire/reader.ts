@@ -3,8 +3,8 @@ import type { Int64 } from '../records/integers.ts'
 import { uuidFromBytes } from './uuid.ts'
 
 /**
- * The maximum length of an array whose elements take no bytes. Such a length cannot be checked against the number of
- * remaining bytes.
+ * The maximum length of an array whose elements take no bytes. The length of any other array is limited by the number
+ * of bytes left to read, but this kind of array needs a fixed limit.
  */
 export const MAX_EMPTY_ELEMENTS = 1024
 
@@ -18,11 +18,14 @@ const INT64 = new DataView(new ArrayBuffer(8))
 export interface ElementLimits {
   readonly elements: number
   /**
-   * The most array elements that the decoder may read between two pauses for other work. `Reader.pieceStart` marks
-   * where the count begins.
+   * The maximum number of array elements that the decoder may read without pausing to let other work run. The elements
+   * are counted from `Reader.pieceStart`.
    */
   readonly pieceElements: number
-  /** The maximum product of the number of array elements and the length of the longest string. */
+  /**
+   * The limit on the number of array elements read so far, multiplied by the length of the longest string read so far.
+   * It bounds the memory that is needed when a string, such as a topic name, is copied once for each element.
+   */
   readonly elementTextBytes: number
 }
 
@@ -44,8 +47,8 @@ export class Reader {
   /** Limits that are checked at each array length, before the elements are read. */
   limits: ElementLimits | undefined
   /**
-   * The number of array elements that had been read when decoding last resumed after a pause for other work. At most
-   * `pieceElements` more may be read before the next pause. Infinity turns that limit off.
+   * The value of `elements` at the decoder's last pause to let other work run. The decoder may read at most
+   * `limits.pieceElements` further elements before it pauses again. If `pieceStart` is Infinity, that limit is off.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0
@@ -296,8 +299,8 @@ export class Reader {
   }
 
   /**
-   * Reads a compact string of at most 32767 bytes. The compact encoding allows longer strings, but decoded strings are
-   * later written to records that store a string's length as an int16.
+   * Reads a compact string of at most 32767 bytes. The compact encoding allows longer strings. The limit is needed
+   * because the broker may later store the string in a record format that has only an int16 for the length.
    */
   #compactText(length: number): string {
     if (length > MAX_STRING_BYTES) throw new DecodeError(`string of ${length} bytes, the limit is ${MAX_STRING_BYTES}`)

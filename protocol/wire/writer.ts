@@ -28,8 +28,8 @@ export interface ExternalBytes {
 export type BytesInput = Uint8Array | readonly (Uint8Array | ExternalBytes)[]
 
 /**
- * Writes Kafka's primitive types into a list of chunks, for a vectored write. A value outside its type's range throws
- * EncodeError, since it is a bug in the calling code.
+ * Writes Kafka's primitive types into a list of chunks, for a vectored write. A method throws an EncodeError if its
+ * value is outside the range of the type, because passing such a value is a bug in the calling code.
  */
 export class Writer {
   readonly #chunks: (Buffer | ExternalBytes)[] = []
@@ -244,7 +244,8 @@ export class Writer {
     for (const chunk of content.finish()) this.raw(chunk)
   }
 
-  // Writes one byte. `#take` may replace `#buffer`, so it must be called in its own statement before `#buffer` is read.
+  // Writes one byte. The call to `#take` is a separate statement because it may replace `#buffer`. The expression
+  // `this.#buffer[this.#take(1)]` could refer to the old buffer.
 
   #put8(value: number): void {
     const at = this.#take(1)

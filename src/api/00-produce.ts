@@ -3,8 +3,8 @@
  *
  * Behavior
  * - Each partition succeeds or fails separately. The replica manager validates and appends the batches.
- * - A request with acks=0 gets no response. If it fails, the broker closes the connection, because the client has no
- *   other way to notice the error.
+ * - A request with acks=0 gets no response. If such a request fails, the broker closes the connection, because the
+ *   client has no other way to notice the error.
  * - Requires WRITE on each topic, and on the transactional id if a batch belongs to a transaction.
  * - Never creates a topic. Only the client id `__admin_client` may write to internal topics.
  * - Before the first batch of a transaction, the leader asks the transaction's coordinator whether the partition
@@ -15,7 +15,8 @@
  *   librdkafka (KAFKA-18659), but refuses requests that use them.
  * - v7 allows zstd (KIP-110). v8 reports the invalid records (KIP-467).
  * - v10 returns the current leader (KIP-951). v13 identifies topics by id (KIP-516).
- * - v11 may get TRANSACTION_ABORTABLE. From v12 on the leader adds partitions to the transaction (KIP-890).
+ * - v11 may get TRANSACTION_ABORTABLE. From v12 on, the partition's leader adds the partition to the transaction, so
+ *   the client does not send AddPartitionsToTxn (KIP-890).
  */
 import { ProduceRequest, ProduceResponse } from '../../protocol/api/00-produce.ts'
 import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'

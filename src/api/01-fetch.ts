@@ -88,14 +88,14 @@ export const fetch = (services: Services) =>
 const EMPTY = Buffer.alloc(0)
 
 /**
- * Returns a function that decides whether records are sent from their file instead of from a buffer. Returns undefined
- * if fault injection or request recording is on, because both need the response in memory.
+ * Returns a function that decides whether to send records straight from the log file, without reading them into memory.
+ * Returns undefined if fault injection or request recording is on, because both need the response in memory.
  */
 function rangesFor({ faults, requests }: Services, { connection }: RequestContext) {
   return faults === undefined && requests === undefined ? connection.acceptsRange?.bind(connection) : undefined
 }
 
-/** Charges the fetched records to the client's quota. If the quota is exceeded, drops them and returns false. */
+/** Charges the fetched records to the client's quota. Drops the records and returns false if they exceed the quota. */
 function admit(usage: RequestUsage, results: readonly FetchPartitionResult[]): boolean {
   const records = results.flatMap((result) => result.records)
   if (usage.admitFetch(records)) return true

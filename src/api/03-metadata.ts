@@ -5,9 +5,9 @@
  * - Returns the brokers and partitions that this node knows, with each broker's address for the request's listener.
  * - Requires DESCRIBE on each topic; a request for all topics returns only those the client may describe. Creating a
  *   topic requires CREATE on the cluster or on the topic.
- * - Creates a missing topic that the request names, if `auto.create.topics.enable` and the request allow it, and
- *   returns its leader in the same response. Apache Kafka returns UNKNOWN_TOPIC_OR_PARTITION until the topic exists,
- *   and some clients do not retry after that error.
+ * - Creates a requested topic that is missing, if both `auto.create.topics.enable` and the request allow auto-creation.
+ *   The same response names the new topic's leaders. Apache Kafka instead returns UNKNOWN_TOPIC_OR_PARTITION until the
+ *   topic exists, and some clients do not retry after that error.
  *
  * Version notes
  * - v0 requests all topics with an empty list, v1 and later with null. v4 can disable auto-creation. v8-10 include
@@ -134,7 +134,7 @@ function describe(services: Services, topic: TopicImage, context: RequestContext
   }
 }
 
-/** Describes a partition. The result has an error and leader id -1 if no live leader has the request's listener. */
+/** Describes a partition. Gives an error and leader id -1 unless the leader is alive and has the request's listener. */
 function describePartition(
   services: Services,
   partition: PartitionImage,

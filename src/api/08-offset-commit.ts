@@ -3,11 +3,13 @@
  *
  * Behavior
  * - Requires READ on the group and on each topic.
- * - Rejects a partition individually, for example if it is unknown or its metadata is too long. Writes the offsets of
- *   the other partitions in one record batch, and responds when that batch is committed.
+ * - A partition can be rejected without failing the request, for example if the partition is unknown or the metadata
+ *   string of its offset is too long. Writes the offsets of the other partitions in one record batch, and responds when
+ *   that batch is committed in `__consumer_offsets`.
  *
  * Version notes
- * - v0 stored offsets in ZooKeeper, so it gets UNSUPPORTED_VERSION for every partition. v2-4 carry a retention time.
+ * - A v0 request asks to store offsets in ZooKeeper, so it gets UNSUPPORTED_VERSION for every partition. v2-4 carry a
+ *   retention time.
  * - v9 allows member epochs of the consumer protocol (KIP-848). v10 identifies topics by id.
  */
 import { OffsetCommitRequest, OffsetCommitResponse } from '../../protocol/api/08-offset-commit.ts'

@@ -94,8 +94,8 @@ async function leaderOf(
   const partition = services.image().topics.byName.get(topic)?.partitions.get(coordinator.partitionFor(key))
   const endpoint = partition && brokerEndpoint(services.image(), partition.leader, connection)
   if (!partition || !endpoint) return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-  // If the coordinator's internal topic has just been created, wait until the coordinator has started, because the
-  // client will send it a request at once.
+  // This broker may lead the partition before its coordinator has started, as when the internal topic has just been
+  // created. Wait for the coordinator to start, because the client will send its next request there at once.
   if (partition.leader === services.nodeId && !coordinator.leadership.isElected(partition.index))
     await services.settled()
   return {

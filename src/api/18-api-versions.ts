@@ -4,11 +4,11 @@
  * Behavior
  * - Returns the API versions that this node serves, the features this software supports, and the finalized feature
  *   levels.
- * - The APIs of client telemetry are listed only while a subscription exists, so that clients do not poll them.
- *   Apache Kafka lists them only if a plugin receives the metrics.
+ * - The APIs of client telemetry are listed only while a client metrics subscription exists, so that clients do not
+ *   poll these APIs needlessly. Apache Kafka lists these APIs only if a plugin receives the metrics.
  * - If `odradek.as.version` names a release of Apache Kafka, the response lists only what that release supports.
- * - For an unknown version the dispatcher responds with UNSUPPORTED_VERSION in the v0 format, with the range of this
- *   API only, so that the client can retry. The body of such a request cannot be decoded.
+ * - A request of an unknown version cannot be decoded, so the dispatcher responds with UNSUPPORTED_VERSION in the v0
+ *   format. That response lists only the versions of ApiVersions itself, so that the client can retry with one of them.
  * - v3 and later carry the client's software name and version. If either is malformed, the response has
  *   INVALID_REQUEST.
  * - v5 may carry the cluster id and the node id that the client expects. A broker responds with REBOOTSTRAP_REQUIRED if
@@ -61,7 +61,7 @@ export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =
         ),
         supportedFeatures: services.supportedFeatures.filter(({ minVersion }) => apiVersion >= 4 || minVersion > 0),
         finalizedFeaturesEpoch: BigInt(offset),
-        // kraft.version is added separately, because the Raft quorum stores it apart from the other feature levels.
+        // `features.levels` does not include kraft.version, because the Raft quorum stores that feature's level.
         finalizedFeatures: [...features.levels, [FEATURE.KRAFT_VERSION, services.kraftVersion()] as const].flatMap(
           ([name, level]) => (level > 0 ? [{ name, maxVersionLevel: level, minVersionLevel: level }] : []),
         ),

@@ -3,10 +3,10 @@
  *
  * Behavior
  * - Without a transactional id: returns a new producer id with epoch 0 and stores nothing. Requires IDEMPOTENT_WRITE on
- *   the cluster, or WRITE on any topic (KIP-679). If the controller does not allocate ids in time, the error is
- *   COORDINATOR_LOAD_IN_PROGRESS, which producers retry.
- * - With a transactional id: fences the earlier producers that used this id, and aborts their open transaction.
- *   Requires WRITE on the id.
+ *   the cluster, or WRITE on any topic (KIP-679). If the controller does not allocate producer ids in time, the error
+ *   is COORDINATOR_LOAD_IN_PROGRESS, which producers retry.
+ * - With a transactional id: fences the earlier producers that used the transactional id, and aborts their open
+ *   transaction. Requires WRITE on the transactional id.
  *
  * Version notes
  * - v3 lets a producer bump its epoch (KIP-360): the request has both producer id and epoch, or neither.

@@ -4,8 +4,9 @@
  * Behavior
  * - Clients send v0-3. These versions require WRITE on the transactional id and on each topic. Clients cannot add
  *   internal topics.
- * - Partition leaders send v4 and later. These versions require CLUSTER_ACTION. One request has several transactions,
- *   each of which adds its partitions or only verifies that they are in the open transaction.
+ * - Partition leaders send v4 and later. These versions require CLUSTER_ACTION. One request can name several
+ *   transactions. For each transaction, the request asks the coordinator either to add the listed partitions, or only
+ *   to verify that the open transaction already includes them.
  * - Adds all partitions or none: if one is refused, the others get OPERATION_NOT_ATTEMPTED.
  *
  * Version notes

@@ -2,8 +2,8 @@
  * WriteTxnMarkers: v0-2
  *
  * Behavior
- * - Requires CLUSTER_ACTION, which transaction coordinators have, or ALTER on the cluster: administrators can abort a
- *   transaction that no coordinator ends (KIP-664).
+ * - Requires CLUSTER_ACTION or ALTER on the cluster. Transaction coordinators have CLUSTER_ACTION. ALTER is accepted so
+ *   that administrators can abort a transaction that no coordinator ends (KIP-664).
  * - Writes the marker that ends a transaction to partitions that this broker leads. Each partition has its own result,
  *   and succeeds once its in-sync replicas have the marker. The coordinator retries failed partitions.
  * - Markers for `__consumer_offsets` go through the group coordinator, which applies or drops the offsets of the

@@ -7,8 +7,8 @@
  * - Returns NONE if the replica is in the directory already. Naming another directory cancels a running move.
  * - Directories are given as absolute paths. An unknown directory gets LOG_DIR_NOT_FOUND, and an offline directory gets
  *   KAFKA_STORAGE_ERROR.
- * - Returns REPLICA_NOT_AVAILABLE if the broker does not have the replica. It remembers the directory and creates the
- *   replica there if it is assigned to this broker later.
+ * - Returns REPLICA_NOT_AVAILABLE if the broker does not have the replica. The broker still remembers the requested
+ *   directory. If the replica is assigned to this broker later, the broker creates the replica in that directory.
  *
  * Version notes
  * - v2 uses the flexible encoding. Apache Kafka 4 serves v1 and later.

@@ -29,8 +29,9 @@ export const createDelegationToken = (services: Services) =>
       if (owner !== requester && !rightTo(services, context, 'CREATE_TOKENS', 'USER')(owner))
         throw new ProtocolError(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED)
       const renewers = request.renewers.map(textOf)
-      // Only principals of the type User are accepted. A client with a token logs in as `User:` plus the owner's name,
-      // so for any other type the ACL check would apply to the wrong principal.
+      // The owner and the renewers must be principals of the type User. A client that logs in with a token becomes
+      // `User:` plus the owner's name. If the owner had another type, the client would therefore act as a different
+      // principal from the one for which CREATE_TOKENS was checked above.
       if ([owner, ...renewers].some((principal) => !principal.startsWith('User:')))
         throw new ProtocolError(ErrorCode.INVALID_PRINCIPAL_TYPE)
       const wanted = { owner, requester, renewers, maxLifetimeMs: request.maxLifetimeMs }

@@ -4,11 +4,12 @@
  * Behavior
  * - Changes individual configuration keys: it sets or deletes a value, or adds items to or removes items from a list
  *   value. The resource may be a topic, a group, a client metrics subscription or a broker. The broker name '' selects
- *   the defaults of all brokers. Each resource succeeds or fails separately. A request for one broker must be sent to
- *   that broker.
+ *   the defaults of all brokers. Each resource succeeds or fails separately. A request that changes the configuration
+ *   of a single broker must be sent to that broker.
  * - Requires ALTER_CONFIGS on each topic or group, or on the cluster for other resources.
  * - The broker rejects invalid resources itself (alter-configs.ts), and forwards the others to the controller.
- * - The broker changes its own log levels (resource type 8, KIP-412); they last until it stops.
+ * - The broker applies changes to its log levels (resource type 8, KIP-412) without the controller. The new levels last
+ *   until the broker stops.
  *
  * Version notes
  * - v1 uses the flexible encoding.

@@ -36,7 +36,8 @@ export const describeClientQuotas = (services: Services) =>
         if (!matches(entity, components, strict)) return []
         return { entity: quotaEntityParts(entity), values: [...values].map(([key, value]) => ({ key, value })) }
       })
-      // A strict filter without components matches nothing, because every entity has at least one component.
+      // If `strict` is set and `components` is empty, `found` is empty. A strict filter rejects an entity that has an
+      // entity type which the filter does not name, and every entity has at least one entity type.
       return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, entries: found }
     },
 

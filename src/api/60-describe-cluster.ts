@@ -4,10 +4,12 @@
  * Behavior
  * - A broker listener returns the brokers (endpoint type 1), and a controller listener returns the controllers (type
  *   2). Each node is listed with its address for the listener that received the request.
- * - Returns MISMATCHED_ENDPOINT_TYPE if the request asks for the other type, and UNSUPPORTED_ENDPOINT_TYPE if it asks
- *   for an unknown type.
- * - On a broker, authorized operations require DESCRIBE on the cluster, and the rest of the response requires nothing.
- * - A controller requires ALTER on the cluster, and a metadata.version that supports controller registration.
+ * - Returns MISMATCHED_ENDPOINT_TYPE if a request asks a broker listener for controllers, or a controller listener for
+ *   brokers. Returns UNSUPPORTED_ENDPOINT_TYPE for an unknown endpoint type.
+ * - A broker returns the authorized operations only to a client that has DESCRIBE on the cluster. Any client gets the
+ *   rest of the response.
+ * - A controller describes the cluster only if the client has ALTER on the cluster and the cluster's metadata.version
+ *   supports controller registration.
  *
  * Version notes
  * - v1 adds the endpoint type (KIP-919). v2 can include fenced brokers (KIP-1073).
@@ -84,8 +86,8 @@ function controllersOf({ image, quorum }: Services) {
     throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
   return {
     nodes: [...cluster.controllers.values()].map(({ id, endpoints }) => ({ id, endpoints, rack: null, fenced: false })),
-    // The id of the quorum leader is returned only after that controller has registered. Until then, the response has
-    // no address for that controller.
+    // The controller id is -1 until the quorum leader has registered, because `nodes` has no address for a controller
+    // that has not registered.
     controllerId: cluster.controllers.has(quorum.leader.id) ? quorum.leader.id : -1,
   }
 }

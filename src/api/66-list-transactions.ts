@@ -6,8 +6,8 @@
  * - An unknown state name in the filter matches nothing, and the response lists it as unknown.
  *
  * Version notes
- * - v1 filters by how long a transaction has been open (KIP-994). v2 filters by a regular expression for the whole id
- *   (KIP-1152); an empty one matches every id.
+ * - v1 filters by how long a transaction has been open (KIP-994). v2 filters by a regular expression that must match
+ *   the whole transactional id (KIP-1152). An empty expression matches every transactional id.
  */
 import { ListTransactionsRequest, ListTransactionsResponse } from '../../protocol/api/66-list-transactions.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'

@@ -3,8 +3,8 @@
  *
  * Behavior
  * - A member sends this request to join a consumer group (epoch 0), or to leave it (epoch -1, or -2 for a static member
- *   that will return). In between, the request renews the member's session, reports the partitions that it owns and
- *   fetches its assignment. The coordinator assigns the partitions (KIP-848).
+ *   that will return). While it is in the group, the member sends this request to renew its session, to report the
+ *   partitions that it owns and to fetch its assignment. The coordinator assigns the partitions (KIP-848).
  * - Requires READ on the group and DESCRIBE on each topic that is subscribed by name. A regular expression matches only
  *   topics that the client may describe.
  * - Returns UNSUPPORTED_VERSION if this group protocol is disabled.

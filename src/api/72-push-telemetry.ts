@@ -2,7 +2,8 @@
  * PushTelemetry: v0
  *
  * Behavior
- * - Keeps the reported metrics that a subscription asks for, to show them among the metrics of this node (KIP-714).
+ * - A client sends this request to report its metrics (KIP-714). The node keeps the metrics that a subscription asks
+ *   for, and shows them together with the node's own metrics.
  * - Returns UNKNOWN_SUBSCRIPTION_ID if the subscriptions have changed. Returns THROTTLING_QUOTA_EXCEEDED for a second
  *   report within the interval, unless the client is terminating. Returns INVALID_REQUEST for any report that follows a
  *   terminating client's final report.

@@ -82,8 +82,9 @@ const resultOf = ({ topicId, partition }: PartitionId, { failure, records, acqui
 })
 
 /**
- * Acquires records in the partitions of a share session, and returns the partitions that belong in the response.
- * Returns undefined if the session would have too many partitions.
+ * Acquires records in the partitions of a share session. Returns the results of the partitions that have records or an
+ * error, are new to the session, or had an error in their previous result. Returns undefined if the request would give
+ * the session too many partitions.
  */
 async function fetchAll(
   services: Services,

@@ -3,8 +3,9 @@
  *
  * Behavior
  * - A member sends this request to join a streams group with its topology (epoch 0), or to leave it (epoch -1, or -2
- *   for a static member that will return). In between, the request renews the member's session, reports the tasks that
- *   it owns and fetches its assignment. The coordinator assigns the tasks (KIP-1071).
+ *   for a static member that will return). While it is in the group, the member sends this request to renew its
+ *   session, to report the tasks that it owns and to fetch its assignment. The coordinator assigns the tasks
+ *   (KIP-1071).
  * - Creates the missing repartition and changelog topics. Until all topics exist, the status field of the response says
  *   which topics are missing.
  * - Requires READ on the group, DESCRIBE on each topic of the topology, and CREATE for the topics that are missing.

@@ -46,8 +46,8 @@ export const streamsGroupDescribe = (services: Services) =>
   })
 
 /**
- * Returns the response with each empty assignor name replaced by null. This API requires a null name for a group that
- * has an error.
+ * Returns the response with each empty assignor name replaced by null. The entry of a group that has an error has no
+ * assignor name, and this API requires null there instead of an empty string.
  */
 const withoutAssignors = ({ groups, ...response }: Response): Response => ({
   ...response,

@@ -3,8 +3,8 @@
  *
  * Behavior
  * - Apache Kafka hands the description of a topology to a plug-in, but has no such plug-in by default (KIP-1331). This
- *   broker answers as Apache Kafka does without a plug-in: UNSUPPORTED_VERSION. Clients send the request only when the
- *   response to a heartbeat asks for it.
+ *   broker answers as Apache Kafka does without a plug-in: UNSUPPORTED_VERSION. A client sends this request only when
+ *   a heartbeat response asks for the description of the topology.
  * - Requires READ on the group.
  */
 import {

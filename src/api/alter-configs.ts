@@ -8,7 +8,10 @@ import type { RequestContext, SplitRequest } from './handler.ts'
 import type { Services } from './services.ts'
 
 const { NONE, INVALID_REQUEST, UNKNOWN_SERVER_ERROR } = ErrorCode
-/** The operations with which IncrementalAlterConfigs changes log levels (KIP-412). AlterConfigs cannot change them. */
+/**
+ * The operations with which IncrementalAlterConfigs changes log levels (KIP-412). AlterConfigs cannot change log
+ * levels.
+ */
 const OPERATION = { SET: 0, DELETE: 1 } as const
 
 /** A resource in an AlterConfigs or IncrementalAlterConfigs request. Only the latter has `configOperation`. */
@@ -42,9 +45,10 @@ interface Response {
 type Outcome = Pick<Result, 'errorCode' | 'errorMessage'>
 
 /**
- * Splits a config change into the resources that this broker answers itself and those that it forwards to the
- * controller. The broker itself applies changes to its own log levels. It also rejects a resource that is repeated,
- * repeats a key, lacks a value, belongs to another broker, or sets a value that needs a restart.
+ * Splits a config change into the resources that this broker answers itself and the resources that it forwards to the
+ * controller. The broker applies changes to its own log levels. The broker also rejects invalid resources. For example,
+ * a resource is invalid if it appears twice in the request, lists a key twice, has a key without a value, belongs to
+ * another broker, or sets a value that needs a restart.
  */
 export function checkedByBroker<R extends Resource>(
   services: Services,
@@ -119,9 +123,9 @@ function problemOf(services: Services, resource: Resource): string | undefined {
 }
 
 /**
- * Checks the key stores and trust stores named in a config change, and returns an error message if they are unusable.
- * The files are read only if the client is authorized to alter the broker's configs. If it is not, the controller
- * refuses the change later.
+ * Checks the key stores and trust stores named in a config change, and returns an error message if a store is unusable.
+ * The store files are read only if the client is authorized to alter the broker's configs. The change of an
+ * unauthorized client passes this check, and the controller refuses that change later.
  */
 function problemOfTls(services: Services, context: RequestContext, resource: Resource, replacesAll: boolean) {
   const { resourceType, resourceName, configs } = resource

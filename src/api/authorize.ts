@@ -54,7 +54,10 @@ export function rightTo(
 export const mayOnCluster = (services: Authorizing, context: RequestContext, operation: Operation): boolean =>
   rightTo(services, context, operation, 'CLUSTER')(CLUSTER_NAME)
 
-/** Returns whether the operation is allowed on at least one topic, existing or not (KIP-679). */
+/**
+ * Returns whether the client may perform the operation on at least one topic (KIP-679). That topic does not have to
+ * exist.
+ */
 export function mayOnAnyTopic(services: Authorizing, context: RequestContext, operation: Operation): boolean {
   const authorizer = authorizerFor(services, context)
   return authorizer === undefined || authorizer.isAllowedSomewhere(requesterOf(context), operation, 'TOPIC')
@@ -72,8 +75,8 @@ export function demand(
 }
 
 /**
- * Splits the items of a request into allowed items and refused items. Items without a name, such as unknown topic ids,
- * are allowed.
+ * Splits the items of a request into allowed items and refused items. An item is allowed without a check if `nameOf`
+ * returns undefined for it, as happens for an unknown topic id.
  */
 export function split<T>(
   items: readonly T[],
@@ -92,8 +95,8 @@ export function split<T>(
 }
 
 /**
- * Returns the client's rights, which the controller checks before it creates or deletes topics. A right on the cluster
- * covers all topics.
+ * Returns the permission checks that the controller runs before it creates or deletes topics for this client. A client
+ * with CREATE or DELETE permission on the cluster may perform that operation on every topic.
  */
 export function topicAccess(services: Authorizing, context: RequestContext): Access {
   const right = (operation: Operation, onCluster: Operation): Right => {

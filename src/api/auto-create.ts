@@ -32,7 +32,8 @@ export async function createMissingTopics(
     return outcome
   }
   const missing = names.filter((name) => !services.image().topics.byName.has(name) && maySee(name))
-  // The topics are created in parallel, so that without a controller the request times out once, not once per topic.
+  // The topics are created in parallel. If no controller is available, the request then waits for one timeout in total,
+  // instead of one timeout per topic.
   return new Map(await Promise.all(missing.map(async (name) => [name, await outcomeOf(name)] as const)))
 }
 

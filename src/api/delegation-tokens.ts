@@ -8,7 +8,10 @@ interface TokenChangeApi<Request, Response> {
   refuse(request: Request, errorCode: ErrorCode, context: RequestContext): Response
 }
 
-/** Creates the handler of an API that changes a delegation token (KIP-48) on the controller. */
+/**
+ * Creates the handler of an API that changes a delegation token (KIP-48). Brokers forward the requests of such an API
+ * to the controller.
+ */
 export const tokenChangeHandler = <Q extends AnyMessage, S extends AnyMessage>(
   request: Q,
   response: S,

@@ -63,7 +63,9 @@ export class Dispatcher {
       .sort((one, other) => one.apiKey - other.apiKey)
   }
 
-  /** Returns whether the connection's next request can start before this one has its response. */
+  /**
+   * Returns whether the broker may start a connection's next request while a request of this API is still unanswered.
+   */
   readonly pipelined = (apiKey: number): boolean => this.#handlers.get(apiKey)?.pipelined ?? false
   /** Returns whether the buffer that holds a request of this API may be reused once the request has been answered. */
   readonly reusesRequestBuffer = (apiKey: number): boolean => this.#handlers.get(apiKey)?.reusesRequestBuffer ?? false
@@ -163,8 +165,8 @@ export class Dispatcher {
   }
 
   /**
-   * Returns the limits that `odradek.as.version` sets for a client. Returns undefined if there are no limits, or if the
-   * connection is from another node.
+   * Returns the limits on API versions that the setting `odradek.as.version` imposes on a client. Returns undefined if
+   * there are no limits, or if the connection is from another node.
    */
   limitsOf(connection: ClientConnection): ReleaseLimits | undefined {
     return isFromNode(connection) ? undefined : this.#limits

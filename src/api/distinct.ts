@@ -1,6 +1,6 @@
 /**
- * Removes entries with repeated keys. The last entry with a key takes the position of the first, as in Apache Kafka,
- * which keeps these entries in a map.
+ * Returns one entry for each key. If several entries have the same key, the last entry is kept, at the position where
+ * the key first appeared. Apache Kafka behaves the same way, because it stores such entries in a map.
  */
 export function distinct<T>(entries: readonly T[], keyOf: (entry: T) => string | number): readonly T[] {
   if (entries.length < 2) return entries

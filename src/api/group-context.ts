@@ -4,8 +4,8 @@ import type { RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
 /**
- * Returns the client's details for the group coordinator. The host gets a leading slash, as Java prints it in Apache
- * Kafka.
+ * Returns the client's details for the group coordinator. `clientHost` starts with a slash, because Apache Kafka
+ * reports the host in Java's address format, such as `/127.0.0.1`.
  */
 export function groupContext(
   { clock }: Services,

@@ -70,11 +70,14 @@ export interface Handler {
 interface TypedHandler<Request, Response> {
   readonly versions: readonly [oldest: number, newest: number]
   readonly requiredClusterAccess: ClusterAccess
-  /** True if the connection's next request can start before this one has its response. Responses keep their order. */
+  /**
+   * True if the broker may start a connection's next request while a request of this API is still unanswered. The
+   * responses are still sent in the order of the requests.
+   */
   readonly pipelined?: boolean
   /**
-   * True if the buffer that holds the request is reused once the request has been answered. A handler that needs some
-   * of its bytes for longer must retain them with `hold` (base/slabs.ts).
+   * True if the buffer that holds the request is reused once the request has been answered. If the handler needs bytes
+   * from that buffer after it has answered, the handler must retain those bytes with `hold` (base/slabs.ts).
    */
   readonly reusesRequestBuffer?: boolean
   /** The kinds of listeners that serve this API. The default is broker listeners only. */

@@ -16,8 +16,9 @@ import type { Services } from './services.ts'
 type Division = readonly [asked: string, answered: string, elementsInPart: number]
 
 /**
- * Says for each API how a large request is split into smaller requests ("parts"). If the answer to one array element
- * can be large, each part has one element, and a repeated element reuses the earlier answer.
+ * Says for each API how a large request is split into smaller requests ("parts"). If a single requested item, such as a
+ * group, can have a large response entry, each part contains only one item. The encoded entry can then be reused if the
+ * request repeats that item.
  */
 export const DIVISIONS: Readonly<Record<string, Division>> = {
   MetadataRequest: ['topics', 'topics', 2048],
@@ -39,8 +40,8 @@ export const DIVISIONS: Readonly<Record<string, Division>> = {
  */
 const MAX_UNDIVIDED = 8
 /**
- * If a request repeats an array element, the encoded answer to it is reused, provided that it has at least this many
- * bytes. Smaller answers are cheaper to compute again.
+ * The minimum size of an encoded response entry that is reused when a request asks for the same item again. Smaller
+ * entries are cheaper to compute again.
  */
 const MIN_REUSED_BYTES = 1024
 /** When a response is encoded incrementally, its small buffers are concatenated into chunks of this size. */
@@ -87,7 +88,8 @@ export function inParts(respond: Respond, services: Services): Respond {
 }
 
 /**
- * Returns the array along which a large request can be split into smaller requests, if the request has such an array.
+ * Returns the request's array, such as its topics or groups, whose elements can be distributed over smaller requests.
+ * Returns null or undefined if the request has no such array.
  */
 export function dividedArray({ request: { name } }: Handler, request: unknown): readonly unknown[] | null | undefined {
   const division = DIVISIONS[name]
@@ -176,8 +178,8 @@ class DividedResponse {
 }
 
 /**
- * Merges the broker lists of a Metadata response that is built in several parts. A broker that an earlier part names as
- * a leader must stay in the list, even if it was fenced meanwhile.
+ * Merges the broker lists of a Metadata response that is built in several parts. If an earlier part names a broker as a
+ * leader, the merged list must contain that broker, even if the broker has been fenced since that part was built.
  */
 function withBrokersOf(earlier: Struct, response: Struct): Struct {
   if (earlier.brokers === undefined) return response

@@ -28,7 +28,8 @@ export function withElementBudget(
       return new CloseConnection(`the requests in progress have more than ${BROKER_LIMITS.elements} elements together`)
     usedElements[sender] += elements
     try {
-      // A pipelined request must not wait here, because the next request of its connection would overtake it.
+      // A pipelined request must not yield to the event loop before it is handled, because the next request on the same
+      // connection could then be handled first.
       if (!handler.pipelined) await giveWay()
       const response = await asWorkOf(context.usage, () => respond(decoded))
       await giveWay()

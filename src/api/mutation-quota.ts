@@ -1,8 +1,8 @@
 import type { RequestContext } from './handler.ts'
 
 /**
- * The maximum number of partitions that the controller creates for one request. The controller refuses a topic with
- * more partitions, so such a topic is not charged to the quota.
+ * The maximum total number of partitions that the controller creates for one request. A topic that exceeds this limit
+ * on its own is not charged to the quota, because the controller will refuse that topic.
  */
 const MAX_PARTITIONS = 10_000
 

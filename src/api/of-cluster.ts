@@ -6,7 +6,10 @@ import type { Handler, ListenerKind, RequestContext } from './handler.ts'
 import type { DecodedRequest } from './respond.ts'
 import type { Services } from './services.ts'
 
-/** The APIs that both clients and other nodes send to brokers. None of them carries records or changes a topic. */
+/**
+ * The APIs that both clients and other nodes send to brokers. A client that poses as a node gains little from these
+ * APIs, because none of them carries records or changes a topic.
+ */
 const ALSO_OF_NODES: readonly number[] = [
   API_KEY.API_VERSIONS,
   API_KEY.LIST_OFFSETS,

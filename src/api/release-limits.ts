@@ -45,8 +45,8 @@ export class ReleaseLimits {
       finalizedFeatures: finalizedFeatures
         .map(({ name, maxVersionLevel }) => ({ name, level: highest(name, maxVersionLevel) }))
         .flatMap(({ name, level }) => (level > 0 ? [{ name, maxVersionLevel: level, minVersionLevel: level }] : [])),
-      // The epoch is 0 if the emulated Kafka release has no feature flags. Such a release runs with ZooKeeper, where
-      // the epoch is the version of the empty znode for features.
+      // A Kafka release without feature flags runs with ZooKeeper. Such a release reports the version of its features
+      // znode as `finalizedFeaturesEpoch`. That znode is empty, so its version is 0.
       finalizedFeaturesEpoch: this.#features.size === 0 ? 0n : finalizedFeaturesEpoch,
     }
   }

@@ -24,8 +24,9 @@ export class RequestDecoder {
   readonly #services: Services
   readonly #kind: ListenerKind
   /**
-   * Large requests are decoded one at a time. The broker limits the array elements of all requests in progress, but it
-   * can count the elements of a request only after decoding it.
+   * The queue in which large requests are decoded one at a time. The broker limits the total number of array elements
+   * in the requests in progress, but it can count a request's elements only after decoding the request. Large requests
+   * that were decoded concurrently could therefore exceed the limit unnoticed.
    */
   readonly #inSteps = new TaskQueue(1)
 

@@ -42,7 +42,10 @@ export interface LogDirUsage {
     readonly sizeBytes: number
     readonly logEndOffset: number
     readonly highWatermark: number
-    /** True if this log is the future replica of a move into this directory (KIP-113). */
+    /**
+     * True if the partition is being moved into this log directory, and this log is the copy that will replace the
+     * current log (the "future replica" of KIP-113).
+     */
     readonly isFuture: boolean
   }[]
 }
@@ -121,9 +124,9 @@ export interface Services {
     handle(key: ApiKey, version: number, body: unknown, context: { listener: string }): Promise<unknown>
   }
   /**
-   * Forwards a client's request to the active controller (KIP-590). Both `frame` and the returned response include
-   * their headers. If there is no response, returns an error code instead, such as REQUEST_TIMED_OUT if no controller
-   * responds in time.
+   * Forwards a client's request to the active controller (KIP-590), and resolves with the controller's response.
+   * `frame` includes the request header, and the result includes the response header. If the forwarding fails, resolves
+   * with an error code instead, such as REQUEST_TIMED_OUT if no controller responds in time.
    */
   forward(frame: Buffer, connection: ClientConnection): Promise<Buffer | ErrorCode>
   /**

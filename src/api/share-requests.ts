@@ -123,8 +123,8 @@ export function withPartitions<Result extends PartitionId & { readonly errorCode
     const leader = isElsewhere ? services.replicas.currentLeader({ ...result, topic: '' }) : undefined
     if (leader) leaders.push(leader.leaderId)
     const currentLeader = leader ?? { leaderId: 0, leaderEpoch: 0 }
-    // Object.assign is used because an object spread would take most of the time of a response with thousands of
-    // partitions.
+    // Object.assign is faster than an object spread. With thousands of partitions, a spread would take most of the time
+    // that is needed to build the response.
     return Object.assign({ topic: '', partitionIndex: result.partition, currentLeader }, result)
   })
   return {

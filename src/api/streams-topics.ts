@@ -10,8 +10,8 @@ import type { Services } from './services.ts'
 const CREATE_TOPICS_VERSION = 7
 const CREATION_TIMEOUT_MS = 30_000
 /**
- * How long a failed attempt to create topics is remembered beyond its retry time. It is kept so that the response to
- * the group's next heartbeat can report the failure.
+ * How long a failed attempt to create topics is still remembered after its `retryAtMs` has passed. The attempt is
+ * remembered so that the response to the group's next heartbeat can report the failure.
  */
 const KEEP_FAILURE_MS = 60_000
 const FRAME_SIZE_BYTES = 4
@@ -47,9 +47,9 @@ interface Attempt {
 }
 
 /**
- * Creates the repartition and changelog topics of streams groups. The request goes to the controller in the name of the
- * member, so the member's ACLs and quota apply. A heartbeat does not wait for the creation: a later heartbeat finds the
- * topics.
+ * Creates the repartition and changelog topics of streams groups when a member's heartbeat finds them missing. The
+ * CreateTopics request goes to the controller on behalf of that member, so the member's ACLs and quota apply. The
+ * heartbeat does not wait for the creation; a later heartbeat finds that the topics exist.
  */
 export class StreamsTopics {
   readonly #services: Services

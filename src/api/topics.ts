@@ -37,8 +37,8 @@ export function groupByTopic<R extends { topic: string; topicId?: string }>(
 type Client = Pick<ClientConnection, 'listener' | 'hostForPeer'>
 
 /**
- * Returns the host to advertise to a client. If the broker's host is `localhost` and the client is in another
- * container, returns the address to which the client has connected instead.
+ * Returns the host to advertise to a client, which is normally `host`. A client in another container cannot reach the
+ * broker at `localhost`, so for such a client `localhost` is replaced by the address to which the client has connected.
  */
 export const hostFor = ({ hostForPeer }: Client, host: string): string =>
   host === 'localhost' ? (hostForPeer ?? host) : host
@@ -90,7 +90,10 @@ export function liveBrokers(image: MetadataImage, client: Client) {
     .sort((one, other) => one.nodeId - other.nodeId)
 }
 
-/** Returns the addresses of the leaders that a response names, without duplicates (KIP-951). */
+/**
+ * Returns the address of each broker in `nodeIds`, without duplicates. A response includes these addresses when it
+ * redirects the client to the current leaders of partitions (KIP-951).
+ */
 export function nodeEndpoints(image: MetadataImage, nodeIds: readonly number[], client: Client) {
   if (nodeIds.length === 0) return []
   return [...new Set(nodeIds)].flatMap((nodeId) => {

@@ -16,8 +16,8 @@ interface Step {
 export const REAL_TIME: readonly Step[] = [{ sinceMs: Number.NEGATIVE_INFINITY, aheadMs: 0 }]
 
 /**
- * The kind of a timer: `sessions` for the session timeouts of group members, and `all` for the others. A test can
- * exempt the session timers when it sets the clock forward.
+ * Says which jumps of the test clock a timer follows. Ordinary timers have the kind `all` and follow every jump. The
+ * session timeouts of group members have the kind `sessions`, and a test can exempt them from a jump.
  */
 type TimerKind = 'all' | 'sessions'
 
@@ -71,9 +71,9 @@ export class AdjustableTime implements Clock, Timers {
 
   ageMs(timestampMs: number): number {
     const realMs = this.#clock.wallMs()
-    // Looks up how far the test clock was ahead when the record was created. This correction is needed because
-    // producers stamp records with the real time. A timestamp later than the real time must come from the test clock
-    // itself, and needs no correction.
+    // Producers stamp records with the real time. So the amount by which the test clock was already ahead when the
+    // record was created must be subtracted from the record's age. A timestamp later than the real time must come from
+    // the test clock itself, so nothing is subtracted for such a timestamp.
     const aheadMs = timestampMs > realMs ? 0 : this.#shift.aheadAt(timestampMs)
     return this.wallMs() - timestampMs - aheadMs
   }

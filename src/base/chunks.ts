@@ -11,8 +11,8 @@ export interface FileRange extends ExternalBytes {
   readonly file: DiskFile
   readonly position: number
   /**
-   * If true, bytes that are in the page cache are sent at full speed, even while other clients are active. The flag is
-   * set for responses to followers.
+   * If true, the broker does not slow down the sending of this range in favor of other active clients, provided that
+   * the bytes are in the page cache. The flag is set for responses to followers.
    */
   isUrgent?: boolean
   /**

@@ -47,7 +47,8 @@ interface KeyOptions<T> {
    */
   internal?: boolean
   /**
-   * If true, DescribeConfigs shows the key only if it is set, as Apache Kafka does for keys that it does not define.
+   * If true, DescribeConfigs shows the key only when the key has been set. Apache Kafka treats keys that are unknown to
+   * Kafka in the same way.
    */
   unlisted?: boolean
   /** If true, the key is validated but has no effect in Odradek. A non-default value causes a warning at start. */
@@ -191,7 +192,8 @@ function describeRange(
 function readInteger(raw: string): number {
   if (!/^[+-]?\d+$/.test(raw)) return Number.NaN
   const value = Number(raw)
-  // Number() rounds Long.MAX_VALUE and larger values up to 2^63; only a BigInt comparison tells them apart.
+  // Number() rounds both Long.MAX_VALUE and slightly larger values to 2^63, so the check for a 64-bit overflow must use
+  // BigInt.
   if (Math.abs(value) >= LONG_MAX && BigInt.asIntN(64, BigInt(raw)) !== BigInt(raw)) return Number.NaN
   return value
 }
@@ -405,9 +407,9 @@ export function defaultsOf<Table extends ConfigTable>(table: Table): ConfigOf<Ta
 }
 
 /**
- * Returns the default of each key, derived from the broker configuration. The default is the value of the first broker
- * key in the key's `synonyms` that is set. If none is set, the key's own default applies. A negative value means "no
- * limit", so it is not converted between units.
+ * Returns the value that each key in `table` inherits from the broker configuration. A key's `synonyms` list broker
+ * keys, and the key inherits the value of the first of those broker keys that is set. If none is set, the key's own
+ * default applies. A negative value means "no limit", so it is not converted between units.
  */
 export function defaultsFromSynonyms<Table extends ConfigTable>(
   table: Table,

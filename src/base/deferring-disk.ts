@@ -14,9 +14,9 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether a new directory may be kept in memory instead of being created on the disk at once. The method is
-   * called a second time when the directory is due to be written. If that second call returns false, the parent
-   * directory has been removed, and the directory is discarded.
+   * Returns whether a new directory may be kept in memory instead of being created on the disk at once. If the
+   * directory is kept in memory, the method is called again after DEFER_MS. A result of false from that second call
+   * means that the parent directory has been removed in the meantime, so the new directory is discarded.
    */
   mayDefer(dir: string): boolean
 }
@@ -35,8 +35,8 @@ type DeferredDir = Map<string, DeferredFile>
 /**
  * A `Disk` that delays creating certain new directories, and keeps them in memory while their files are empty or tiny
  * (ADR 20). Such a directory is written to the underlying disk when an operation cannot be served from memory, or after
- * DEFER_MS at the latest. Syncing it does nothing until then, so `mayDefer` must accept only directories that need not
- * survive a crash.
+ * DEFER_MS at the latest. Syncing a directory that is still in memory does nothing, so `mayDefer` must accept only
+ * directories that need not survive a crash.
  */
 export class DeferringDisk implements Disk {
   readonly #disk: Disk
@@ -148,8 +148,8 @@ export class DeferringDisk implements Disk {
   }
 
   /**
-   * Returns the underlying disk. Every directory that exists only in memory is first written to that disk if it is
-   * `root`, contains `root`, or lies below `root`.
+   * Returns the underlying disk, after writing to it the in-memory directories that an operation on the tree at `root`
+   * needs. These are `root` itself, the parent of `root`, and all directories below `root`.
    */
   #diskForTree(root: string): Disk {
     const prefix = root + path.sep
@@ -162,15 +162,15 @@ export class DeferringDisk implements Disk {
     try {
       this.#store(dir)
     } catch (error) {
-      // After a disk error the directory stays in memory. The next operation that needs it tries to write it again, and
-      // passes the error to its caller.
+      // If writing `dir` to the disk fails, `dir` stays in memory. The next operation that needs `dir` on the disk
+      // repeats the write. If the write fails again, that operation throws the error.
       if (!(error instanceof DiskError)) throw error
     }
   }
 
   /**
-   * Writes a directory to the underlying disk if it exists only in memory so far. After a failure, the call can be
-   * repeated.
+   * Writes `dir` and its files to the underlying disk, if `dir` exists only in memory so far. It is safe to call this
+   * method again after a failure.
    */
   #store(dir: string): void {
     const files = this.#dirs.get(dir)

@@ -1,11 +1,12 @@
 import { ExpectedError } from '../../protocol/expected-error.ts'
 
 /**
- * File system access. Paths are absolute, in the platform's notation. Every failure is a `DiskError`; the log that uses
- * the file decides on the consequences (KIP-112: its log directory goes offline).
+ * File system access. Paths are absolute, in the platform's notation. Every failure is a `DiskError`, and the caller
+ * decides on the consequences. For example, a partition log takes its log directory offline (KIP-112).
  *
- * Writes are synchronous, because they only reach the page cache. One writev call per iteration of the event loop costs
- * less than using the thread pool. Operations that can block for long (fsync, uncached reads) have an async form.
+ * Writes are synchronous, because they only reach the page cache. One synchronous writev call per iteration of the
+ * event loop costs less than an asynchronous write through Node's thread pool. Operations that can block for long
+ * (fsync, uncached reads) have an async form.
  */
 export interface Disk {
   /** Number of segment files that may stay open; undefined if there is no known limit. */
@@ -47,8 +48,8 @@ export interface Disk {
 export interface DiskFile {
   readonly path: string
   /**
-   * The file object of the real or the simulated disk itself, without any wrappers around it. Sockets use it to send
-   * file ranges directly.
+   * The innermost file object, without any wrappers around it. It belongs to either the real disk or the simulated
+   * disk. Sockets use this object to send file ranges directly.
    */
   readonly underlying: DiskFile
   size(): number
@@ -94,8 +95,9 @@ export class DiskError extends ExpectedError {
 }
 
 /**
- * Returns whether a rename or removal failed because a file is open, and may succeed later. Windows neither renames a
- * directory with an open file nor replaces an open file.
+ * Returns whether an error means that a rename or removal failed because a file is open. Such an operation may succeed
+ * later. These errors occur on Windows, which refuses to replace an open file or to rename a directory that contains an
+ * open file.
  */
 export function isBusy(error: unknown): error is DiskError {
   return error instanceof DiskError && (error.code === 'EPERM' || error.code === 'EBUSY')

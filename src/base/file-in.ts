@@ -1,7 +1,10 @@
 import path from 'node:path'
 
 let lastDir = '.'
-/** The normalized form of the most recently used directory, to which a file name can be appended directly. */
+/**
+ * The normalized form of `lastDir`, the directory that was last passed to `fileIn`. Appending a file name to this
+ * prefix gives the path of the file.
+ */
 let prefix = ''
 
 /**

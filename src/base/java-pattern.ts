@@ -25,9 +25,9 @@ export class JavaPattern {
   }
 
   /**
-   * Returns whether the whole text matches. The linear-time engine RE2 is used where it supports the pattern, so that
-   * input from a client cannot cause exponential backtracking. A text that exceeds the limits of `compilePattern` is
-   * treated as not matching.
+   * Returns whether the whole text matches. The linear-time engine RE2 is used if it supports the pattern, so that
+   * input from a client cannot cause exponential backtracking. RE2 is run through `compilePattern`, which limits the
+   * length of the text. A text that is too long is treated as not matching.
    */
   matches(text: string): boolean {
     this.#test ??= this.#compile()

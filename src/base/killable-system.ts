@@ -60,7 +60,8 @@ export class KillableSystem implements System {
     return {
       after: (delayMs, task): Timer => {
         if (!this.#alive) return NEVER
-        // A kill cancels the timer, which would otherwise keep the dead node and its buffers in memory until it is due.
+        // `kill` cancels this timer. Otherwise the timer's callback would keep the killed node and its buffers in
+        // memory until the timer fires.
         const timer = timers.after(delayMs, () => this.#cleanups.delete(cancel) && task())
         const cancel = () => {
           this.#cleanups.delete(cancel)

@@ -1,6 +1,9 @@
 import { LOG_LEVELS, type LogLevel } from './logger.ts'
 
-/** The possible minimum levels of a logger. Nothing is logged as fatal, so `fatal` silences a logger. */
+/**
+ * The values that the minimum level of a logger can have. No message has the level `fatal`, so a logger whose minimum
+ * level is `fatal` logs nothing.
+ */
 export const LOG_THRESHOLDS = ['fatal', ...LOG_LEVELS] as const
 export type LogThreshold = (typeof LOG_THRESHOLDS)[number]
 

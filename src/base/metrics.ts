@@ -1,6 +1,7 @@
 /**
- * The current values of one Prometheus metric. The object is built from plain counters each time the metrics are read.
- * Its name and labels match those that Prometheus exporters use for Apache Kafka.
+ * The current values of one Prometheus metric. The broker counts in ordinary variables, and builds a `Metric` from
+ * those variables each time the metrics are read. The metric's name and labels match those that Prometheus exporters
+ * use for Apache Kafka.
  */
 export interface Metric {
   readonly name: string

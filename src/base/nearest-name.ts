@@ -1,6 +1,6 @@
 /**
- * Returns the known name with the smallest edit distance from `name`. By default the distance may be at most a third of
- * the name's length.
+ * Returns the entry of `known` with the smallest edit distance from `name`. Returns undefined if every entry needs more
+ * than `mostEdits` edits. By default, `mostEdits` is a third of the length of `name`.
  */
 export function nearestName(
   known: Iterable<string>,
@@ -34,8 +34,8 @@ function editDistance(a: string, b: string, limit: number): number {
       const swapped = a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1] ? beforePrevious[j - 2]! + 1 : limit
       row.push(Math.min(replaced, swapped, previous[j]! + 1, row[j - 1]! + 1))
     }
-    // Stops early once the last two rows of the distance matrix have reached the limit. One row is not enough, because
-    // the cost of swapping two characters is computed from two rows back.
+    // Stops early once every value in the last two rows of the distance matrix is at least `limit`. Both rows are
+    // checked because the cost of swapping two characters is computed from two rows back.
     if (Math.min(...row, ...previous) >= limit) return limit
     beforePrevious = previous
     previous = row

@@ -48,8 +48,10 @@ export interface TlsContext {
 }
 
 /**
- * Runs after OpenSSL has verified a peer's certificate. Returns why the peer is refused, or undefined if it has no
- * objection. It cannot admit a peer that OpenSSL has refused.
+ * An additional check that runs after OpenSSL has accepted or refused a peer's certificate. The check returns a reason
+ * to refuse the peer, or undefined if it finds no such reason. A peer that OpenSSL has refused stays refused, whatever
+ * the check returns.
+ *
  * @param readChain returns the peer's certificate, its issuers, and possibly other certificates that it sent, in DER
  * @param reason why OpenSSL refuses the certificate; undefined if OpenSSL accepts it
  */
@@ -87,7 +89,10 @@ export interface Listening {
   close(): Promise<void>
 }
 
-/** An established connection. Its handlers are set once, and it reads nothing until they are set. */
+/**
+ * An established connection. The owner of the socket calls `handle` once to set the event handlers. The socket reads no
+ * data before that call.
+ */
 export interface Socket {
   readonly remote: HostPort
   readonly local: HostPort
@@ -132,9 +137,9 @@ export interface SocketHandlers {
    */
   onData(chunk: Buffer): void
   /**
-   * Lets the receiver offer a buffer into which the next bytes are read. A network implementation that supports such
-   * buffers calls this method before each read, but data may still arrive in other buffers. The network may write to
-   * the buffer until it calls this method again, or until the socket is closed.
+   * Returns a buffer into which the socket may read the next incoming bytes. A socket that supports such buffers calls
+   * `space` before each read, but `onData` may still get a chunk that lies outside the returned buffer. The socket may
+   * write to the returned buffer until the next call of `space`, or until the socket is closed.
    */
   space?(): Buffer | undefined
   onDrain(): void

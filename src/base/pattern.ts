@@ -7,8 +7,8 @@ const MAX_LENGTH = 50_000
 /** A pattern whose estimated cost (see `patternCost`) is above this limit is refused. */
 const MAX_COST = 40_000
 /**
- * Limits the work of one match, which is the pattern's estimated cost multiplied by the length of the text. The limit
- * is high enough for any accepted pattern to be matched against the longest possible topic name.
+ * The maximum cost of matching one text. That cost is the pattern's estimated cost multiplied by the length of the
+ * text. The maximum is high enough for any accepted pattern to be matched against the longest possible topic name.
  */
 const MAX_MATCH_COST = MAX_COST * 250
 /**
@@ -78,8 +78,8 @@ function compile(pattern: string, translate = (text: string): string => text): C
       `the pattern is too large: with its repetitions and classes written out, its size is above ${MAX_COST}`,
     )
   }
-  // An empty group is put in front of a large pattern. This stops RE2 from running its analysis of patterns that begin
-  // with ^, which takes cubic time.
+  // If a pattern begins with ^, RE2 runs an extra analysis that takes cubic time. To avoid that analysis, an empty
+  // group is put in front of a large pattern, so that the pattern cannot begin with ^.
   const source = cost > SMALL_COST && !/^[*+?{]/.test(translated) ? `()${translated}` : translated
   const run: Compiled['run'] = (use) => programs.run(source, cost, use)
   return { cost, run, size: orInvalid(() => run((program) => program.programSize())) }

@@ -1,6 +1,9 @@
 import type { Timer, Timers } from './time.ts'
 
-/** Runs tasks after a delay, either once or periodically. Calling `stop` cancels them. */
+/**
+ * Runs tasks after a delay, either once or periodically. `stop` cancels all future runs, but does not interrupt a task
+ * that is already running.
+ */
 export class PeriodicTasks {
   readonly #timers: Timers
   readonly #scheduled = new Set<{ timer: Timer | undefined }>()

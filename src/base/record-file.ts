@@ -5,8 +5,8 @@ import { decodeTextFile } from './text-file.ts'
 
 const MAX_DEPTH = 1000
 /**
- * Matches JSON text that JSON.parse might not preserve exactly: a fraction, an exponent, a number of 16 digits, -0, or
- * an integer-like key such as "404".
+ * Finds the parts of a JSON text that JSON.parse might not preserve exactly. These are numbers with a fraction or an
+ * exponent, numbers that are at least 16 digits long, the number -0, and integer-like keys such as "404".
  */
 const NEEDS_EXACT_PARSER = /\d[.eE]|\d{16}|-0[\s,\]}]|[{,]\s*"(?:\d|\\u003)/
 
@@ -51,9 +51,9 @@ export function parseRecordLine(line: string, place: string): PlacedRecord | und
 }
 
 /**
- * Parses JSON text that holds an array of records, or an object with the field `records` or `record`. It works like
- * JSON.parse, except that a record's key or value may be returned as JSON text, so that the numbers in it stay exactly
- * as they were written.
+ * Parses JSON text that holds either an array of records or an object with the field `records` or `record`. The result
+ * is that of JSON.parse, unless the text matches NEEDS_EXACT_PARSER. In that case, `withTexts` turns the keys and
+ * values of the records into strings of JSON, so that their numbers stay exactly as they were written.
  */
 export const parseWithRecords = (text: string): unknown => parseRecords(text, 'the text')
 
@@ -79,7 +79,10 @@ function withTextsInRecords(json: Json): Json {
   )
 }
 
-/** Replaces the key, the value and the header values of a record by their JSON text, unless they are strings or null. */
+/**
+ * Returns a copy of a record in which the key, the value and each header value are replaced by their JSON text. Any of
+ * these fields that is a string or null is left unchanged.
+ */
 function withTexts(record: Json): Json {
   if (!isObject(record)) return record
   const textOf = (json: Json): Json => (json === null || typeof json === 'string' ? json : printJson(json))

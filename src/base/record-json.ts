@@ -100,7 +100,7 @@ const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-
  * Converts parsed JSON into a record. It accepts the output of `toRecordJson`, and also shorter hand-written forms in
  * which only `value` is required. A key or value that is not a string is stored as its JSON text. `headers` may be an
  * object, `timestamp` may be an ISO 8601 time, and `offset` is ignored. Throws a RecordJsonError that names the invalid
- * field, but not the record's location in the input.
+ * field. The error does not say which record of the input is invalid.
  */
 export function fromRecordJson(json: unknown): NewRecord {
   if (!isObject(json)) throw new RecordJsonError('a record is an object such as {"key":"a","value":"b"}')
@@ -125,8 +125,9 @@ export function fromRecordJson(json: unknown): NewRecord {
 }
 
 /**
- * Returns whether an object is arbitrary JSON rather than a record. That is assumed if the object has no `value`, has a
- * field that records do not have, and the first such field does not look like a misspelling of a record field.
+ * Returns whether an object is arbitrary JSON rather than a record. An object counts as arbitrary JSON if it lacks
+ * `value` and has an unknown field. But if the first unknown field looks like a misspelt record field, the object
+ * counts as a record.
  */
 function isPlainDocument(json: Fields): boolean {
   if (json.value !== undefined) return false
@@ -166,7 +167,8 @@ function timestampOf(json: unknown): number | undefined {
   const [, date = '', time = '', zoneHours = '+00', zoneMinutes = '00'] =
     (typeof json === 'string' && ISO_TIME.exec(json)) || []
   const ms = Date.parse(`${date}T${time}${zoneHours}:${zoneMinutes}`)
-  // Date.parse reads 31 February as a day in March, so the date is formatted again and compared.
+  // Date.parse accepts impossible dates: it reads 31 February as a day in March. To detect such a date, the parsed date
+  // is formatted again and compared with the input.
   if (ms >= 0 && new Date(`${date}T00:00Z`).toISOString().startsWith(date)) return ms
   throw new RecordJsonError(
     `"timestamp" must be milliseconds since 1970 or a time such as "2026-01-31T18:30:00Z", got ${shown(json)}`,

@@ -4,7 +4,8 @@ import type { Timers } from './time.ts'
 /** For this long after a log line was written, identical lines are only counted instead of being written. */
 const PERIOD_MS = 10_000
 /**
- * The repetitions of at most this many different log lines are counted. Any other line is written each time it occurs.
+ * The maximum number of different log lines whose repetitions are counted at one time. While this limit is reached, a
+ * new line is written each time it occurs.
  */
 const MAX_KEPT = 100
 

@@ -1,9 +1,10 @@
 import type { Disk } from './disk.ts'
 
 /**
- * The suffix of the temporary file that `replaceFileAsync` writes. It differs from the suffix of the synchronous
- * `Disk.replaceFile`, because the two functions may be replacing the same file at once. With a shared suffix, the
- * synchronous call would rename a file that is still open, and Windows could then not replace that file again.
+ * The suffix of the temporary file that `replaceFileAsync` writes. The synchronous `Disk.replaceFile` uses another
+ * suffix, because the two functions may be replacing the same file at once. With a shared suffix, `Disk.replaceFile`
+ * would rename the temporary file while `replaceFileAsync` still has it open. On Windows, the renamed file could then
+ * not be replaced again.
  */
 const TEMPORARY_SUFFIX = '.next.tmp'
 
@@ -11,7 +12,7 @@ const TEMPORARY_SUFFIX = '.next.tmp'
  * Replaces a file atomically: writes a temporary file, syncs it asynchronously, and renames it. The caller must sync
  * the directory.
  *
- * @param file returns the path. It is called again before the rename, since the directory may have been renamed.
+ * @param file returns the path. `file` is called again before the rename, since the directory may have been renamed.
  * @param isWanted is called before the rename. If it returns false, the old file is kept.
  */
 export async function replaceFileAsync(

@@ -29,7 +29,10 @@ export interface ClientConnection {
   /** The name of the client library, which the client reports in ApiVersions v3 and later (KIP-511). */
   softwareName?: string
   softwareVersion?: string
-  /** Whether the connection is still open. It is undefined for requests without a connection of their own. */
+  /**
+   * Whether the connection is still open. The field is undefined if the request did not arrive on a Kafka protocol
+   * connection of its own.
+   */
   readonly isOpen?: boolean
   /** Throttles the connection, so that none of its further requests is handled for `durationMs` (KIP-219). */
   mute?(durationMs: number): void
@@ -79,8 +82,8 @@ export interface Authenticator {
   /** True if the next frame is a SASL token without a request header. */
   readonly takesToken: boolean
   /**
-   * The reason why the client's credentials were refused. It is undefined if a reply of the kind `close` has already
-   * reported that reason.
+   * The reason why the client's credentials were refused. The connection reports this reason as a problem when it
+   * closes. The field is undefined if the authenticator has already given the reason in a `Reply` of the kind `close`.
    */
   readonly refusal?: string | undefined
   token(token: Buffer, connection: ClientConnection): Reply | Promise<Reply>

@@ -97,7 +97,10 @@ function releaseSlab(slab: Slab): void {
   if (slab.holders === 0) slab.pool.add(slab)
 }
 
-/** The free pooled buffers (slabs) of one size, and the lowest count of such buffers since `trim` was last called. */
+/**
+ * The free pooled buffers (slabs) of one size. `fewest` is the lowest length that `free` has had since the last call of
+ * `trim`. That many buffers were never needed in that time, so the next `trim` drops them.
+ */
 interface SizeClass {
   readonly free: Slab[]
   fewest: number
@@ -142,9 +145,10 @@ export class SlabPool {
   }
 
   /**
-   * Returns a pooled buffer for a request whose size is known but whose bytes have not arrived, or undefined if none is
-   * available. Only free buffers are used, up to a limit, so that a client cannot allocate memory by announcing large
-   * requests. Call `arrived` afterwards.
+   * Returns a pooled buffer for a request whose size is known but whose body has not arrived. Returns undefined if no
+   * buffer is available. This method only hands out existing free buffers, up to a limit, so that a client cannot make
+   * the broker allocate memory by announcing large requests. If a buffer is returned, call `arrived` once the body has
+   * arrived or the request is abandoned.
    */
   takeAhead(bytes: number): Buffer | undefined {
     if (bytes < MIN_SLAB_BYTES || this.#aheadBytes + bytes > this.#maxAheadBytes) return undefined
@@ -213,8 +217,8 @@ export class SlabPool {
 }
 
 /**
- * Rounds a size up to the size of a pooled buffer (slab), of which there are four per power of two. This wastes less
- * than a quarter of a buffer, and lets requests of similar size reuse the same buffers.
+ * Rounds a size up to the next size that a pooled buffer (slab) can have. There are four such sizes per power of two.
+ * The rounding wastes less than a quarter of a buffer, and lets requests of similar size reuse the same buffers.
  */
 function slabSize(bytes: number): number {
   const step = 1 << (29 - Math.clz32(bytes - 1))

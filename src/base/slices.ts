@@ -16,8 +16,8 @@ export class Slices {
   readonly #timers: Timers
   readonly #sliceMs: number
   /**
-   * A factor for the length of each time slice, which gives urgent work more CPU time. If it is above 1, the `rest`
-   * method never sleeps, and only yields for one iteration of the event loop.
+   * The length of each time slice is multiplied by this factor, so that urgent work can get more CPU time. If the
+   * factor is above 1, `rest` never sleeps, and only yields for one iteration of the event loop.
    */
   urgency = 1
   #startMs: number
@@ -45,8 +45,8 @@ export class Slices {
    * Yields to the event loop, and also sleeps briefly if the loop had other work recently. Then begins a time slice.
    */
   async rest(): Promise<void> {
-    // Yields twice. The first wait lets the current iteration of the event loop finish, so that the second wait can
-    // time a complete iteration.
+    // The first `await` lets the current iteration of the event loop finish. The second `await` then spans one complete
+    // iteration, whose duration shows whether the loop has other work.
     await this.#soon()
     if (this.urgency > 1) return this.begin()
     const restingMs = this.#clock.monotonicMs()

@@ -6,8 +6,9 @@ export interface Clock {
   wallMs(): number
   monotonicMs(): number
   /**
-   * Returns the age of a record with this timestamp. Only a clock that a test can set forward has this method, because
-   * its time differs from the time of the producers.
+   * Returns the age of a record with this timestamp. Only a clock that a test can set forward has this method. Such a
+   * clock differs from the clocks of the producers, so subtracting the timestamp from `wallMs()` could give a wrong
+   * age.
    */
   ageMs?(timestampMs: number): number
 }

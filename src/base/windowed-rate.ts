@@ -25,7 +25,8 @@ export class WindowedRate {
       last.lastMs = nowMs
       return
     }
-    // One more window than configured is kept, since the oldest window has partly expired.
+    // Keep one more window than configured. The newest window has only just begun, so part of the extra, oldest window
+    // still lies in the measured period.
     if (this.#windows.push({ startMs: nowMs, lastMs: nowMs, sum: value }) > this.#count + 1) this.#windows.shift()
   }
 

@@ -93,8 +93,9 @@ export class DisruptedCluster {
   }
 
   /**
-   * Resolves with true when a condition holds, or with false after `limitMs`. Only the pauses between the checks count
-   * towards the limit, so a stall of the machine does not cause a timeout.
+   * Resolves with true as soon as `holds` returns true, or with false after `limitMs`. Each pause between two checks
+   * counts as LOOK_AGAIN_MS towards the limit, however long the pause really takes, and the checks do not count. A
+   * stall of the machine therefore does not cause a timeout.
    */
   async holdsWithin(limitMs: number, holds: () => boolean | Promise<boolean>): Promise<boolean> {
     for (let waitedMs = 0; !(await holds()); waitedMs += LOOK_AGAIN_MS) {

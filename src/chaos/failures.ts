@@ -17,8 +17,8 @@ const TARGET_WITHIN_MS = 3000
 /** How long a chaos run waits for traffic from the application after restarting it. */
 const RESTART_WITHIN_MS = 30_000
 /**
- * When a chaos run makes followers lag, they leave the ISR after this time. The usual limit, replica.lag.time.max.ms,
- * is 30 seconds by default.
+ * When a chaos run makes followers lag, it removes them from the ISR once they have lagged for this long. The run thus
+ * does not have to wait for replica.lag.time.max.ms, which is 30 seconds by default.
  */
 const MAX_LAG_MS = 500
 
@@ -62,8 +62,8 @@ export const FAILURES: Readonly<Record<FailureKind, Failure>> = {
 }
 
 /**
- * Kills the leader of a partition, or cuts it off from the other nodes. A leader that is cut off still accepts writes
- * with acks=1. It is killed once another broker has taken over.
+ * Kills the leader of a partition, or cuts the leader off from the other nodes. A leader that is cut off still accepts
+ * writes with acks=1. This function kills such a leader too, once another broker has taken over the partition.
  */
 async function loseLeader(context: FailureContext, how: 'cut off' | 'killed'): Promise<string | undefined> {
   const { cluster, begin, holdMs } = context

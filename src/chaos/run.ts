@@ -40,8 +40,8 @@ export class ChaosRun {
     this.settings = settings
     this.#hooks = hooks
     const { expect, exactlyOnce, patienceMs } = settings
-    // The recorder's stall limit (`stallMs`) is one polling interval shorter than the time for which `finish` waits for
-    // progress, so that the application already counts as stalled when `finish` gives up.
+    // `finish` gives up after `patienceMs` without progress. The recorder must already count the application as stalled
+    // at that moment, so `stallMs` is one polling interval shorter than `patienceMs`.
     this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs: patienceMs - CATCH_UP_CHECK_MS })
   }
 
@@ -53,7 +53,8 @@ export class ChaosRun {
     await this.#cluster.recover()
     await this.#cluster.requireTwoInSync()
     this.#failures = this.#runSchedule()
-    // This handler only prevents an unhandled rejection. `finish` awaits the same promise later, and throws its error.
+    // This handler only prevents an unhandled rejection. The error is not lost, because `finish` later awaits
+    // `#failures` and throws the error.
     this.#failures.catch(() => {})
   }
 
@@ -122,7 +123,8 @@ export class ChaosRun {
       if (leftMs <= 0 || this.#isCancelled) break
       if (!hasRested) await this.#cluster.pause(planned.quietMs)
       if (this.#isCancelled) break
-      // If the application uses nothing that this failure could affect, the pause before the next failure is skipped.
+      // `#cause` injects nothing if the application uses nothing that the planned failure could affect. The pause above
+      // then also serves as the pause before the next failure, and `hasRested` prevents a second pause.
       hasRested = !(await this.#cause(planned))
       if (!hasRested) leftMs -= planned.costMs
     }

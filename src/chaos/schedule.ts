@@ -3,9 +3,9 @@
 import { SeededRandom } from '../testing/seeded-random.ts'
 
 /**
- * The kinds of injected failures, each with the milliseconds that the cluster usually needs to notice it and to
- * recover. The elapsed time of a chaos run is estimated by adding up these times instead of reading the clock, so a
- * slow machine injects the same failures as a fast machine.
+ * For each kind of injected failure, the milliseconds that the cluster usually needs to notice the failure and to
+ * recover. A chaos run estimates its elapsed time from these values instead of reading the clock. A slow machine
+ * therefore injects the same failures as a fast machine.
  */
 const USUAL_MS = {
   'leader cut off': 4500,

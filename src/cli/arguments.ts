@@ -21,7 +21,10 @@ export function prepareWords(words: readonly string[]): string[] {
   return prepared
 }
 
-/** The options of the current command, as yargs passes them to a check. The typings of yargs lack these fields. */
+/**
+ * The option declarations of the current command, which yargs passes as the second argument to a `.check()` callback.
+ * The typings of yargs lack these fields.
+ */
 interface DeclaredOptions {
   readonly key: Readonly<Record<string, unknown>>
   readonly alias: Readonly<Record<string, readonly string[] | undefined>>

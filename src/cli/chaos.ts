@@ -94,8 +94,8 @@ async function chaos(args: ChaosArguments): Promise<void> {
 }
 
 /**
- * Returns whether a value of --seed has the form topic=file, which names records to load. Any other value is the random
- * seed of the chaos run.
+ * --seed has two meanings. A value of the form topic=file names a file of records to load into a topic, and this
+ * function returns true for such a value. Any other value is the seed for the random choices of the chaos run.
  */
 const isRecordFile = (value: string): boolean => value.includes('=')
 

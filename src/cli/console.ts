@@ -76,7 +76,8 @@ async function serve(args: ConsoleArguments): Promise<void> {
     controlled: undefined,
   })
   process.stdout.write(`console: ${url}\n`)
-  // This interval keeps the process running, because the HTTP server and its timers do not.
+  // The console's HTTP server and its timers do not keep the process alive. Without this interval, the process could
+  // exit before it receives a signal.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)
   // Checks the connection to the cluster. A failure only prints a warning, because under Docker Compose the cluster may
   // start after the console.

@@ -10,8 +10,8 @@ import { warn } from './progress.ts'
 const MAX_WARNINGS = 10
 
 /**
- * Converts record keys and values to JSON if they begin with a schema id. A value that cannot be decoded is left
- * unchanged, and a warning is printed.
+ * Converts a record's key and value to JSON if they begin with a schema id. If the record's value cannot be decoded,
+ * the value is left unchanged and a warning is printed.
  */
 export class RecordDecoder {
   readonly #client: RegistryClient

@@ -62,7 +62,7 @@ function parseOffset(text: string): Start {
 
 /**
  * Returns the offsets at which reading starts and stops in each partition. `committed` holds a group's committed
- * offsets, keyed by `partitionKey`. They take precedence over the start of the range.
+ * offsets, keyed by `partitionKey`. If a partition has a committed offset, that offset is used instead of `start`.
  */
 export async function startPositions(
   client: Client,

@@ -13,8 +13,8 @@ interface ControlArguments {
 }
 
 /**
- * Implements `odradek control OPERATION`, which calls the HTTP API that a broker started with --controls offers to
- * tests. That API can inject faults, advance the clock and reset the broker.
+ * Implements `odradek control OPERATION`, which calls the HTTP API through which tests control a broker. A broker
+ * serves that API if it was started with --controls. The API can inject faults, advance the clock and reset the broker.
  */
 export const controlCommand: CommandModule = {
   command: 'control',

@@ -7,8 +7,8 @@ import { parseDuration } from './times.ts'
 import { withClient } from './with-client.ts'
 
 /**
- * The client id of `odradek doctor`. Brokers ignore it when they look for misbehaving clients, so that the command does
- * not report its own requests.
+ * The client id of `odradek doctor`. When brokers look for misbehaving clients, they skip requests with this client id,
+ * so that `odradek doctor` does not report its own requests.
  */
 const CLIENT_ID = 'odradek-doctor'
 /**

@@ -41,7 +41,10 @@ export const dumpLogCommand: CommandModule = {
   },
 }
 
-/** Prints every readable file, and then reports the files that are damaged, unreadable or not part of a log. */
+/**
+ * Prints the log files at or below `paths`, and continues if a file fails. At the end, throws one CommandError that
+ * lists the damaged files, the unreadable files, and the files named in `paths` that are not part of a log.
+ */
 function dumpAll(paths: readonly string[], records: boolean): void {
   const disk = createSystemDisk()
   const write = (text: string | Buffer) => void process.stdout.write(text)

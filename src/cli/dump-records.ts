@@ -42,7 +42,10 @@ export const fieldsLine = (fields: object): string =>
     .map(([name, value]) => `${name}: ${value}`)
     .join(' ')
 
-/** Decodes a record of an internal topic. Returns nothing for a record of an unknown type. */
+/**
+ * Decodes a record of an internal topic. Returns null or undefined if the record's type is unknown, or if the key or
+ * value that holds the type is null.
+ */
 type Decode = (record: DecodedRecord) => object | null | undefined
 
 const DECODERS: readonly { readonly directory: RegExp; readonly decode: Decode }[] = [

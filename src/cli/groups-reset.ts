@@ -98,7 +98,10 @@ interface Scope {
   readonly rows: readonly FileOffset[] | undefined
 }
 
-/** Returns the new offsets of a group, and changes nothing. Throws CommandError if the group has members. */
+/**
+ * Computes the offsets that a reset would give a group, without committing them. Throws CommandError if the group has
+ * members.
+ */
 export async function planGroup(client: Client, group: string, { target, topic, allTopics, rows }: Scope) {
   const coordinator = await client.coordinator(group)
   const info = await describeGroup(coordinator, group)

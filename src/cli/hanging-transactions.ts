@@ -38,8 +38,8 @@ const COLUMNS = [
 ]
 
 /**
- * Prints hanging transactions. A transaction hangs if it is open in a partition but its coordinator does not know that,
- * and so will never write the marker that ends it.
+ * Prints hanging transactions. A transaction hangs if a partition has it open while the transaction coordinator does
+ * not know that it is open there. The coordinator will then never write the marker that ends the transaction.
  */
 export async function findHanging(args: FindHangingArguments): Promise<void> {
   if (args.partition !== undefined && args.topic === undefined) throw new CommandError('--partition needs --topic.')
@@ -63,7 +63,10 @@ export async function findHanging(args: FindHangingArguments): Promise<void> {
 
 const ageMs = (timestamp: number): number => Date.now() - timestamp
 
-/** Returns the partitions to search for hanging transactions, each with the broker that is asked about it. */
+/**
+ * Returns the partitions to search for hanging transactions. In each result, `leaderId` is the broker to ask for the
+ * partition's open transactions: `brokerId` if it is given, and otherwise the partition's leader.
+ */
 async function partitionsOf(
   client: Client,
   { topic, partition, brokerId }: FindHangingArguments,

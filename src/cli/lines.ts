@@ -62,7 +62,8 @@ async function* withoutMark(stream: Chunks): Chunks {
       continue
     }
     start = Buffer.concat([start, chunk])
-    // Wait for four bytes, the length of the longest byte-order mark, unless a shorter line is already complete.
+    // Detecting the encoding takes up to four bytes, the length of the longest byte-order mark. Wait for four bytes,
+    // unless the bytes read so far already contain a complete line.
     if (start.length < 4 && !start.includes(LF)) continue
     decode = decoderOf(start)
     yield decode(start)

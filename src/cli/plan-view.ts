@@ -12,8 +12,9 @@ export interface ViewOptions {
 }
 
 /**
- * Fetches the input of the reassignment planner from the cluster: the brokers, the replicas and their sizes. The input
- * tells the planner to leave the replicas of a fenced broker in place, unless that broker is listed in `drain`.
+ * Fetches what the reassignment planner needs to know about the cluster: the brokers, the replicas and the replica
+ * sizes. A fenced broker that is not listed in `drain` gets the role `kept`, so that the planner leaves its replicas in
+ * place.
  */
 export async function planView(client: Client, { drain, topics: wanted }: ViewOptions): Promise<PlanView> {
   const { brokers } = await clusterInfo(client)
@@ -34,8 +35,8 @@ export async function planView(client: Client, { drain, topics: wanted }: ViewOp
     }),
   )
   const known = new Map(brokers.map((broker) => [broker.id, broker]))
-  // Look for an unknown id among the brokers to move replicas away from (`drain`). An id is unknown only if the broker
-  // is unregistered and also holds no replicas, because replicas may be moved away from an unregistered broker.
+  // `drain` lists the brokers to move replicas away from. Reject an id in this list only if the broker is unregistered
+  // and also holds no replicas. An unregistered broker that still holds replicas may be drained.
   const unknown = drain.find((id) => !known.has(id) && !partitions.some(({ replicas }) => replicas.includes(id)))
   if (unknown !== undefined) throw new CommandError(`Broker ${unknown} is not registered, and has no replicas.`)
   const ids = new Set([...known.keys(), ...drain])

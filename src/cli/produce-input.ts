@@ -48,8 +48,8 @@ export class TextLines implements LineParser {
   readonly #skipsBlankLines: boolean
   #lineNumber = 0
   /**
-   * The line number of the last line that became a record or was skipped. All lines that were read after it are empty,
-   * and are held back in case the input ends with them.
+   * The number of the last line that became a record or was skipped. All later lines read so far are empty. These empty
+   * lines become records only when a non-empty line follows, because empty lines at the end of the input are dropped.
    */
   #lastRecord = 0
   #withoutKey = 0
@@ -98,8 +98,8 @@ export class TextLines implements LineParser {
 }
 
 /**
- * Yields the items of `source`. It adds up the time that it spends waiting for items, and yields `undefined` each time
- * that sum reaches `waitMs`.
+ * Yields the items of `source`, and also yields `undefined` whenever the waits for items add up to `waitMs`. The sum
+ * then restarts at zero. An `undefined` lets the caller send its buffered records while input arrives slowly.
  */
 export async function* withPauses<T>(source: AsyncIterator<T>, waitMs: number): AsyncGenerator<T | undefined> {
   let leftMs = waitMs

@@ -15,7 +15,10 @@ import { progress } from './progress.ts'
 import { type RegistryArguments, registryClient, registryOptions } from './registry-options.ts'
 import { messageOf, withClient } from './with-client.ts'
 
-/** Text input is sent once this many bytes have been read, which is enough for full batches in several partitions. */
+/**
+ * Records from text input are buffered, and are sent once the buffer holds this many bytes. The amount is large enough
+ * to fill a batch for each of several partitions.
+ */
 const HELD_TEXT_BYTES = 16 * BATCH_BYTES
 /**
  * Up to this many bytes of JSON input are read and validated before the first record is sent. An error within these
@@ -179,8 +182,9 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
   const encoded = recordEncoder(options)
   const topics = new Map<string, TopicMetadata>()
   const lookUp = async (name: string): Promise<TopicMetadata> => {
-    // Refuse an internal topic before sending the metadata request, because that request could create the topic. The
-    // early check also makes the command fail before it has written buffered records to other topics.
+    // Check whether the topic is a protected internal topic before requesting its metadata, because the metadata
+    // request could create the topic. Checking here has a second benefit: if the topic is refused, the records that are
+    // buffered for other topics have not been sent yet.
     guardInternalTopics('produce', [name], options)
     const [topic] = await client.topics([name], { create: true })
     if (!topic) throw new CommandError(`Topic ${name} does not exist.`)
@@ -207,8 +211,9 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
 }
 
 /**
- * Returns a function that encodes a record's key and value with their registry schemas. The subjects come from the
- * command-line options, or else from the record itself.
+ * Returns a function that encodes the keys and values of records with schemas from the registry. The command-line
+ * options name the subject for keys and the subject for values. Where an option is missing, the subject in each
+ * record's `subjects` field is used.
  */
 function recordEncoder(options: ProduceArguments) {
   const { keySubject, valueSubject, valueMessage: message } = options

@@ -27,13 +27,13 @@ export function createProgram(args: readonly string[], addTools?: (program: Argv
     .check(checkValues)
     .middleware(readBootstrap)
     .fail((message, error, usage) => {
-      // Rethrow errors from the command itself. yargs names its own parsing errors YError (for example for a missing
-      // option value), and those become usage errors.
+      // An error named YError comes from the yargs parser, for example if an option lacks its value, and is reported as
+      // a usage error. Any other error comes from the command, and is rethrown.
       if (error instanceof Error && error.name !== 'YError') throw error
       throw usageError(message, currentCommand(program, usage))
     })
-  // Before a command runs, yargs formats its help text in case the command fails. That step is disabled here, since the
-  // `fail` handler never shows the help.
+  // Before it runs a command, yargs formats and caches the help text, to have the text ready after a failure. Disable
+  // this caching, since the `fail` handler above never shows the help text.
   const usage = (program as unknown as ParsedProgram).getInternalMethods().getUsageInstance()
   usage.cacheHelpMessage = () => {}
   return program

@@ -51,8 +51,9 @@ function statusText(clusterId: string, quorum: QuorumInfo): string {
 }
 
 /**
- * Returns how far the voter with the shortest log is behind the leader, in offsets and in milliseconds. `lagMs` is 0 if
- * that voter is the leader itself, and -1 if the time is unknown.
+ * Returns how far the voter with the shortest log is behind the leader, in offsets (`lag`) and in milliseconds
+ * (`lagMs`). `lagMs` is 0 if that voter is the leader. It is -1 if the leader is not among the voters, or if the
+ * `lastCaughtUpTimestamp` of that voter or of the leader is unknown.
  */
 function furthestBehind({ leaderId, currentVoters }: QuorumInfo): { lag: number; lagMs: number } {
   const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId)

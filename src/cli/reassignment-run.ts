@@ -63,8 +63,9 @@ export async function unthrottle(client: Client, moves: readonly Move[]): Promis
 }
 
 /**
- * Removes the next reassignments to start from `waiting`, and returns them. At most `free` of them copy data.
- * Reassignments that only reorder replicas do not count towards this limit.
+ * Removes reassignments from the front of `waiting`, and returns them for the caller to start. `free` limits how many
+ * of the returned reassignments need to copy data. Reassignments that copy no data, such as those that only reorder
+ * replicas, do not count towards this limit.
  */
 function take(waiting: Move[], free: number): Move[] {
   let left = free

@@ -35,7 +35,7 @@ export function registryClient({ schemaRegistry, schemaRegistryCa }: RegistryArg
 }
 
 /**
- * Returns whether the text is a valid HTTP or HTTPS URL. It also returns false if the password contains an unescaped
+ * Returns whether the text is a valid HTTP or HTTPS URL. A URL counts as invalid if its password contains an unescaped
  * character such as `/`, because the rest of the password would be read as the path.
  */
 function isHttpUrl(text: string): boolean {

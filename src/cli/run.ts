@@ -10,7 +10,8 @@ export async function runProgram(args: readonly string[]): Promise<boolean> {
   try {
     const runTool = kafkaTool(args[0])
     if (runTool) return await runTool(args.slice(1))
-    // `start` does not load the other commands, so that the broker is ready sooner and uses less memory.
+    // If the command is `start`, which is the default, skip loading the other commands. The broker is then ready sooner
+    // and uses less memory.
     const tools = args.length === 0 || args[0] === 'start' ? undefined : await import('./tools.ts')
     await createProgram(args, tools?.addTools).parseAsync()
     return true

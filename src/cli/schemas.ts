@@ -133,8 +133,9 @@ async function requestOf(client: RegistryClient, { file, type, reference }: Argu
 }
 
 /**
- * Returns an error handler that adds the schema's file name to an error from the registry. If the registry's message
- * advises the user to set `schemaType`, the handler names the command-line option --type instead.
+ * Returns an error handler for a request that sends a schema to the registry. If the registry rejects the schema, the
+ * handler adds the schema's file name to the error message. The handler also replaces the registry's advice to set
+ * `schemaType` with advice to give the option --type.
  */
 const inFile =
   ({ file }: Arguments) =>

@@ -8,8 +8,9 @@ process.stdout.on('error', () => {
 })
 
 /**
- * Makes a failed write, such as to a full disk, fail the command. A closed pipe is not a failure: a program that reads
- * the output, such as `head`, may end early.
+ * Installs a handler that prints an error and sets the exit code to 1 if a write to standard output fails, for example
+ * because the disk is full. The handler ignores a closed pipe, because a program that reads the output, such as `head`,
+ * may end early.
  */
 export function reportOutputFailure(): void {
   process.stdout.once('error', ({ code, message }: NodeJS.ErrnoException) => {

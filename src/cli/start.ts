@@ -144,8 +144,8 @@ export const startCommand: CommandModule = {
 }
 
 /**
- * Rethrows an error. In the Docker image, users set configs through environment variables, so there the names of those
- * variables are first added to the message of a ConfigError.
+ * Rethrows an error. If the error is a ConfigError and the process runs in the Docker image, the names of the matching
+ * environment variables are first added to the message. Users of the image set configs through those variables.
  */
 function nameVariables(error: unknown): never {
   if (error instanceof ConfigError && imageVolume() !== undefined)
@@ -249,8 +249,8 @@ async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArgumen
 
 /**
  * Returns the broker configs for --controls and --metrics. --controls starts an HTTP server through which tests control
- * the broker. That server also serves metrics, so a separate metrics server is configured only if --metrics names
- * another address.
+ * the broker. That server also serves metrics. If both flags are given, a separate metrics server is therefore
+ * configured only if the address of --metrics differs from the address of --controls and is not `0`.
  */
 function httpSettings({ metrics, controls }: StartArguments): Record<string, string> {
   if (controls === undefined) return metrics === undefined ? {} : { 'odradek.admin.listener': metrics }

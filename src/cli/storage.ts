@@ -13,7 +13,10 @@ interface FormatArguments {
   processes: number | undefined
   clusterId: string
   standalone: boolean
-  /** The value of --initial-controllers, or false if --no-initial-controllers was given. */
+  /**
+   * The value of --initial-controllers. It is false if --no-initial-controllers was given, and undefined if neither
+   * option was given.
+   */
   initialControllers: string | false | undefined
   /** Set by -N, the short form of --no-initial-controllers. */
   noInitialControllers: boolean | undefined

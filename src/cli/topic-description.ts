@@ -32,7 +32,8 @@ interface TopicDescription {
   readonly name: string
   readonly configs: readonly Config[]
   /**
-   * Returns the topic's header line, which ends with its config overrides. With a partition filter there is no header.
+   * Returns the topic's header line, which ends with `overrides`, the text of the topic's config overrides. Returns an
+   * empty string if a partition filter is set.
    */
   head(overrides: string): string
   /** The printed output for the topic's partitions, with one line for each partition. */
@@ -130,7 +131,10 @@ function rowOf(topic: string, partition: PartitionInfo, reassignment: Reassignme
   return `\t${cells.join('\t')}\n`
 }
 
-/** Formats a topic's non-default configs. As in kafka-topics, they include values from the broker's configuration. */
+/**
+ * Formats the configs of a topic that do not come from the built-in defaults. As in kafka-topics, this includes the
+ * values that the topic inherits from the broker's configuration.
+ */
 export const overridesText = (configs: readonly Config[]): string =>
   configs
     .filter(({ configSource }) => configSource !== CONFIG_SOURCE.DEFAULT_CONFIG)

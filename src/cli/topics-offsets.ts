@@ -62,7 +62,9 @@ export async function showOffsets(args: unknown): Promise<void> {
   if (failed.length > 0) throw new CommandError([...new Set(failed)].join('\n'))
 }
 
-/** Parses a time. The values -1, -2 and -3 pass through as the special timestamps of ListOffsets. */
+/**
+ * Parses a time. The values -1, -2 and -3 are special timestamps of ListOffsets, so they are returned as those numbers.
+ */
 const parseNumberOrTime = (text: string): number => (/^-[123]$/.test(text) ? Number(text) : parseTime('time', text))
 
 async function bothEnds(client: Client, partitions: readonly LedPartition[]) {

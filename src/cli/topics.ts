@@ -41,8 +41,8 @@ export const topicsCommand: CommandModule = {
 }
 
 /**
- * Lets a command take topic names as arguments or with --topic. They are parsed as strings, so that a name like 007
- * keeps its zeros.
+ * Lets a command take topic names as arguments or with --topic. The names are parsed as strings, so that a name like
+ * 007 keeps its zeros.
  */
 const topicNames = (yargs: Argv) =>
   yargs.positional('topics', { type: 'string', array: true, alias: 'topic', describe: 'names of topics' })
@@ -90,7 +90,8 @@ const deleteOptions = (yargs: Argv) =>
 async function remove({ bootstrapServer, topics: names, ifExists, allowInternal }: DeleteArguments): Promise<void> {
   const outcomes = await withClient(bootstrapServer, (client) => deleteTopics(client, names, { allowInternal }))
   const harmless: number[] = ifExists ? [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION] : []
-  // If some deletions failed, print the topics that were deleted. If all succeeded, the command prints nothing.
+  // If some deletions failed, the user needs to know which topics were deleted nevertheless, so print their names. If
+  // all deletions succeeded, the command prints nothing.
   if (outcomes.some((outcome) => !hasSucceeded(outcome) && !harmless.includes(outcome.errorCode)))
     for (const { name } of outcomes.filter(hasSucceeded)) process.stdout.write(`Deleted topic ${name}.\n`)
   checkAll(outcomes, harmless)

@@ -34,7 +34,8 @@ export function usageError(message: string, at: CurrentCommand): CommandError {
   const { text, isSolved = false } = problem(message, path, at)
   const lines = [text]
   if (at.commands.length === 0) lines.push(`Usage: ${at.usage}`)
-  // List the subcommands, except at the top level, where the long list would push the message off the screen.
+  // List the subcommands, unless the error message already names the fix. They are not listed at the top level either,
+  // where the long list would push the error message off the screen.
   else if (path.length > 1 && !isSolved) lines.push('Commands:', ...commandLines(path, at.commands))
   lines.push(`See ${path.join(' ')} --help.`)
   return new CommandError(lines.join('\n'))
@@ -89,7 +90,10 @@ function unknownCommand(word: string, rest: readonly string[], path: readonly st
   return { text: `Unknown command: ${typed}. Did you mean "${[...path, meant, ...rest].join(' ')}"?`, isSolved: true }
 }
 
-/** Returns the message for unknown options. yargs reports each option twice: as typed, and in camel case. */
+/**
+ * Returns the error message for unknown options. yargs reports each option twice in `names`, as typed and in camel
+ * case, so the camel-case duplicates are left out of the message.
+ */
 function unknownOptions(names: readonly string[], known: readonly string[]): string {
   const typed = names.filter((name) => !names.some((other) => other !== name && camelCase(other) === name))
   const meant = typed.map((name) => nearestName(known, name)).filter((name) => name !== undefined)

@@ -25,8 +25,8 @@ export async function withClient<T>(
   const addresses = parseServers(servers)
   const closedHint = security.login === undefined ? SASL_HINT : undefined
   const options = { clientId, software: SOFTWARE, security, timeoutMs, retry, slabs, closedHint }
-  // This interval keeps the process running while the client waits for a retry with all its connections closed. The
-  // client's own timers would not do that.
+  // The client's own timers do not keep the process running. Without this interval, the process would exit while the
+  // client waits for a retry and has no open connection.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)
   let client: Client | undefined
   try {

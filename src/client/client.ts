@@ -26,8 +26,9 @@ export const COORDINATOR_PENDING: ReadonlySet<number> = new Set([
 ])
 
 /**
- * Describes the kinds of coordinators. Each kind has a request that tests whether the coordinator is ready. That
- * request fails while the coordinator is still loading the state of the group or transactional id.
+ * The kinds of coordinators. `probe` sends a request that tests whether a coordinator is ready, and returns the error
+ * code of the response. The request fails while the coordinator is still loading the state of the group or
+ * transactional id.
  */
 const COORDINATORS = {
   group: {
@@ -71,8 +72,9 @@ export interface ClientOptions {
   /** Whether a broker runs in the same process. If so, the client must not block the event loop for long. */
   readonly isBesideBroker?: boolean | undefined
   /**
-   * Returns a number that changes whenever the bootstrap server's metadata may have changed, or undefined if that is
-   * unknown. The client caches the list of all topics until the number changes.
+   * Returns a number that changes whenever the bootstrap server's metadata may have changed. The client caches the list
+   * of all topics until the number changes. Returns undefined if there is no way to tell whether the metadata has
+   * changed.
    */
   readonly metadataVersion?: ((server: HostPort) => number | undefined) | undefined
 }
@@ -93,8 +95,8 @@ export interface TopicMetadata {
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 /**
- * Something that can send a request which does not need a particular broker. It is either a single connection or a
- * client. A client sends such requests to its bootstrap server.
+ * A connection or a client, used for requests that any broker can answer. A client sends these requests to its
+ * bootstrap server.
  */
 export type Sender = Pick<Connection, 'send' | 'timeoutMs'>
 
@@ -167,7 +169,10 @@ export class Client {
     this.#bootstrap = new Connection(bootstrap, this.timeoutMs)
   }
 
-  /** Returns a client that reaches the brokers through `open` instead of the network. */
+  /**
+   * Returns a client that opens no network connections itself. The client uses `bootstrap` as its transport to the
+   * bootstrap server, and calls `open` to get a transport to a broker.
+   */
   static over(system: System, bootstrap: Transport, open: Open, options: Settings): Client {
     return new Client(system, bootstrap, open, options)
   }

@@ -11,7 +11,10 @@ export interface BrokerInfo {
 
 export interface ClusterInfo {
   readonly clusterId: string
-  /** The id of a broker that forwards requests to the controller, or -1 if there is no such broker. */
+  /**
+   * The controller id that DescribeCluster reports. Despite its name, it is the id of a broker that forwards requests
+   * to the controller. It is -1 if there is no such broker.
+   */
   readonly controllerId: number
   readonly brokers: readonly BrokerInfo[]
 }
@@ -102,7 +105,10 @@ export async function topicInfos(client: Client, names: readonly string[] | null
 
 type Cursor = { topicName: string; partitionIndex: number } | null
 
-/** Reads all pages of DescribeTopicPartitions (KIP-966). A page may end in the middle of a topic. */
+/**
+ * Reads all pages of DescribeTopicPartitions (KIP-966). The partitions of one topic may be spread over several pages,
+ * so the pages are merged by topic name.
+ */
 async function describedTopics(client: Client, names: readonly string[] | null): Promise<TopicInfo[]> {
   const topics = new Map<string, TopicInfo & { partitions: PartitionInfo[] }>()
   const wanted = names?.map((name) => ({ name })) ?? []

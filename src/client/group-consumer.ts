@@ -11,9 +11,9 @@ import { assignRanges, encodeSubscription } from './range-assignor.ts'
 
 const PROTOCOL_TYPE = 'consumer'
 /**
- * The assignor names that this member offers, so that it has an assignor in common with any other client (kafkajs knows
- * only `RoundRobinAssigner`). As group leader, this member always uses range assignment, whichever name the coordinator
- * chooses. The protocol permits that.
+ * The assignor names that this member offers. There are several, so that this member has a name in common with any
+ * other client (kafkajs knows only `RoundRobinAssigner`). As group leader, this member always uses range assignment,
+ * whichever name the coordinator chooses. The protocol does not require the leader to use the chosen assignor.
  */
 const ASSIGNORS = ['range', 'roundrobin', 'RoundRobinAssigner']
 const SESSION_TIMEOUT_MS = 30_000
@@ -131,7 +131,8 @@ export class GroupConsumer {
     try {
       await removeMembers(this.#coordinator, this.#groupId, [this.#memberId])
     } catch (error) {
-      // If LeaveGroup cannot be delivered, the coordinator removes the member after its session timeout.
+      // A connection error can be ignored: if LeaveGroup is not delivered, the coordinator removes the member after the
+      // session timeout.
       if (!(error instanceof PeerError)) throw error
     }
   }

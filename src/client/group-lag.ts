@@ -26,9 +26,9 @@ export interface DescribedGroup {
 }
 
 /**
- * Returns a row for each partition that has a committed offset or an assigned member. A member without partitions gets
- * a row without offsets. If several members of a share group read the same partition, each gets a row, but only one of
- * these rows has the offsets.
+ * Describes a group as the rows of a table. There is a row for each partition that has a committed offset or is
+ * assigned to a member. A member without partitions gets a row without offsets. If several members of a share group
+ * read the same partition, each member gets a row, but only one of these rows has the offsets.
  */
 export async function describedGroup(client: Client, group: string): Promise<DescribedGroup> {
   const coordinator = await client.coordinator(group)

@@ -39,7 +39,10 @@ export interface GroupOffsets extends Outcome {
 
 type Group = Pick<GroupInfo, 'groupId' | 'type'>
 
-/** Returns the committed offsets of groups that one broker coordinates. Share groups have none. */
+/**
+ * Returns the committed offsets of the given groups, which must all have the same coordinator. Share groups have no
+ * committed offsets; use `offsetsOfGroups` to get their start offsets.
+ */
 export async function committedOffsets(coordinator: Connection, groupIds: readonly string[]): Promise<GroupOffsets[]> {
   return (await fetchOffsets(coordinator, groupIds)).map(({ groupId, errorCode, topics }) => {
     const offsets = topics.flatMap(({ name: topic, partitions }) =>
@@ -51,7 +54,10 @@ export async function committedOffsets(coordinator: Connection, groupIds: readon
   })
 }
 
-/** Sends OffsetFetch. Brokers older than Kafka 3.0 accept only one group per request (KIP-709). */
+/**
+ * Sends one OffsetFetch request for all the groups (KIP-709). A broker older than Kafka 3.0 accepts only one group per
+ * request, so such a broker gets a separate request for each group.
+ */
 async function fetchOffsets(coordinator: Connection, groupIds: readonly string[]) {
   const wanted = groupIds.map((groupId) => ({ groupId, topics: null }))
   const [, newest = FETCH_VERSION] = coordinator.versions.get(API_KEY.OFFSET_FETCH) ?? []

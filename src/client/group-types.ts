@@ -13,13 +13,16 @@ export interface GroupMember {
   readonly instanceId?: string
   readonly clientId: string
   readonly clientHost: string
-  /** The topics that the member subscribes to. They are unknown, and so empty, while a classic group rebalances. */
+  /**
+   * The topics that the member subscribes to. While a classic group rebalances, the subscriptions are unknown, so this
+   * list is empty.
+   */
   readonly topics: readonly string[]
   /** The assigned partitions. For a member of a streams group, these are the partitions that its active tasks read. */
   readonly partitions: readonly TopicPartition[]
 }
 
-/** The description of a group of any type. If the outcome is an error, the list of members is empty. */
+/** The description of a group of any type. If `errorCode` reports an error, the list of members is empty. */
 export interface GroupInfo extends Outcome {
   readonly groupId: string
   /** The group type from ListGroups, in lower case: classic, consumer, share or streams. */
@@ -119,8 +122,8 @@ async function streamsGroups(coordinator: Connection, groupIds: readonly string[
     )
     return { group, inputs, topics: [...new Set([...inputs.values()].flat())] }
   })
-  // Look up the partition counts of the topics. A subtopology may have more tasks than one of its topics has
-  // partitions, so a task's number is not always a partition of that topic.
+  // Task N of a subtopology reads partition N of each input topic. Some input topics may have fewer partitions than the
+  // subtopology has tasks. Look up the partition counts, so that partitions that do not exist can be left out.
   const allTopics = described.flatMap(({ topics }) => topics)
   const counts = new Map((await lookUpTopics(coordinator, allTopics)).map((one) => [one.name, one.partitionCount]))
   return described.map(({ group, inputs, topics }) => {

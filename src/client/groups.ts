@@ -7,7 +7,10 @@ import { GROUP_TYPES, type GroupInfo } from './group-types.ts'
 import { inParts } from './in-parts.ts'
 import { checkAll, type Outcome } from './outcomes.ts'
 
-/** The errors that a coordinator returns when a group is described with the API of another group type. */
+/**
+ * The errors that a coordinator returns if the describe API does not match the group's type, as when ShareGroupDescribe
+ * is sent for a classic group.
+ */
 const NOT_OF_THIS_TYPE: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION]
 /** With this epoch in its heartbeat, a member leaves a share group. */
 const LEAVE_EPOCH = -1

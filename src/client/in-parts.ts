@@ -6,8 +6,9 @@ import type { Client } from './client.ts'
  */
 const PART_SIZE = { besideBroker: 50, elsewhere: 2000 }
 /**
- * The longest time that a queued request waits for the response to the previous request. This limit keeps an
- * unresponsive broker from delaying the requests to other brokers.
+ * A client inside a broker's process queues its requests and sends one at a time. If a request is still unanswered
+ * after this time, the next request is sent anyway. This limit keeps an unresponsive broker from delaying the requests
+ * to other brokers.
  */
 const MAX_TURN_MS = 20
 

@@ -33,7 +33,8 @@ const INTERNAL_TOPICS: ReadonlyMap<string, InternalTopic> = new Map([
 const RETENTION_KEYS: readonly string[] = ['cleanup.policy', 'retention.ms', 'retention.bytes']
 
 /**
- * For each kind of change to an internal topic, the beginning of the error message with which that change is refused.
+ * The kinds of change that the client refuses to make to an internal topic. Each function returns the beginning of the
+ * error message for its kind of change.
  */
 const CHANGES = {
   create: (topic: string) => `Creating ${topic} without ${configsText(topic)} can lose`,

@@ -5,7 +5,7 @@ import { ClientError } from './client-error.ts'
 
 /** Matches the sentence with which `errorText` reports a missing topic. */
 const MISSING = /There is no topic (\S+)\.(?= \()/g
-/** The maximum number of missing topics in one error message for which a similar name is suggested. */
+/** An error message may name many missing topics. A similar topic name is suggested for at most this many of them. */
 const MAX_SUGGESTIONS = 10
 
 /**

@@ -7,9 +7,9 @@ import { ClientError, NotOffered } from './client-error.ts'
 const BROKER_RESOURCE = 4
 
 /**
- * Asks one broker for the diagnostic data that it has recorded, such as its clients or their requests. The caller needs
- * the DESCRIBE_CONFIGS permission on the cluster. Throws ClientError if the broker returns an error or keeps no such
- * data, and PeerError if the connection fails.
+ * Asks one broker for the diagnostic data that the broker has recorded, for example which clients have connected or
+ * which requests they have sent. The caller needs the DESCRIBE_CONFIGS permission on the cluster. Throws ClientError if
+ * the broker returns an error or keeps no such data, and PeerError if the connection fails.
  */
 export async function observationsOf<Question extends keyof Observations>(
   client: Client,
@@ -70,8 +70,8 @@ export const seenClients = (client: Client) => gather(client, 'clients')
 export const clientRequests = (client: Client, clientId: string) => gather(client, 'requests', clientId)
 
 /**
- * Returns the most recent joins and rebalances of a group, oldest first. They include those that the group's former
- * coordinators recorded.
+ * Returns the most recent joins and rebalances of a group, oldest first. All brokers are asked, so the result also
+ * includes the events that the group's former coordinators recorded.
  */
 export async function groupEvents(client: Client, groupId: string) {
   const { items, unchecked } = await gather(client, 'events', groupId)

@@ -28,7 +28,8 @@ interface ResetInput {
 
 /**
  * Computes the offset to which each partition is to be reset. An offset outside the log is clamped to the start or the
- * end of the log, as in kafka-consumer-groups, and a note for the user reports this.
+ * end of the log, as in kafka-consumer-groups. For each clamped offset, the returned `notes` have a message for the
+ * user.
  */
 export async function newOffsets(
   client: Client,

@@ -44,8 +44,8 @@ export async function offsetsAt(
 }
 
 /**
- * Looks up the offset for a timestamp in each partition, without throwing if a partition fails. Returns the offsets
- * found, an error message for each failed partition, and the first error code.
+ * Looks up the offset for a timestamp in each partition. Unlike `offsetsAt`, this function does not throw if the lookup
+ * fails for a partition. Returns the offsets found, an error message for each failed lookup, and the first error code.
  */
 export async function tryOffsetsAt(
   client: Client,

@@ -77,7 +77,8 @@ export async function abortTransaction(
   const marker = {
     producerId,
     producerEpoch,
-    // The epoch is -1 if the partition has no transaction marker of this producer yet. Coordinator epochs begin at 0.
+    // `coordinatorEpoch` is -1 if the partition has no transaction marker of this producer yet. In that case send 0,
+    // which is the lowest valid coordinator epoch.
     coordinatorEpoch: Math.max(0, coordinatorEpoch),
     transactionResult: false,
     topics: [{ name: topic, partitionIndexes: [partition] }],

@@ -11,7 +11,10 @@ const VERSION_WITH_NAMES = 9
 export const ACKS = { NONE: 0, LEADER: 1, ALL: -1 } as const
 
 export interface BatchToProduce extends TopicPartition {
-  /** If the topic id is given, the batch cannot end up in a topic that was recreated under the same name. */
+  /**
+   * If this is set, the request addresses the topic by id instead of by name. The batch then cannot end up in a topic
+   * that was recreated under the same name.
+   */
   readonly topicId?: string
   /** An encoded record batch. */
   readonly records: Buffer
@@ -19,7 +22,10 @@ export interface BatchToProduce extends TopicPartition {
 
 export interface ProduceOptions extends GuardOptions {
   readonly acks: number
-  /** How long the leader waits for its followers. The default is the time limit of the connection. */
+  /**
+   * How long the leader waits for its followers to replicate the batch. The default is the connection's time limit for
+   * a request.
+   */
   readonly timeoutMs?: number
 }
 

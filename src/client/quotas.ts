@@ -6,7 +6,10 @@ const MATCH = { EXACT: 0, DEFAULT: 1 } as const
 /** The name that Kafka's tools print for the default quota entity. In the protocol, the name of that entity is null. */
 export const DEFAULT_ENTITY = '<default>'
 
-/** The clients to which a quota applies: a user, a client id, both, or an IP address. */
+/**
+ * Identifies the clients to which a quota applies. An entity names a user, a client id, a pair of user and client id,
+ * or an IP address.
+ */
 export type QuotaEntity = readonly { readonly entityType: string; readonly entityName: string | null }[]
 
 export interface EntityQuotas {

@@ -19,9 +19,9 @@ export interface ReadBatch {
 }
 
 /**
- * Reads the batches of a partition from an offset on, without waiting for new records. It returns at least one batch
- * unless the log ends at that offset. It uses both isolation levels: only read_committed tells which transactions were
- * aborted, and only read_uncommitted reads past an open transaction.
+ * Reads the batches of a partition, starting at `offset`, without waiting for new records. Returns at least one batch
+ * unless the log ends at `offset`. This function needs both read_committed and read_uncommitted fetches: only
+ * read_committed tells which transactions were aborted, and only read_uncommitted reads past an open transaction.
  *
  * @throws ClientError if the broker returns an error, or PeerError if the connection fails
  */
@@ -43,8 +43,8 @@ export async function readBatches(
       { version: FETCH_VERSION },
     )
     const answer = responses[0]?.partitions[0]
-    // A broker sends a response without partitions to a consumer that has exceeded its quota. This is reported as an
-    // error, so that it is not mistaken for the end of the log.
+    // If a consumer has exceeded its quota, the broker's response contains no partitions. Report such a response as an
+    // error, so that the caller does not mistake it for the end of the log.
     check(answer?.errorCode ?? (errorCode || ErrorCode.THROTTLING_QUOTA_EXCEEDED), partitionText(from))
     return { ...answer!, all: [...batches(answer!.records ?? Buffer.alloc(0))] }
   }

@@ -50,8 +50,8 @@ export class RecordProducer {
   constructor(client: Client, options: ProducerOptions) {
     this.#client = client
     this.#options = options
-    // With sticky partitioning, start at a random partition, or else every short-lived producer would write to
-    // partition 0.
+    // With sticky partitioning, the first partition is chosen at random. If it were always partition 0, every
+    // short-lived producer would write only to that partition.
     this.#round = options.isSticky ? client.system.random.below(2 ** 16) : 0
   }
 

@@ -34,7 +34,8 @@ export async function reassignPartitions(sender: Sender, targets: readonly Repli
 export const canElectLeaders = (client: Client): boolean => client.serves(API_KEY.ELECT_LEADERS, 1)
 
 /**
- * Elects partition leaders. A partition that already has the right leader gets the outcome ELECTION_NOT_NEEDED.
+ * Elects partition leaders. A partition gets the outcome ELECTION_NOT_NEEDED if its preferred replica already leads it
+ * (in a preferred election), or if it already has a leader (in an unclean election).
  *
  * @param partitions the partitions to include, or null for all partitions
  * @throws ClientError if the election fails as a whole

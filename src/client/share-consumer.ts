@@ -25,8 +25,8 @@ type Acquired = ShareFetchResponse['responses'][number]['partitions'][number]
 type Handle = (records: DecodedRecord[], source: { topic: string; partition: number }) => Promise<number>
 
 /**
- * Consumes records as a member of a share group (KIP-932). Each fetch uses a share session of its own, so no record
- * stays locked between fetches.
+ * Consumes records as a member of a share group (KIP-932). Each fetch opens a share session and closes it after the
+ * records are handled. Closing the session releases its record locks, so no record stays locked between fetches.
  */
 export class ShareConsumer {
   readonly #client: Client

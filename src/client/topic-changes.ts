@@ -1,8 +1,8 @@
 import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
 
 /**
- * The APIs that are used to delete topics, change their configs and move their leaders. The active controller must
- * handle these requests.
+ * The APIs that delete topics, change topic configs, reassign replicas and elect partition leaders. Requests of these
+ * APIs must be handled by the active controller.
  */
 export const TOPIC_CHANGES: ReadonlySet<ApiKey> = new Set([
   API_KEY.DELETE_TOPICS,

@@ -33,7 +33,7 @@ export interface Position {
   /** The next offset to read. */
   offset: number
   /**
-   * The offset at which reading stops if `read` is called with `stopsAtEnd`. By default it is the end offset that the
+   * The offset at which reading stops if `read` is called with `stopsAtEnd`. The default is the end offset that the
    * partition had when reading began.
    */
   readonly end: number

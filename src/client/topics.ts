@@ -22,8 +22,8 @@ export interface NewTopic {
   readonly partitions?: number | undefined
   readonly replicationFactor?: number | undefined
   /**
-   * The ids of the brokers that are to hold each partition. It is an alternative to giving a partition count and a
-   * replication factor.
+   * For each partition, the ids of the brokers that are to hold its replicas. This field is an alternative to
+   * `partitions` and `replicationFactor`.
    */
   readonly assignments?: Assignments | undefined
   readonly configs?: Readonly<Record<string, string>>
@@ -56,8 +56,8 @@ export async function lookUpTopics(
 }
 
 /**
- * Creates topics. Unless `options` allows it, this function refuses to create an internal topic with retention or
- * cleanup configs under which the broker could delete records that are still needed.
+ * Creates topics. An internal topic is refused if its retention or cleanup configs could make the broker delete records
+ * that are still needed. The caller can turn this check off with `options`.
  */
 export async function createTopics(
   sender: Sender,
@@ -82,7 +82,8 @@ export async function deleteTopics(
   options?: GuardOptions,
 ): Promise<TopicOutcome[]> {
   guardInternalTopics('delete', names, options)
-  // Fill in both fields: DeleteTopics v6 replaces `topicNames` by `topics`, which takes names or topic ids.
+  // The topics are listed twice, so that the request works at any version. DeleteTopics uses `topicNames` up to v5.
+  // From v6 it uses `topics`, which takes names or topic ids.
   const request = { topicNames: names, topics: names.map((name) => ({ name, topicId: ZERO_UUID })) }
   const { responses } = await sender.send(API_KEY.DELETE_TOPICS, { ...request, timeoutMs: sender.timeoutMs })
   return responses.map(topicOutcome)

@@ -41,8 +41,8 @@ export interface TransactionListing {
 export interface TransactionFilters {
   readonly producerIds?: readonly bigint[]
   /**
-   * Restricts the list to the transactional ids whose latest transaction began more than this many milliseconds ago, or
-   * that have no transaction. A negative value turns this filter off.
+   * Leaves out each transactional id whose latest transaction began at most this many milliseconds ago. An id without a
+   * transaction is still listed. A negative value turns this filter off.
    */
   readonly openForMs?: number | undefined
   readonly idPattern?: string | undefined

@@ -20,8 +20,9 @@ export class Access {
   readonly #hasUsers: boolean
   /**
    * Remembers the logins that were authorized to use the test controls (the endpoints that stop and start nodes, for
-   * example), so that such a user can start a node even when all brokers are down. Each login maps to a hash of the
-   * user's permissions. An entry becomes invalid when that hash changes.
+   * example). When all brokers are down, no broker can authorize a login, but a remembered login can still start a
+   * node. Each login maps to a hash of the user's permissions, and the entry becomes invalid when those permissions
+   * change.
    */
   readonly #operators = new Map<string, string>()
   readonly #images: () => NodeImages
@@ -62,8 +63,8 @@ export class Access {
 
   /**
    * Returns whether the user may use the test controls, such as the endpoints that inject faults. These endpoints
-   * bypass all ACLs, so the user needs the ALTER permission on the cluster. A user with that permission could grant any
-   * other permission anyway.
+   * bypass all ACLs, so they require the ALTER permission on the cluster. ALTER is sufficient because a user who has it
+   * can edit the ACLs, and so could obtain any other permission anyway.
    */
   async mayControl(request: HttpRequest): Promise<boolean> {
     const login = this.loginOf(request)

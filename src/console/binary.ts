@@ -4,7 +4,10 @@
 // biome-ignore lint/suspicious/noControlCharactersInRegex: text has none but tab, line ends and escape
 const CONTROL = /[\x00-\x08\x0e-\x1a\x1c-\x1f]/
 
-/** Returns whether valid UTF-8 has control characters, which make the console show it as binary data. */
+/**
+ * Returns whether the text contains control characters. The console shows such text as binary data, even though it is
+ * valid UTF-8.
+ */
 export const hasControls = (text: string): boolean => CONTROL.test(text)
 
 /** Reads 4 or 8 bytes as the big-endian integer that Java's serializers write. Other sizes give undefined. */

@@ -5,9 +5,9 @@ import { type QuorumInfo, quorumInfo } from '../client/quorum-info.ts'
 const WAIT_MS = 500
 
 /**
- * The state of the metadata quorum and the running partition reassignments (`moves`), which only the active controller
- * knows. `quorum` is undefined and `moves` is empty if there is no active controller, or if the user is not authorized
- * to read them.
+ * The information that only the active controller has: the state of the metadata quorum, and the running partition
+ * reassignments (`moves`). `quorum` is undefined and `moves` is empty if there is no active controller, or if the user
+ * is not authorized to read this information.
  */
 export interface ControllerView {
   readonly quorum: QuorumInfo | undefined

@@ -10,8 +10,8 @@ export interface Call {
   /** The Kafka client for this request. It is logged in as the requesting user, so that the user's ACLs apply. */
   readonly client: Client
   /**
-   * The `{topic}` parameter of the path. Other names, such as group ids, are sent in the query string, because a URL
-   * path cannot carry a name such as `..`.
+   * The topic name from the `{topic}` parameter of the URL path. Group ids and other names are sent in the query string
+   * instead, because they can be strings such as `..`, which a URL path cannot carry.
    */
   readonly topic: string
   readonly registry: Registry | undefined

@@ -2,8 +2,8 @@ import type { MetadataImage } from '../metadata/image.ts'
 
 /**
  * Returns a function that computes a version number for the metadata of the given nodes. The number changes whenever a
- * node's Metadata response may have changed. The offset of the metadata log cannot serve as this number, because it
- * grows even while the metadata stays the same.
+ * node's Metadata response may have changed. The offset of the metadata log is not used as the version, because that
+ * offset grows even while the metadata stays the same.
  */
 export function metadataVersion(images: () => readonly MetadataImage[]): () => number {
   let version = 0

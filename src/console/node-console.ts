@@ -23,7 +23,8 @@ const KEY = 'odradek.console.listener'
  *
  * @param running returns the nodes of this process that are currently running. All nodes must be running when the
  *   console opens. A node keeps its address when it is restarted.
- * @param images returns the cluster's metadata. It is needed only if nodes can be down while the console runs.
+ * @param images returns the cluster's metadata. This parameter is needed only if nodes can be stopped after the
+ *   console has opened.
  * @throws ConfigError if the console's settings are invalid or unsafe
  * @throws NetworkError if the console cannot listen on its address
  */
@@ -48,7 +49,7 @@ export async function openNodeConsole(
     throw new ConfigError(
       `${KEY}: the console uses the broker's own certificate on listener ${listener}, so it needs a login. Set odradek.console.password.`,
     )
-  // If the schema registry requires a login, the console may change schemas only if it requires a login too.
+  // A console without a login may not change schemas if the schema registry requires a login.
   const mayChangeSchemas = hasLogin || config['odradek.schema.registry.users'] === null
   const registry =
     nodes[0]!.registry &&
@@ -68,8 +69,8 @@ export async function openNodeConsole(
     isReadOnly: config['odradek.console.read.only'],
     registry,
     registryUrl: nodes[0]!.registry?.url,
-    // If the endpoints for tests (fault injection, for example) are protected by a token, the console offers them only
-    // if it requires a login.
+    // A console without a login does not offer the test controls (fault injection, for example) if those controls are
+    // protected by a token.
     controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
     images,
     thread,

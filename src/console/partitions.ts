@@ -9,8 +9,8 @@ import type { Health } from './answers.ts'
 import type { Call } from './endpoint.ts'
 
 /**
- * Looks up the offset for a timestamp in each partition. Returns the offsets that were found, and messages that explain
- * why the others are missing.
+ * Looks up the offset for a timestamp in each partition. Returns the offsets that were found, and error messages for
+ * the partitions in which the lookup failed.
  */
 export async function knownOffsets(client: Client, partitions: readonly LedPartition[], timestamp: number) {
   const offsets = new Map<string, number>()

@@ -19,8 +19,8 @@ const OTHERS = ''
  */
 export function passwordGuard(realm: string, password: string, clock: Pick<Clock, 'monotonicMs'>): Guard {
   /**
-   * The hashes of the distinct wrong passwords that each client address has tried. A browser tab that keeps sending an
-   * old password therefore uses up only one guess.
+   * The hashes of the wrong passwords that each client address has tried. Repeating a wrong password does not count as
+   * a new guess, so a browser tab that keeps sending an old password uses up only one guess.
    */
   const guesses = new Map<string, Set<string>>()
   let endMs = Number.NEGATIVE_INFINITY

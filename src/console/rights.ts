@@ -12,8 +12,8 @@ export interface Rights {
   /** A hash that changes whenever the user's SCRAM password or the user's rights on the cluster may have changed. */
   readonly digest: string
   /**
-   * False if a running node has not yet seen the latest change to the user's password or permissions. That node's
-   * authorization decisions cannot be trusted.
+   * True if every running node has seen the latest change to the user's password or permissions. A node that has not
+   * seen the change may make wrong authorization decisions.
    */
   readonly isKnownToAll: boolean
 }

@@ -35,14 +35,17 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
   readonly password: string | null
   readonly isReadOnly: boolean
   /**
-   * Returns the schema registry. It is called for each request, since schema ids may change when a test resets the
-   * broker.
+   * Returns the schema registry. The console calls this function for each HTTP request and does not keep the result,
+   * because schema ids may change when a test resets the broker.
    */
   readonly registry: (() => Registry) | undefined
   /** The schema registry's URL, without any password. The page shows this URL to users. */
   readonly registryUrl?: string | undefined
   readonly controlled: Controlled | undefined
-  /** Returns the metadata of the nodes in this process, which shows whether a user's rights have changed. */
+  /**
+   * Returns the metadata images of the Odradek nodes that run in this process. The console reads these images to detect
+   * that a user's permissions have changed.
+   */
   readonly images?: (() => NodeImages) | undefined
   /**
    * The worker thread that runs the expensive (`readsAll`) routes if the console shares a process with a broker.

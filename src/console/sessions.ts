@@ -48,7 +48,10 @@ export const isOverloaded = (error: unknown): boolean => error instanceof HttpEr
 export const keyOf = (login: Login | undefined): string =>
   login === undefined ? '' : createHash('sha256').update(`${login.user}:${login.password}`).digest('hex')
 
-/** Keeps one Kafka client for each login and purpose, and replaces a client when its connection ends. */
+/**
+ * Caches the console's Kafka clients. Each login has one client for requests to brokers, and a separate client for
+ * requests to the controller. A client is replaced when its connection ends.
+ */
 export class Sessions {
   readonly #target: Target
   readonly #current = new Map<string, Promise<Client>>()

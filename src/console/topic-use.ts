@@ -12,9 +12,9 @@ const NO_RECORD = -1
 type Newest = ReadonlyMap<string, { readonly end: number; readonly timestamp: number }>
 
 /**
- * Caches the highest record timestamp of each partition, together with the end offset that the partition had when it
- * was looked up. A broker must read its log to find the timestamp, so the console asks again only after the end offset
- * has changed.
+ * Caches the highest record timestamp of each partition, together with the partition's end offset at the time of the
+ * timestamp lookup. A broker must read its log to find the timestamp, so the console repeats the lookup only after the
+ * end offset has changed.
  */
 const lastNewest = new WeakMap<Client, Newest>()
 

@@ -27,8 +27,9 @@ type Creation = CreateAclsRequest['creations'][number]
 
 const { RESOURCE_TYPE, PATTERN_TYPE, OPERATION, PERMISSION, CLUSTER_NAME } = ACL_CODES
 /**
- * These two constants limit the work of one DeleteAcls request. The first limits the total number of comparisons
- * between a filter and an ACL. The second limits the total number of matches.
+ * These two constants limit the work of one DeleteAcls request. MAX_COMPARISONS limits how many times a filter is
+ * compared with an ACL. MAX_MATCHES limits how many of those comparisons may find a match. Both limits apply to the
+ * total over all filters.
  */
 const MAX_COMPARISONS = 2_000_000
 const MAX_MATCHES = 100_000
@@ -142,8 +143,8 @@ export function deleteAcls(
 }
 
 /**
- * Returns a function that looks up the ACLs that match a filter. It is built once for a request, which may hold
- * thousands of filters.
+ * Returns a function that looks up the ACLs that match a filter. A request may hold thousands of filters, so the caller
+ * creates one lookup function and uses it for all filters of the request.
  */
 function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEntry[] {
   let all: readonly AclEntry[] | undefined

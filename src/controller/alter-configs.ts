@@ -26,8 +26,8 @@ interface Resource {
 
 /**
  * Handles IncrementalAlterConfigs, which changes individual config keys (KIP-339). Each resource is changed completely
- * or not at all. If a key is named twice, the last change counts; brokers reject such requests before they forward
- * them.
+ * or not at all. A broker rejects a request that names a key twice, and does not forward that request. If such a
+ * request reaches the controller anyway, the last change to the key counts.
  */
 export function incrementalAlterConfigs(
   image: MetadataImage,
@@ -169,8 +169,8 @@ function problemOfChanges(
   }
   const set = [...changes].filter((change): change is [string, string] => change[1] !== null)
   if (set.length === 0) return undefined
-  // The new values are validated together with the resource's other overrides. For broker configs, the broker itself
-  // checks the combination.
+  // The new values are validated together with the resource's other overrides. Broker configs are the exception: the
+  // controller validates only the new values, and the broker checks them against its other configs.
   const kept = resourceType === RESOURCE.BROKER ? [] : [...image.configs.of(resourceType, resourceName)]
   const wrong = rules.check(resourceType, new Map([...kept.filter(([name]) => changes.get(name) !== null), ...set]))
   return wrong === undefined ? undefined : new Refusal(ErrorCode.INVALID_CONFIG, wrong)

@@ -18,8 +18,8 @@ type Response = typeof AlterPartitionResponse.Input
 type Wanted = AlterPartitionRequest['topics'][number]['partitions'][number]
 
 /**
- * A member of a proposed ISR, with the broker epoch that it had at its last fetch. If the epoch is -1, the controller
- * does not compare it with the broker's current epoch.
+ * A member of a proposed ISR: a broker's id, and the broker epoch that this broker had when it last fetched from the
+ * leader. If that epoch is -1, the controller skips the comparison with the broker's current epoch.
  */
 type Member = Wanted['newIsrWithEpochs'][number]
 
@@ -91,9 +91,9 @@ function problemOf(
   if (recovering && (ids.length > 1 || partition.leaderRecoveryState === LEADER_RECOVERY.RECOVERED))
     return ErrorCode.INVALID_REQUEST
   if (!isr.every((member) => isEligible(image, member))) return ErrorCode.INELIGIBLE_REPLICA
-  // A replica on a new disk may join the ISR only after it has been assigned to a log directory on that disk. Without
-  // that assignment, the controller could not tell the replica's log from an outdated copy. It then could not elect the
-  // replica if the replica became the only remaining ISR member.
+  // A replica on a new disk may join the ISR only after the metadata assigns the replica to a log directory on that
+  // disk. Without that assignment, the controller could not distinguish the replica's log from an outdated copy. So if
+  // the replica later became the only ISR member, the controller could not elect it as leader.
   const joining = ids.filter((id) => !partition.isr.includes(id))
   return joining.every((id) => isAcceptable(image, partition, id)) ? ErrorCode.NONE : ErrorCode.INELIGIBLE_REPLICA
 }

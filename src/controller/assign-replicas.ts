@@ -62,10 +62,11 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
 }
 
 /**
- * Returns whether a broker reports an outdated copy of the log, for a leaderless partition that needs this broker's
- * replica as its next leader. For example, disk A is removed, the broker replicates the partition to disk B, and then A
- * returns in place of B. The log on A lacks committed records, so the partition must wait for B or for an unclean
- * election. The broker keeps repeating its report, and the controller accepts it once another replica leads.
+ * Returns whether the `directory` that a broker reports holds an outdated copy of the partition's log. The result can
+ * be true only if the partition has no leader and this broker is a candidate to become its leader. For example, disk A
+ * is removed, the broker replicates the partition to disk B, and then A returns in place of B. The log on A lacks
+ * committed records, so the partition must wait for B or for an unclean election. The broker keeps reporting the
+ * directory on A, and the controller accepts that report once another replica is the leader.
  */
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition
@@ -75,9 +76,9 @@ function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: str
 }
 
 /**
- * Returns the log directory of each replica of a partition. If a replica is assigned to a directory that is no longer
- * online on its live broker, the result names another directory of that broker instead, in which the replica starts
- * empty. Returns undefined if no directory has to be replaced.
+ * Returns the log directory of each replica of a partition, with lost directories replaced. A directory is lost if its
+ * broker is live but the directory is no longer online. The replacement is another directory of the same broker, in
+ * which the replica starts empty. Returns undefined if no directory is lost.
  */
 export function withoutLostDirectories(image: MetadataImage, partition: PartitionImage): string[] | undefined {
   const { replicas, directories } = partition

@@ -135,14 +135,14 @@ function directoryFailures(
   if (failed.length === 0) return []
   const logDirs = broker.logDirs.filter((id) => !failed.includes(id))
   const changes = directoryChanges(image, broker.id, failed, config)
-  // If no directory is left, do not update the registration: an empty list in the record would mean "unchanged", and
-  // such a broker shuts down anyway.
+  // If all of the broker's directories have failed, do not update the registration. In a registration change record, an
+  // empty `logDirs` list would mean "unchanged". A broker without directories shuts down anyway.
   return logDirs.length === 0 ? changes : [...changes, registrationChange(broker, 2, { logDirs })]
 }
 
 /**
- * Returns the metadata change that updates a broker's cordoned log directories, which get no new replicas (KIP-1066).
- * If the heartbeat has null for this list, nothing changes.
+ * Returns the metadata records that update a broker's list of cordoned log directories. A cordoned directory gets no
+ * new replicas (KIP-1066). Returns no records if the heartbeat's `cordonedLogDirs` is null.
  */
 function cordonChange(
   image: MetadataImage,

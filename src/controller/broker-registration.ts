@@ -42,8 +42,8 @@ export function registerBroker(
   const level = image.features.metadataVersion
   const response = { throttleTimeMs: 0, errorCode, brokerEpoch: BigInt(broker.epoch) }
   if (again || !old) return { records: [brokerRecord(broker, level)], response }
-  // The broker's last shutdown was clean if it reports the epoch of its previous registration. Otherwise its replicas
-  // may lack committed records.
+  // If the request contains the epoch of the broker's previous registration, the broker's last shutdown was clean.
+  // After an unclean shutdown, the broker's replicas may lack committed records.
   const clean = version >= PREVIOUS_EPOCH_SINCE && request.previousBrokerEpoch === BigInt(old.epoch)
   const elr = (image.features.levels.get(FEATURE.ELR_VERSION) ?? 0) > 0
   const changes = partitionChanges(image, old.id, clean || !elr ? 'LEAVES' : 'LOST_DATA', context.config)

@@ -65,8 +65,9 @@ export class BrokerSessions {
   }
 
   /**
-   * Returns whether a registered broker, fenced or not, has an unexpired session. As long as the session lasts, a
-   * delayed registration request cannot replace the broker's registration.
+   * Returns whether a registered broker, fenced or not, has an unexpired session. While this method returns true, the
+   * controller refuses to register another process under the broker's id. A delayed registration request therefore
+   * cannot replace the current registration.
    */
   isLive({ id, epoch }: BrokerImage, nowMs: number): boolean {
     const session = this.#sessions.get(id)
@@ -100,8 +101,8 @@ export class BrokerSessions {
 
   /**
    * Prevents broker sessions from expiring merely because this process was suspended. This method must be called every
-   * `intervalMs`, before the check for expired sessions. If much more than `intervalMs` has passed since the previous
-   * call, heartbeats may be waiting unread, so that time is not counted against the brokers.
+   * `intervalMs`, before the check for expired sessions. If a call is late by `intervalMs` or more, heartbeats may be
+   * waiting unread, so the method extends the sessions by the length of the delay.
    */
   discountSuspension(nowMs: number, intervalMs: number): void {
     const lateMs = nowMs - (this.#checkedMs ?? nowMs) - intervalMs
@@ -112,8 +113,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Returns the broker with the oldest expired session. Brokers are fenced one at a time, since fencing changes the
-   * metadata on which the next decision rests.
+   * Returns the next broker to fence: the unfenced broker whose session expired first. Only one broker is returned,
+   * because fencing a broker changes the metadata that is needed to fence the next broker.
    */
   silentBroker(image: MetadataImage, nowMs: number): BrokerImage | undefined {
     const silent = [...image.cluster.brokers.values()].filter((broker) => !broker.fenced && !this.isLive(broker, nowMs))

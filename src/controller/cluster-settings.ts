@@ -28,14 +28,15 @@ type Run = <Response>(
 ) => Promise<Response>
 
 /**
- * The operations of the Raft quorum that feature updates need. The quorum, not the controller, stores kraft.version and
- * the voters, in control records.
+ * The operations of the Raft quorum that are needed to update features. The controller does not store kraft.version or
+ * the set of voters. The quorum stores both in control records.
  */
 export interface QuorumFeatures
   extends Pick<UpdateFeaturesContext, 'nodeId' | 'voterIds' | 'kraftVersion' | 'asRelease'> {
   /**
-   * Raises kraft.version. Resolves when the control records for the new level and the voters have been appended, which
-   * puts them before any later metadata records.
+   * Raises kraft.version. Resolves when the control records that hold the new level and the set of voters have been
+   * appended to the metadata log. Any metadata record that the caller writes afterwards therefore follows these control
+   * records.
    */
   upgradeKRaftVersion(level: number, options: { validateOnly: boolean }): Promise<ErrorCode>
 }
@@ -55,8 +56,8 @@ export class ClusterSettings {
   }
 
   /**
-   * Updates feature levels. kraft.version cannot be lowered again, so it is raised only after the other levels were
-   * checked.
+   * Updates feature levels. An increase of kraft.version cannot be undone, so this method validates the other updates
+   * in the request before it raises kraft.version.
    */
   async updateFeatures(request: UpdateFeaturesRequest, version: number): Promise<Input<typeof UpdateFeaturesResponse>> {
     const quorum = this.#quorum()

@@ -66,8 +66,8 @@ function unknownTopicKey(table: ConfigTable, name: string): string {
 }
 
 /**
- * Returns the message for an invalid value, given the `error` of `parseValue`. For a topic config, the message begins
- * with Apache Kafka's text.
+ * Returns the error message for an invalid config value. `error` is the message that `parseValue` produced for that
+ * value. For a topic config, the returned message begins with the same words as Apache Kafka's message.
  */
 function invalidValue(type: number, name: string, raw: string, error: string): string {
   if (type !== RESOURCE.TOPIC) return error

@@ -106,14 +106,14 @@ export interface ControllerOptions {
   readonly committed?: () => MetadataImage
   /**
    * True if this node is the only voter. In that case, an existing broker registration with this node's id was made by
-   * an earlier process of this node. That process must have ended, because this one holds the lock on the log
-   * directory. A sole voter also writes no no-op records, since it has no followers.
+   * an earlier process of this node. The earlier process must have ended, because the current process holds the lock on
+   * the log directory. A sole voter also writes no no-op records, since it has no followers.
    */
   readonly isOnlyVoter?: boolean
   /**
-   * Finds out whether the process of a registered broker has ended, even though its session has not expired yet. It is
-   * called when a broker with the same log directories tries to register. Without this function, the new broker must
-   * wait for the old session to expire.
+   * Finds out whether the process of a registered broker has ended, even though the broker's session has not expired
+   * yet. The controller calls this function when a new process tries to register with that broker's id and log
+   * directories. Without this function, the new process must wait for the old session to expire.
    */
   readonly hasEnded?: (broker: BrokerImage) => Promise<boolean>
   /** The metric counters that this node keeps over all its terms as controller. By default they start at zero. */
@@ -183,8 +183,8 @@ export class Controller {
   }
 
   /**
-   * Reports a failure of the metadata log. A ProtocolError is not reported, since it only means that this node has lost
-   * the leadership of the quorum.
+   * Stops the periodic tasks and reports a failure of the metadata log to `onFault`. If `cause` is a ProtocolError,
+   * `onFault` is not called, since such an error only means that this node has lost the leadership of the quorum.
    */
   #fault(cause: unknown): void {
     this.#tasks.stop()
@@ -301,8 +301,8 @@ export class Controller {
   }
 
   /**
-   * Registers a broker. If the broker has restarted and its previous process is known to have ended, it need not wait
-   * for the old session to expire.
+   * Registers a broker. A restarted broker normally has to wait until the session of its previous process expires. The
+   * broker does not have to wait if the previous process is known to have ended.
    */
   async registerBroker(
     request: BrokerRegistrationRequest,
@@ -317,8 +317,9 @@ export class Controller {
   }
 
   /**
-   * Returns the live registration that a new registration would replace, provided that both have the same log
-   * directories. The new process holds their locks, so the former process cannot be writing to them.
+   * Returns the live registration that this request would replace, provided that the request lists all log directories
+   * of that registration. The new broker process holds the locks on those directories, so the former process cannot be
+   * writing to the directories.
    */
   #replacedRegistration(
     { brokerId, incarnationId, logDirs }: BrokerRegistrationRequest,
@@ -402,9 +403,10 @@ export class Controller {
   }
 
   /**
-   * Fences a broker whose port has refused a connection, and ends its session, so that its next process can register at
-   * once. `askedMs` is the time of the connection attempt. Does nothing if the broker is still connected to this
-   * controller, or has sent a heartbeat or registered again since that time.
+   * Fences a broker whose port has refused a connection. Also ends the broker's session, so that the broker can
+   * register at once after a restart. `askedMs` is the time of the refused connection attempt. Does nothing if the
+   * broker is still connected to this controller, or if the broker has sent a heartbeat or registered again since
+   * `askedMs`.
    */
   async fenceEndedBroker({ id, epoch }: BrokerImage, askedMs: number): Promise<void> {
     const broker = this.image.cluster.brokers.get(id)

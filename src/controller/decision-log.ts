@@ -47,8 +47,8 @@ export class DecisionLog {
   readonly #options: DecisionLogOptions
   #image: MetadataImage
   /**
-   * The most recent append. An operation without records waits for it too, since its result may rest on uncommitted
-   * records.
+   * The most recent append to the metadata log. Even an operation that writes no records waits until this append is
+   * committed, since the operation's response may depend on records that are not committed yet.
    */
   #lastAppend: Promise<unknown> = Promise.resolve()
   #active = true
@@ -89,9 +89,9 @@ export class DecisionLog {
     this.#options.counters.operationsStarted++
     const { records, response, mayBeSplit, onAppended } = this.#decide(decide, access)
     const batches = batchesOf(records)
-    // The metadata log appends only a single batch atomically. So an operation that needs several batches is refused
+    // The metadata log cannot append several batches atomically. So an operation that needs several batches is refused
     // unless it is marked as `mayBeSplit`. An operation is also refused if one of its batches exceeds MAX_BATCH_BYTES.
-    // At this point, none of the operation's records has been written.
+    // Both checks run before any of the operation's records is appended.
     const isRefused = (batches.length > 1 && !mayBeSplit) || batches.some((batch) => sizeOf(batch) > MAX_BATCH_BYTES)
     if (isRefused) throw new ProtocolError(ErrorCode.POLICY_VIOLATION)
     if (batches.length > 0) this.#lastAppend = this.#append(batches)
@@ -117,8 +117,8 @@ export class DecisionLog {
   }
 
   /**
-   * Waits until appended records are committed. Rejects if this node stops being the active controller first, because
-   * it then cannot know whether they will be committed.
+   * Waits until the records of `append` are committed. Rejects if this node stops being the active controller during
+   * the wait, because the node then cannot know whether the records will be committed.
    */
   #committed(append: Promise<unknown>): Promise<unknown> {
     return new Promise((resolve, reject) => {

@@ -51,7 +51,7 @@ export function renewToken(image: MetadataImage, change: TokenChange, context: T
   return expireAfter(token, within(change.periodMs, context.config['delegation.token.expiry.time.ms']), context)
 }
 
-/** Changes when a token expires, and responds with the new expiry time. A negative period removes the token. */
+/** Sets a new expiry time for a token, and responds with that time. A negative `periodMs` removes the token. */
 export function expireToken(image: MetadataImage, change: TokenChange, context: TokenContext): Decision<number> {
   const token = tokenWith(image, change.hmac, context)
   requireRenewer(token, change.principal)

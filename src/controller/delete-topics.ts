@@ -53,9 +53,9 @@ function deletionDisabled(version: number, { config }: DecisionContext): Refusal
 }
 
 /**
- * Removes duplicates from the topics in the request. A topic that is named twice, or by both its name and its id, is
- * marked as refused. A name and an id are recognized as the same topic only if the client may describe and delete that
- * topic, because the refusal would otherwise reveal the topic's id.
+ * Removes duplicates from the topics in the request. A topic that is listed twice, or by both its name and its id, is
+ * marked as refused. Refusing a name and an id as duplicates tells the client that the id belongs to that name. So a
+ * name is matched with an id only if the client may describe and delete the topic.
  */
 function distinct(
   image: MetadataImage,

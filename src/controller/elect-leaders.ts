@@ -77,7 +77,8 @@ function elect(
   let record = change(image, topic, partition, election, config)
   let leader = leaderAfter(partition, record)
   // If an unclean election has found no leader, try again, and this time include the replicas whose log directory has
-  // failed or disappeared. Such a replica starts empty in another directory of its broker, so its data is lost.
+  // failed or disappeared. If such a replica is elected, its broker creates an empty log for it in another directory,
+  // so the partition's data is lost.
   const directories = preferred || leader !== NO_LEADER ? undefined : withoutLostDirectories(image, partition)
   if (directories !== undefined) {
     record = change(image, topic, partition, election, config, directories)

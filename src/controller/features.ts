@@ -6,9 +6,9 @@ import { record } from '../metadata/record.ts'
 import { MIN_ISR } from './topic-configs.ts'
 
 /**
- * The feature levels with which a new cluster starts. kraft.version is missing because the Raft quorum stores it.
- * Features that this broker does not implement stay at level 0, so that Apache Kafka brokers in the same cluster do not
- * use them.
+ * The feature levels with which a new cluster starts. kraft.version is not listed here, because the Raft quorum stores
+ * the level of that feature. Features that this broker does not implement stay at level 0, so that Apache Kafka brokers
+ * in the same cluster do not use those features.
  */
 const FRESH_LEVELS = new Map<string, number>([
   [FEATURE.METADATA_VERSION, METADATA_VERSION.LATEST],
@@ -40,8 +40,9 @@ function freshLevelOf(release: KafkaRelease, feature: string): number {
 
 /**
  * Returns the first records that a newly active controller writes. If the previous controller left a metadata
- * transaction open, they abort it. If the log has no metadata.version yet, the records of this node's
- * bootstrap.checkpoint follow in one transaction.
+ * transaction open, the result starts with a record that aborts that transaction. If the log has no metadata.version
+ * yet, the result includes the records of this node's bootstrap.checkpoint. The bootstrap records form one transaction
+ * if their metadata.version supports transactions.
  */
 export function activationRecords(
   image: MetadataImage,

@@ -7,7 +7,10 @@ import { LEADER_UNCHANGED } from '../metadata/topics-delta.ts'
 
 /** The kind of leader election, which determines the replicas that may become leader. */
 export type Election =
-  /** Keeps the current leader if it may still lead, and otherwise elects the first replica that may. */
+  /**
+   * Keeps the current leader if it is still allowed to lead. Otherwise elects the first replica that is allowed to
+   * lead.
+   */
   | 'ONLINE'
   /** Elects the preferred (first) replica if it may lead, and otherwise behaves like ONLINE. */
   | 'PREFERRED'
@@ -80,8 +83,9 @@ export function changePartition(request: ChangeRequest): MetadataRecord | undefi
 }
 
 /**
- * Returns whether the change needs a new leader epoch although the leader stays the same. It does if a replica is
- * removed, so that this replica can no longer fetch. With old metadata versions it also does if the ISR shrinks.
+ * Returns whether the change needs a new leader epoch although the leader stays the same. Removing a replica needs a
+ * new epoch, so that the removed replica can no longer fetch. With old metadata versions, shrinking the ISR also needs
+ * a new epoch.
  */
 function beginsEpoch({ partition, level }: ChangeRequest, { replicas, isr }: TargetState): boolean {
   if (partition.replicas.some((id) => !replicas.includes(id))) return true
@@ -169,16 +173,17 @@ class TargetState {
       // all committed records, so they stay eligible.
       this.elr = this.elr.filter((id) => id !== leader)
     }
-    // The election may have reduced the ISR to the new leader alone. If that completes a reassignment, the partition
-    // keeps no other replica, so the list of eligible leader replicas becomes empty.
+    // The election may have reduced the ISR to the new leader alone. A reassignment can then complete only if the new
+    // leader is the only replica that the partition keeps. In that case no other replica is left to be eligible, so the
+    // list of eligible leader replicas is cleared.
     if (this.#maybeCompleteReassignment()) this.elr = []
   }
 
   /**
-   * Keeps the ISR from becoming empty, which is required when eligible leader replicas (ELR) are disabled. The last
-   * member stays in the ISR even if it is offline. Until that member returns, only an unclean election can elect a
-   * leader. If cancelling a reassignment removes every ISR member from the partition, the first remaining replica
-   * becomes the ISR.
+   * Keeps the ISR from becoming empty. An empty ISR is not allowed when eligible leader replicas (ELR) are disabled. So
+   * the last member stays in the ISR even if it is offline. Until that member returns, only an unclean election can
+   * elect a leader. If cancelling a reassignment removes every ISR member from the partition, the first remaining
+   * replica becomes the only ISR member.
    */
   keepLastMember(): void {
     const kept = this.#request.partition.isr.filter((id) => this.replicas.includes(id))
@@ -214,8 +219,8 @@ function elrFor(request: ChangeRequest, isr: readonly number[], replicas: readon
 }
 
 /**
- * Returns the new value of lastKnownElr. If the partition loses its leader, the list holds that leader. If the
- * partition gets a leader, the list is empty. Returns null if the value does not change.
+ * Returns the partition's new lastKnownElr list, or null if the list does not change. When the partition becomes
+ * leaderless, the list holds the id of the former leader. When the partition gets a leader, the list becomes empty.
  */
 function lastKnownAfter({ partition, elrEnabled }: ChangeRequest, leader: number): number[] | null {
   const { lastKnownElr } = partition

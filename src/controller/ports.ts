@@ -9,8 +9,8 @@ export interface RecordLog {
   /** The offset that the next appended record will get. */
   readonly nextOffset: Offset
   /**
-   * Appends one atomic batch. Resolves with the offset of its last record when it is committed and all listeners have
-   * applied it; rejects if it cannot be committed.
+   * Appends the records as one atomic batch. Resolves when the batch is committed and all listeners have applied the
+   * batch. The result is the offset of the last record. Rejects if the batch cannot be committed.
    */
   append(records: readonly MetadataRecord[]): Promise<Offset>
 }
@@ -58,8 +58,8 @@ export const FULL_ACCESS: Access = {
 }
 
 /**
- * The static configuration of the controller's node. A value from it applies if the cluster metadata does not set that
- * config.
+ * The static configuration of the controller's node. Each value here applies only if the cluster metadata has no value
+ * for the same key.
  */
 export type DecisionConfig = ControllerConfig & { readonly 'min.insync.replicas': number }
 
@@ -81,7 +81,10 @@ export interface DecisionContext {
 export interface Decision<Response> {
   readonly records: readonly MetadataRecord[]
   readonly response: Response
-  /** If true, the records may be committed in several batches, because the state after each record is valid. */
+  /**
+   * If true, the records may be committed in several batches. An operation may set this flag only if the metadata is
+   * valid after each single record.
+   */
   readonly mayBeSplit?: boolean
   /**
    * Called after the records have been appended, so that the operation can update in-memory state that the metadata log

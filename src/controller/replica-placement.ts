@@ -86,7 +86,10 @@ function placeOne(racks: readonly Rack[], start: number, factor: number): Placem
   return placement
 }
 
-/** Adds one broker of each rack to the placement, then a second broker of each, until it has `factor` brokers. */
+/**
+ * Adds brokers to `placement` in rounds, taking one broker from each rack per round. Stops when `placement` has
+ * `factor` brokers, or when the racks have no more brokers of the given `kind`.
+ */
 function pick(racks: readonly Rack[], start: number, kind: keyof Rack, factor: number, placement: Placement): void {
   for (let nth = 0, found = true; found; nth++) {
     found = false

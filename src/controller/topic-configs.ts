@@ -30,8 +30,8 @@ export function isUncleanElectionEnabled(image: MetadataImage, topic: string, co
 
 /**
  * Returns the metadata records that change the dynamic configs of a resource, such as a topic. A change of
- * min.insync.replicas also clears the lists of eligible leader replicas (KIP-966), because they were computed with the
- * old value.
+ * min.insync.replicas also clears the lists of eligible leader replicas (KIP-966), because those lists were computed
+ * with the old value of min.insync.replicas.
  */
 export function configRecords(
   image: MetadataImage,

@@ -6,8 +6,9 @@ import { partitionChanges } from './leadership.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
 
 /**
- * Removes the registration of a broker. The broker is also removed from all ISRs and ELRs, since its replicas may be
- * incomplete if it comes back. It stays in the replica lists of its partitions until they are reassigned.
+ * Removes the registration of a broker. The broker is also removed from all ISRs and all lists of eligible leader
+ * replicas, since the broker's replicas may lack records if the broker comes back. The broker stays in the replica list
+ * of each of its partitions until that partition is reassigned.
  */
 export function unregisterBroker(
   image: MetadataImage,

@@ -124,8 +124,9 @@ function problemOf(
 }
 
 /**
- * Checks a change of kraft.version. It cannot be lowered, since at level 0 the voters would come from the configuration
- * again. The quorum itself checks that the voters support the level.
+ * Checks a change of kraft.version. The level cannot be lowered, since at level 0 the set of voters would be read from
+ * the static configuration again. This function does not check that the voters support the new level, because the Raft
+ * quorum checks that.
  */
 function problemOfKRaftVersion(
   level: number,
@@ -215,8 +216,9 @@ function recordsOf(
   context: UpdateFeaturesContext,
 ): MetadataRecord[] {
   if (feature === FEATURE.KRAFT_VERSION) {
-    // If kraft.version is raised, the Raft quorum has already appended the control records for the new level.
-    // Committing a no-op record after those records commits them too.
+    // If kraft.version is raised, the Raft quorum has already appended the control records for the new level. The no-op
+    // record follows the control records in the log. So once the no-op record is committed, the control records are
+    // committed too.
     return level > context.kraftVersion ? [record('NoOpRecord', 0, {})] : []
   }
   const change = record('FeatureLevelRecord', 0, { name: feature, featureLevel: level })

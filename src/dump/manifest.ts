@@ -85,8 +85,8 @@ export interface Manifest extends DumpContent {
 export const checksumText = (crc: number): string => crc.toString(16).padStart(8, '0')
 
 /**
- * Returns the checksum of a manifest's fields. It covers their values and not the file's text, so that an editor or Git
- * may change line ends and indentation.
+ * Returns the checksum of a manifest's fields. The checksum covers the fields' values and not the file's text, so it
+ * stays valid if an editor or Git changes line ends or indentation.
  */
 const checksumOf = (fields: object): string => checksumText(crc32c(Buffer.from(sortedJson(fields))))
 
@@ -117,8 +117,8 @@ export function decodeManifest(bytes: Buffer): Manifest {
 }
 
 /**
- * A schema for validating a JSON value. It is a predicate for a single value, an array that holds the schema of a
- * list's items, or an object that holds the schema of each field.
+ * Describes what a valid JSON value looks like, in one of three forms. A predicate checks a single value. An array with
+ * one element gives the shape of every item of a list. An object gives the shape of each field of an object.
  */
 type Shape = ((value: unknown) => boolean) | readonly [Shape] | { readonly [field: string]: Shape }
 

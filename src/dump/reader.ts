@@ -80,8 +80,8 @@ export class Dump {
   }
 
   /**
-   * Yields the batches of a partition, about one MiB at a time. The caller may keep and change them. Every read checks
-   * the files again, since they may have changed after `open`.
+   * Yields the batches of a partition, about one MiB at a time. The caller may keep and change the batches. Each call
+   * verifies the segment files again, since the files may have changed after `open`.
    *
    * @throws DumpError
    */

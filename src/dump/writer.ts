@@ -81,7 +81,8 @@ export class DumpWriter {
 
   /** Syncs the files and directories of the finished export to disk, so that they survive a power failure. */
   sync(): void {
-    // Windows syncs only files that are open for writing, and it cannot sync directories.
+    // Open the files with 'r+', because Windows syncs only files that are open for writing. Skip the directories on
+    // Windows, which cannot sync them.
     for (const file of [...this.#segmentFiles, join(this.#dir, MANIFEST_FILE)]) syncPath(file, 'r+')
     if (process.platform !== 'win32') for (const dir of this.#changedDirs) syncPath(dir, 'r')
   }

@@ -1,5 +1,5 @@
-// Chooses the directory into which the single executable unpacks the program. The program runs from that directory, so no
-// other user may be able to change it.
+// Chooses the directory into which the single executable unpacks the program. The program runs from that directory, so
+// the directory must be protected against changes by other users.
 import * as fs from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
@@ -71,8 +71,9 @@ function privateDirectory(parent: string, name: string): string {
 }
 
 /**
- * Returns whether a user other than the owner may write to a file. Write access for the group is accepted if the group
- * id equals the id of an owner other than root, since many systems give each user such a private group.
+ * Returns whether a user other than the owner may write to a file. The group's write permission is ignored if the
+ * file's gid equals its uid and the owner is not root. Many systems give each user a private group whose gid equals the
+ * user's uid.
  */
 function othersMayWrite({ mode, uid, gid }: fs.Stats): boolean {
   return (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITES) !== 0 && (gid !== uid || uid === 0))

@@ -1,5 +1,6 @@
-// The script that Node runs inside the single executable. Threads, native codecs and the console need real files, so the
-// script unpacks the npm package from the executable's assets, and then runs the package as `npx odradek` does.
+// The script that Node runs inside the single executable. Worker threads, native codecs and the web console need files
+// on disk. The script therefore unpacks the npm package from the executable's assets, and then runs the package as `npx
+// odradek` does.
 import { createRequire } from 'node:module'
 import { isAbsolute, join } from 'node:path'
 import { getAsset, getRawAsset } from 'node:sea'

@@ -21,7 +21,10 @@ export interface ProgramIndex {
   readonly files: readonly ProgramFile[]
 }
 
-/** Files are checked through a buffer of this size, so that the check does not raise the memory of an idle broker. */
+/**
+ * To verify a file, it is read in chunks of this size. Reading whole files at startup would raise the memory use of an
+ * idle broker.
+ */
 const CHUNK_BYTES = 128 * 1024
 
 /**
@@ -87,8 +90,8 @@ function replace(target: string, content: Uint8Array): void {
 }
 
 /**
- * Makes a file executable if it is not. Throws if that has no effect, as on a Linux file system that is mounted with
- * `noexec`.
+ * Gives a file the execute permission if the file cannot be executed. Throws if the file still cannot be executed
+ * afterwards, as happens on a Linux file system that is mounted with `noexec`.
  */
 function ensureExecutable(file: string): void {
   const mayExecute = () => {

@@ -14,15 +14,18 @@ import { TimeLimit } from './time-limit.ts'
 export interface ClusterState extends Report {
   /** The ids of all registered brokers. */
   readonly brokers: readonly number[]
-  /** The ids of the brokers and controllers that are down or cut off, even if the metadata still lists them. */
+  /**
+   * The ids of the brokers and controllers that are down or have lost contact with the active controller. Such a node
+   * is included even if the cluster's metadata still lists the node.
+   */
   readonly down: readonly number[]
   /** The ids of the brokers that have answered and have not lost contact with the active controller. */
   readonly answering: readonly number[]
   /** The node id of the active controller. It is null if there is no active controller, or if it is unknown. */
   readonly controllerId: number | null
   /**
-   * The ids of the metadata quorum's voters, or an empty list if the voters are unknown. The list can be filled even if
-   * there is no active controller.
+   * The ids of the metadata quorum's voters, or an empty list if the voters are unknown. The voters may be known even
+   * if there is no active controller.
    */
   readonly voters: readonly number[]
   /**

@@ -29,8 +29,8 @@ export async function groupsOf(client: Client, coordinator: Connection): Promise
     const { type, state, assignor, members = [] } = described.get(groupId) ?? {}
     const isPlain = type === 'consumer' || (type === 'classic' && assignor !== 'stream')
     if (state !== 'NotReady') return { groupId, isStable: state === 'Stable', isPlain, members }
-    // A streams group stays NotReady while a source topic is missing. Its repartition topics are created only once all
-    // source topics exist, so they must not be reported as missing.
+    // A streams group stays NotReady while a source topic is missing. The group's repartition topics are created only
+    // once all source topics exist. Keep only the source topics, so that no repartition topic is reported as missing.
     const isSource = (topic: string) => !(topic.startsWith(`${groupId}-`) && topic.endsWith('-repartition'))
     const waiting = members.map((member) => ({ ...member, topics: member.topics.filter(isSource) }))
     return { groupId, isStable: true, isPlain, members: waiting }

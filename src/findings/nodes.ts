@@ -43,8 +43,8 @@ export interface Nodes {
   /** The metadata quorum as its leader describes it. It is undefined if the cluster has no metadata quorum. */
   readonly quorum: QuorumInfo | Error | undefined
   /**
-   * The ids of the brokers that did not answer this client, although they keep fetching the metadata log from the
-   * active controller.
+   * The ids of the brokers that are running, but did not answer this client at their advertised address. They are known
+   * to be running because they keep fetching the metadata log from the active controller.
    */
   readonly runningElsewhere: ReadonlySet<number>
 }
@@ -79,7 +79,8 @@ export async function probeNodes(client: Client, limit: TimeLimit, canAsk: (id: 
   const probed = await Promise.all(
     first.map((broker) => (broker.isFenced || !canAsk(broker.id) ? broker : probe(client, broker, ofBrokers))),
   )
-  // Trust the broker that has the newest metadata, because the bootstrap server may be cut off from the controller.
+  // Take the list of registered brokers from the broker that has the newest metadata. The bootstrap server's list may
+  // be out of date, because that server may be cut off from the controller.
   const offsetOf = ({ evidence }: ProbedBroker) => known(evidence)?.metadataOffset ?? -1
   const [newest] = (probed as ProbedBroker[])
     .filter(({ registered }) => registered)
@@ -142,7 +143,8 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
   const seemsLost = !knowsLeader(via) && 2 * voters.filter((id) => unreachable.includes(id)).length >= voters.length
   const runningElsewhere = new Set<number>()
   if (voters.length > 0 && seemsLost) return { quorum: new NoAnswer(0), runningElsewhere }
-  // This pause lets the quorum's leader process the last fetch of a broker that has just died.
+  // A broker that has just died may still have a fetch in flight. Pause so that the quorum's leader processes that
+  // fetch before the first DescribeQuorum request. Otherwise the fetch could make the broker look alive.
   if (unreachable.length > 0) await client.pause(ASK_AGAIN_MS)
   let first: QuorumInfo | undefined
   let last: QuorumInfo | Error | undefined
@@ -163,8 +165,8 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
 }
 
 /**
- * Returns whether a node has fetched the metadata log between two DescribeQuorum responses. A fetch shortly after the
- * first response does not count, since the node may have sent it just before it died.
+ * Returns whether a node has fetched the metadata log between two DescribeQuorum responses. A fetch that arrives
+ * shortly after the first response is ignored, since the node may have sent that fetch just before dying.
  */
 const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
@@ -178,8 +180,9 @@ function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly Pro
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
-  // A newly elected quorum leader may not have seen a fetch from every voter yet. The state of such a voter is unknown,
-  // unless it is also one of the brokers.
+  // A newly elected quorum leader may not have seen a fetch from every voter yet. Without a fetch, it is unknown
+  // whether the voter is running. A voter that is also a broker is an exception, because `isClear` already judges every
+  // broker.
   const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
   return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
 }

@@ -17,8 +17,9 @@ export interface Report {
   /** Sentences for the user that say which checks could not run, and why. */
   readonly unchecked: readonly string[]
   /**
-   * The entries of `unchecked` that describe unexpected failures, such as a broker that does not answer. A check that
-   * the brokers do not support or that the ACLs forbid is not a failure, so this list is empty for a healthy cluster.
+   * The entries of `unchecked` that describe unexpected failures, such as a broker that does not answer. This list is
+   * empty for a healthy cluster. It omits checks that could not run only because the brokers do not support them or the
+   * ACLs forbid them.
    */
   readonly failures: readonly string[]
 }

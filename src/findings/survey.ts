@@ -94,8 +94,8 @@ export class Survey {
   }
 
   /**
-   * The current time according to the brokers, since a test may have advanced their clocks. If no broker has reported
-   * its time, the client's clock is used.
+   * The current time according to the brokers. Their clocks are preferred to the client's clock, because a test may
+   * have advanced the brokers' clocks. If no broker has reported its time, the client's clock is used.
    */
   get nowMs(): number {
     return this.#clocks.size > 0 ? Math.min(...this.#clocks.values()) : this.client.system.clock.wallMs()
@@ -184,8 +184,8 @@ export class Survey {
     this.#coordinators.set(nodeId, { connection, groupIds })
     const led = partitions.filter(({ leaderId }) => leaderId === nodeId)
     await this.attempt(`The offsets of broker ${nodeId}`, () => this.#addSpans(led))
-    // Fetch the brokers' recorded history of clients and groups last, so that it covers every change that the earlier
-    // responses show.
+    // The request for this broker's history of clients and groups must come after the requests above. The history then
+    // includes every change that the responses to those requests show.
     await this.attempt('The history of clients and groups', async () =>
       this.#addHistory(nodeId, await observationsOf(this.client, nodeId, 'evidence'), new Set(groupIds)),
     )

@@ -10,8 +10,8 @@ export class NoAnswer extends ClientError {
 }
 
 /**
- * A time limit that several requests share. However many requests go to a node that hangs, they delay the result by
- * about this limit in total.
+ * A time limit that several requests share. If a node hangs, the total wait for that node is about as long as this
+ * limit, no matter how many requests are sent to the node.
  */
 export class TimeLimit {
   readonly #system: Pick<System, 'clock' | 'timers'>
@@ -42,8 +42,8 @@ export class TimeLimit {
     // Wait for at least a twentieth of the time limit, even if earlier requests have used up the limit.
     const waitMs = Math.max(this.leftMs, this.#lengthMs / 20)
     return new Promise((resolve, reject) => {
-      // Reject one turn of the event loop after the timer. If this process was paused, responses that arrived during
-      // the pause are then read first.
+      // When the timer fires, wait for one more turn of the event loop before rejecting the promise. If this process
+      // was paused, that turn reads the responses that arrived during the pause.
       const timer = timers.after(waitMs, () => timers.soon(() => reject(new NoAnswer(waitMs))))
       answer.then(resolve, reject).finally(() => timer.cancel())
     })

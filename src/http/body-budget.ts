@@ -3,9 +3,9 @@ import { HttpError } from './routes.ts'
 const MIB = 1024 * 1024
 
 /**
- * The limits for the bodies of all unanswered requests together. JSON values are counted as well as bytes, since a
- * parsed value takes up to a hundred bytes however short its text is. All HTTP servers of a process share one heap, and
- * so they share this budget.
+ * The limits for the bodies of all unanswered requests together. One limit is on bytes and the other is on the number
+ * of JSON values, since a parsed value takes up to a hundred bytes of memory even if its text is short. All HTTP
+ * servers of a process share these limits, because the servers share one heap.
  */
 const LIMITS = {
   bytes: { unit: 'bytes', most: 48 * MIB, reserve: 16 * MIB },

@@ -65,7 +65,8 @@ export async function checkEmbeddedJson(what: string, text: string | Buffer): Pr
 }
 
 /**
- * Reads a body. If it is refused, the rest is read and dropped, so that a client that is still sending gets the reply.
+ * Reads a request body. If the body exceeds `maxBytes` or the shared memory budget, the promise rejects. The remaining
+ * bytes are still read and dropped, so that a client that is still sending receives the error reply.
  */
 function readBytes(incoming: IncomingMessage, maxBytes: number, lease: BodyLease): Promise<Buffer[]> {
   return new Promise((resolve, reject) => {

@@ -57,7 +57,8 @@ export const fieldsByPlace = ({ method, fields = {} }: EndpointDescription): { q
 
 /**
  * Returns the validated input of a request. A field is refused if it is sent in the body but belongs in the query, or
- * the other way round. If such a field were ignored, a request to delete one item could delete everything.
+ * the other way round. Ignoring a misplaced field would be dangerous: a delete request could lose the field that
+ * selects one item, and then delete all items.
  *
  * @throws HttpError
  */

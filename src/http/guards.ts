@@ -24,7 +24,8 @@ export const sameOrigin: Guard = ({ method, headers }) => {
   const isLink = method === 'GET' && headers['sec-fetch-dest'] === 'document'
   const isOwnOrigin = origin === undefined || origin.replace(/^https?:\/\//, '') === host
   // Trust `Sec-Fetch-Site: same-origin` without comparing Origin with Host, since a proxy may have changed Host.
-  // Browsers send that header only over HTTPS and to loopback addresses, so other requests need the comparison.
+  // Browsers send Sec-Fetch-Site only to HTTPS URLs and to loopback addresses, so a request without Sec-Fetch-Site
+  // still needs the comparison of Origin with Host.
   if (site === 'same-origin' || (isOwnOrigin && (site === 'none' || isLink))) return
   throw new HttpError(403, 'web pages of other sites may not use this server')
 }

@@ -45,8 +45,8 @@ export class JsonOutline {
   #nameStart = 0
   #nameEnd = 0
   /**
-   * The JSON array that is being scanned. The two counters hold how many JSON values precede the array, and how many
-   * precede its current item.
+   * The JSON array that is being scanned. `valuesBefore` is the number of JSON values that precede the array in the
+   * text. `valuesBeforeItem` is the number of JSON values that precede the array's current item.
    */
   #list: (LongList & { readonly valuesBefore: number; valuesBeforeItem: number }) | undefined
 

@@ -32,8 +32,8 @@ function* piecesOf(json: unknown): Generator<string> {
 }
 
 /**
- * Yields a long string as pieces of JSON. A surrogate pair that is cut in two becomes two escapes, which a parser joins
- * again.
+ * Yields the JSON text of a long string in pieces. A piece may safely end in the middle of a surrogate pair: each half
+ * is then written as a Unicode escape sequence, and a JSON parser joins the two halves again.
  */
 function* stringPieces(text: string): Generator<string> {
   yield '"'

@@ -47,7 +47,10 @@ export interface RouteTable {
   readonly routes: readonly Route[]
   /** A check that runs before the route, for every request to a path of this table. */
   readonly guard?: Guard
-  /** If true, this table also handles paths that match no route, and answers them with 404. */
+  /**
+   * If true, this table also handles every path that matches none of its own routes, and answers with 404. The router
+   * then never tries a later table.
+   */
   readonly hasAllPaths?: boolean
   /** If true, extra slashes are ignored, so that `//a/` matches the path `/a`. */
   readonly ignoresExtraSlashes?: boolean

@@ -39,11 +39,13 @@ export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions
   const server = createServer(async (incoming, response) => {
     const lease = new BodyLease()
     const request = requestOf(incoming, response, lease)
-    // No catch is needed, because the router turns errors into replies. The request body counts against the shared
-    // memory budget until the route has finished, even if the client has disconnected.
+    // `answer` needs no catch, because the router turns errors into replies. The lease is released only after the route
+    // has finished. Until then the request body counts against the shared memory budget, even if the client has
+    // disconnected.
     const reply = await answer(request)
     lease.release()
-    // If a streamed reply fails halfway, only closing the connection can tell the client.
+    // If a streamed reply fails halfway, closing the connection is the only way to tell the client that the reply is
+    // incomplete.
     await send(reply, request, response).catch(() => response.destroy())
   })
   const endHandshakes = at.isHttps ? tls!.secureHttp(server) : undefined

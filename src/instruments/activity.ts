@@ -16,9 +16,9 @@ export class ActivityLog {
   readonly #wallMs: () => number
   #events: SeenGroupEvent[] = []
   /**
-   * The keys of the transactions and producers that existed when a test last called `reset()`. The broker keeps them,
-   * so that their clients can continue. But `transactions()` and `producers()` omit each entry until its client becomes
-   * active again.
+   * The keys of the transactions and producers that existed when a test last called `reset()`. The broker keeps these
+   * transactions and producers, so that their clients can continue. But `transactions()` and `producers()` do not list
+   * such a transaction or producer until its client becomes active again.
    */
   #earlier: ReadonlySet<string> = new Set()
 
@@ -67,8 +67,8 @@ export class ActivityLog {
 const producerKey = (producer: SeenProducer): string => JSON.stringify(producer)
 
 /**
- * Returns a key that identifies a transaction across a reset of the test broker. The key omits the transaction's state,
- * since an abort that the reset has started may complete later.
+ * Returns a key for a transaction. The key must stay the same when a test calls `reset()`. It therefore omits the
+ * transaction's state: `reset()` aborts open transactions, and such an abort may still change the state afterwards.
  */
 const transactionKey = ({ transactionalId, producerId, producerEpoch, startMs }: TransactionDescription): string =>
   JSON.stringify([transactionalId, producerId, producerEpoch, startMs])

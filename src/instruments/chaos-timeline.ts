@@ -1,5 +1,5 @@
-// Defines the timeline of a chaos run (a test that injects failures), in the form in which it is sent to the web
-// console. The browser's code imports this file, so it may import only the JSON shape helpers.
+// Defines the timeline of a chaos run (a test that injects failures), as it is sent to the web console. This file also
+// runs in the browser, so the only module that it may import is src/http/shape.ts.
 import { doc, integer, list, number, object, orNull, type TypeOf, text } from '../http/shape.ts'
 
 const Sample = object({

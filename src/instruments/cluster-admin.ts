@@ -19,8 +19,9 @@ const MARKERS_WITHIN_MS = 1000
 export async function replaceTopics(view: ClusterView, topics: readonly TopicToCreate[]): Promise<void> {
   const before = topics.map(({ name }) => view.findTopic(name)?.id)
   await Promise.all(view.brokers.map(abortTransactions))
-  // Wait until the markers of the aborted transactions are written, since they would otherwise land in the recreated
-  // topics. Markers for partitions without a leader are dropped when the old topics are deleted.
+  // Wait until the markers of the aborted transactions are in the logs, since late markers would land in the recreated
+  // topics. The wait has a time limit, because a partition without a leader cannot receive its marker. Such a marker is
+  // dropped when the old topics are deleted.
   await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
   await withController(view, async (broker) => {
     for (const { registry } of view.nodes()) registry?.expectDeletion()
@@ -90,7 +91,8 @@ export async function withController(view: ClusterView, send: (broker: BrokerPar
 }
 
 /**
- * Resolves when the metadata image of every node satisfies `hasChange`. It stops waiting for a node after a time limit.
+ * Waits until the metadata image of every node satisfies `hasChange`. A node whose image does not satisfy `hasChange`
+ * within WITHIN_MS is no longer waited for.
  */
 export async function applied(view: ClusterView, hasChange: (image: MetadataImage) => boolean): Promise<void> {
   await Promise.all(

@@ -85,8 +85,8 @@ export class ClusterView {
 
   /**
    * Returns the current leader of a partition, ignoring a replica that still acts as leader in an outdated epoch. A
-   * newly elected leader is normally returned only once it knows its high watermark. If it cannot learn the high
-   * watermark because too few replicas are in sync, it is returned anyway.
+   * newly elected leader is normally returned only once it knows its high watermark. But if too few replicas are in
+   * sync, the leader cannot learn the high watermark, so the leader is returned without that condition.
    */
   findLeader(topic: string, index: number): Leader | undefined {
     const known = this.findTopic(topic)
@@ -112,7 +112,10 @@ export class ClusterView {
     return Promise.all(Array.from({ length: partitions.size }, (_, index) => this.leaderOf(name, index)))
   }
 
-  /** Returns the node of the active controller, and ignores a former controller that has not noticed the change. */
+  /**
+   * Returns the node of the active controller. A former controller that has not yet noticed that it was replaced is
+   * ignored.
+   */
   findController(): NodeComponents | undefined {
     const epoch = Math.max(...this.nodes().map(({ quorum }) => quorum.epoch))
     return this.nodes().find(({ controller, quorum }) => controller?.role.isActive && quorum.epoch === epoch)

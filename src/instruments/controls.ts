@@ -3,8 +3,8 @@ import type { Faults } from '../api/faults/fault.ts'
 import type { GroupEvent } from '../coordinator/group/ports.ts'
 import type { Finding, FindingKind } from '../findings/finding.ts'
 
-// This file declares the types of the API for users' tests. They are published with the package, so the file must not
-// import other parts of the broker.
+// This file declares the types of the API through which a user's test controls the broker. These types are published
+// with the package, so the file must not import other parts of the broker.
 
 export type { RequestFilter, SeenRequest }
 
@@ -100,8 +100,8 @@ export interface GroupWaitOptions extends WaitOptions {
 
 export interface LagWaitOptions extends WaitOptions {
   /**
-   * The topics to check. The default is the members' subscriptions, or, in an empty group, the topics with committed
-   * offsets.
+   * The topics to check for lag. The default is the topics to which the group's members subscribe. If the group has no
+   * members, the default is the topics for which the group has committed offsets.
    */
   readonly topics?: readonly string[]
 }
@@ -170,7 +170,10 @@ export interface RecordFields {
   readonly partition?: number | undefined
   /** The schema registry subject whose latest schema is used to encode the key. */
   readonly keySubject?: string | undefined
-  /** The schema registry subject whose latest schema is used to encode the value, such as `orders-value`. */
+  /**
+   * A subject in the schema registry, such as `orders-value`. The record's value is encoded with the latest schema of
+   * this subject.
+   */
   readonly valueSubject?: string | undefined
   /** For Protobuf: the name of the key's message type. The default is the first message type in the schema. */
   readonly keyMessage?: string | undefined
@@ -249,8 +252,8 @@ export interface TestControls {
    */
   reset(): Promise<void>
   /**
-   * Saves a copy of the topics, schemas, committed records and group offsets in memory, so that `restore` can return to
-   * this state. The size limit is 256 MiB. Rejects if a transaction is open.
+   * Takes a snapshot of the topics, schemas, committed records and group offsets, so that `restore` can return to this
+   * state. The snapshot is kept in memory, and its size limit is 256 MiB. Rejects if a transaction is open.
    */
   snapshot(name?: string): Promise<void>
   /**

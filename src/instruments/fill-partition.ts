@@ -4,8 +4,8 @@ import type { Partition } from '../replica/partition.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 /**
- * Restoring batches into a partition pauses while the followers are this many bytes behind the leader. The followers
- * can then fetch from memory and stay in the ISR.
+ * `fillPartition` stops appending batches while the followers are this many bytes behind the leader. This limit lets
+ * the followers fetch batches that are still in the leader's memory, and keeps the followers in the ISR.
  */
 const MAX_BYTES_AHEAD = 8 * 1024 * 1024
 const REPLICATED_WITHIN_MS = 60_000

@@ -42,8 +42,8 @@ export async function findingsOf(
   const look = () => examine(Client.over(system, transportTo(newestBroker(view)), open, settings), { ignore, canAsk })
   const deadline = system.clock.monotonicMs() + TIMEOUT_MS
   let report = await look()
-  // Retry for a short time while some checks could not run. A newly elected leader or coordinator needs a moment before
-  // it answers, and that must not fail a test that has just begun.
+  // If some checks could not run, retry for a short time. A newly elected leader or coordinator needs a moment before
+  // it answers. Without the retries, this delay could fail a test that has just begun.
   while (
     report.failures.length > 0 &&
     [...view.image.cluster.brokers.keys()].every(find) &&
@@ -71,8 +71,8 @@ function notChecked(evidence: readonly string[]): Finding {
 }
 
 /**
- * Wraps an in-process transport so that DescribeQuorum goes directly to the active controller. A broker would not pass
- * this request on to the controller, because it does that only for requests that arrive over the network.
+ * Wraps an in-process transport so that DescribeQuorum goes directly to the active controller. The wrapper is needed
+ * because a broker forwards DescribeQuorum to the controller only if the request has arrived over the network.
  */
 function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boolean): Transport {
   const send: Transport['send'] = async (key, body, options) => {

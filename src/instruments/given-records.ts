@@ -1,5 +1,5 @@
-// Validates the records that a test wants to produce, and converts them to bytes. They arrive as JavaScript objects or
-// as JSON.
+// Validates the records that a test wants to produce, and converts them to bytes. The test passes the records as
+// JavaScript objects or as JSON.
 
 import { types } from 'node:util'
 import { isObject } from '../base/json/value.ts'
@@ -13,8 +13,8 @@ import type { StoredMessage } from './controls.ts'
  */
 const STEP_WEIGHT = 2000
 /**
- * Record conversion yields to the event loop after a fixed number of work units. This many bytes of data count as one
- * unit, as does each record and each header.
+ * The number of bytes of record data that count as one unit of work. Each record and each header also counts as one
+ * unit. The conversion of records yields to the event loop after STEP_WEIGHT units.
  */
 const BYTES_PER_WEIGHT = 64
 

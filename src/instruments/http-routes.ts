@@ -98,8 +98,9 @@ async function readMessages(
 }
 
 /**
- * Refuses a string key or value that holds too many JSON values, if it will be parsed as JSON for encoding with a
- * schema. The limits on the request body miss this case, because they count each string as one value.
+ * If a record's key or value is a string that is to be encoded with a schema, the string will be parsed as JSON. This
+ * function refuses such a string if it contains too many JSON values. The limits on the request body do not catch this
+ * case, because they count the whole string as one value.
  */
 async function checkTextsToEncode(records: readonly unknown[]): Promise<void> {
   for (const record of records as readonly (RecordFields | null)[]) {

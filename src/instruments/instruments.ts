@@ -38,8 +38,8 @@ export interface InstrumentsOptions {
   /** Returns all nodes of a cluster in this process, for the routes that stop and start them. */
   members?(): readonly RunningNode[]
   /**
-   * Controls the chaos runs (tests that inject failures) of an in-process cluster. `reset` ends the current run before
-   * the cluster is reset.
+   * Controls the chaos runs (tests that inject failures) of an in-process cluster. `chaos.reset` ends the current run,
+   * and is called before the cluster is reset.
    */
   readonly chaos?: { readonly controls: HttpChaos; reset(): Promise<void> }
 }

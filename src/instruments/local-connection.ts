@@ -1,5 +1,6 @@
-// Connects the built-in Kafka client to a broker in the same process, without sockets. The test controls use this, so
-// that logins, injected faults and advertised addresses do not affect them.
+// Connects the built-in Kafka client to a broker in the same process, without sockets. The API through which a test
+// controls the broker sends its requests over such connections. Those requests are therefore not affected by logins,
+// injected faults or advertised addresses.
 import { type Api, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
 import type { Message } from '../../protocol/schema/message.ts'
@@ -45,7 +46,10 @@ export function transportTo(broker: BrokerPart, { forwards = false } = {}): Tran
   return { versions, send, sendOneWay: send, onClose() {}, close() {} }
 }
 
-/** Returns a message as its receiver would decode it. In the result, each omitted field has its default value. */
+/**
+ * Copies the body of a request or response by encoding and decoding it. In the copy, each field that `body` omits has
+ * its default value.
+ */
 // biome-ignore lint/suspicious/noExplicitAny: a message with any fields
 function copied(message: Message<any>, version: number, body: unknown): never {
   const writer = new Writer()

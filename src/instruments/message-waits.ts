@@ -18,14 +18,14 @@ export async function messagesOf(
   topic: string,
   options: Partial<DecodeOptions> = {},
 ): Promise<StoredMessage[]> {
-  // Do not validate a number as an options object: `topics.map(broker.messages)` passes the array index as the second
-  // argument.
+  // `options` is a number if a test calls `topics.map(broker.messages)`, because `map` passes the array index as the
+  // second argument. Skip the validation in that case, so that such a call works.
   if (typeof options !== 'number') checkOptionNames(options, ['decode'])
   const known = view.topic(topic)
   await view.transactionsEnded()
   const leaders = await view.leadersOf(known)
-  // Wait until each leader's high watermark is current. After a restart of all replicas, it is outdated until enough
-  // followers are in sync again.
+  // Wait until each leader's high watermark is current. After all replicas of a partition have restarted, the high
+  // watermark stays outdated until enough followers are in sync again.
   await view.waits.atMost(HIGH_WATERMARK_MS, () => leaders.every(({ partition }) => partition.knowsLatest))
   return read(
     view,

@@ -7,8 +7,8 @@ import type { Message, StoredMessage } from './controls.ts'
 const READ_BYTES = 1024 * 1024
 
 /**
- * Returns what a consumer with read_committed would get from the leaders of some partitions. The partitions are merged by
- * timestamp, and the records of each keep their order.
+ * Returns the records that a consumer with read_committed would get from the leaders of the given partitions. The
+ * records of different partitions are merged by timestamp, and the records of each partition keep their order.
  */
 export async function committedMessages(partitions: readonly Partition[]): Promise<StoredMessage[]> {
   const all = (await Promise.all(partitions.map(rankedMessages))).flat()

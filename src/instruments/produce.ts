@@ -54,8 +54,8 @@ export async function produce(
   brokerMs: number,
 ): Promise<ProducedRecord[]> {
   const records = [...listOfRecords(given, 'produce')]
-  // Convert the records at the start of the list to bytes before this function returns. A short list is converted
-  // completely in this way, so the caller may reuse its record objects at once.
+  // Convert the first records to bytes synchronously, as many as fit into one step. A short list fits into that step
+  // completely, so its caller may reuse the record objects without awaiting the result.
   const [first = []] = inSteps(checkedRecords(records, 'produce'))
   const steps = function* () {
     yield first
@@ -213,7 +213,8 @@ async function append(view: ClusterView, topic: TopicImage, leader: Leader, { by
   // Allow internal topics, so that a test can write to `_schemas`, for example to import exported schemas. The brokers
   // still refuse records for the topics that only they may write, such as `__consumer_offsets`.
   const options = { acks: ACKS.ALL, timeoutMs: TIMEOUT_MS, allowInternal: true }
-  // Await the append with a time limit and a way to abort, because a leader that is killed never responds.
+  // A leader that is killed never responds. So the response is awaited through `view.waits`, which sets a time limit
+  // and can abort the wait.
   const { errorCode, errorMessage, baseOffset } = await view.waits.for(
     produceBatch(connectionTo(leader.broker), batch, options),
     () => `${topic.name}-${index} has not replicated the records`,

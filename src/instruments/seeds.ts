@@ -14,8 +14,8 @@ interface SeededTopic extends TopicToCreate {
 }
 
 /**
- * Returns the topic with initial records (a seed) added. If the topic has no partition count, it gets enough partitions
- * for the partition numbers in those records.
+ * Returns a copy of `topic` to which the records of `seed` are added as initial records. If `topic` has no partition
+ * count, the copy gets enough partitions to include every partition number that these records name.
  *
  * @param seed either the records themselves, or the path of a file that holds them as JSON
  * @throws ConfigError if a record is invalid; the message names the record, or the file and the line
@@ -80,8 +80,8 @@ export async function writeSeeds(
 }
 
 /**
- * Returns the first of a topic's initial records that is old enough for retention to delete it. This happens with an
- * old seed file, since exported records keep their timestamps.
+ * Returns the first of a topic's initial records that is old enough for retention to delete it. Such records occur if
+ * they were exported to a file long ago, since exported records keep their original timestamps.
  */
 function firstExpired(seed: readonly PlacedRecord[], config: TopicConfig, nowMs: number): PlacedRecord | undefined {
   const limit = config['retention.ms']

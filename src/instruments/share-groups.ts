@@ -63,8 +63,8 @@ export async function restoreShareProgress(view: ClusterView, groupId: string, s
 }
 
 /**
- * Returns the reason why a share group could still miss a record produced now, which is possible even in the Stable
- * state. Returns undefined if the group is ready, or is not a share group.
+ * Returns the reason why a share group could miss a record that is produced now. Even a group in the Stable state can
+ * miss such a record. Returns undefined if the group would receive the record, or if the group is not a share group.
  */
 export async function shareGroupDelay(view: ClusterView, groupId: string): Promise<string | undefined> {
   const broker = coordinatorOf(view, groupId)

@@ -39,7 +39,10 @@ interface Snapshot {
 
 const MAX_BYTES = 256 * 1024 * 1024
 
-/** Keeps copies of topics, committed records and group offsets in memory, and restores them. */
+/**
+ * Takes snapshots, keeps them in memory, and restores them. A snapshot is a copy of the topics, the committed records
+ * of those topics, and the offsets of the groups.
+ */
 export class Snapshots {
   readonly #view: ClusterView
   readonly #shift: ClockShift

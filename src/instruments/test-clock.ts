@@ -11,8 +11,8 @@ import { checkOptionNames } from './waits.ts'
  */
 const LAST_MS = Date.UTC(9999, 11, 31)
 /**
- * How long to wait for transactions to expire and for replication to catch up. The wait needs a limit, because neither
- * may happen while a node is isolated or a partition has no leader.
+ * How long `advance` waits for transactions to expire and for replication to catch up. The wait needs a limit, because
+ * both expiry and replication can stall while a node is isolated or a partition has no leader.
  */
 const SETTLED_WITHIN_MS = 2000
 
@@ -54,8 +54,9 @@ const hasExpiringTransaction = (view: ClusterView, nowMs: number): boolean =>
   )
 
 /**
- * Returns whether the leaders know their high watermarks, which a new leader learns from its followers. Retention and
- * compaction process only records below the high watermark.
+ * Returns whether the partition leaders know their high watermarks. A new leader first has to learn the high watermark
+ * from its followers. `advance` waits for this condition, because retention and compaction process only records below
+ * the high watermark.
  */
 const isReplicated = (view: ClusterView): boolean =>
   view.brokers.every(({ replicas }) =>

@@ -23,7 +23,8 @@ const LOOK_AGAIN_MS = 5
 
 /**
  * A callback that supplies the text for a warning or an error when a call such as `waitForMessages` is still waiting.
- * It describes the current state, and may add the reason why the awaited state was not reached.
+ * The callback returns a description of the current state. It may also return the reason why the awaited state has not
+ * been reached.
  */
 type Progress = () => string | readonly [state: string, cause: string | undefined]
 
@@ -33,9 +34,9 @@ interface PendingWait {
 }
 
 /**
- * Tracks a test's pending waits, such as `waitForMessages`. If the test runner's timeout ends a test before its wait
- * rejects, the runner shows no cause. So a warning is also logged when a wait takes long, or is still pending at a
- * reset or a stop.
+ * Tracks a test's pending waits, such as calls of `waitForMessages`. The test runner's timeout can end a test before a
+ * wait rejects, and then the runner does not show what the test was waiting for. This class therefore logs a warning
+ * when a wait takes long, or when a wait is still pending as the broker is reset or stopped.
  */
 export class Waits {
   readonly #timers: Timers

@@ -32,8 +32,8 @@ export class ClusterChaos {
   }
 
   /**
-   * Starts a chaos run (a test that injects failures). Resolves with the run once it has begun to record what the
-   * cluster does.
+   * Starts a chaos run (a test that injects failures). Resolves with the run once the run has begun to record the
+   * cluster's activity.
    */
   async begin(options: ChaosOptions, hooks?: RunHooks): Promise<ChaosRun> {
     if (this.#isUnderWay) throw new Error('a chaos run is under way: wait for its verdict before you begin another run')

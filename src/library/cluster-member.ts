@@ -52,8 +52,8 @@ export class ClusterMember {
   #lastImage: Image | undefined
   #stopping: Promise<unknown> | undefined
   /**
-   * The node's admin HTTP server. If it serves the API through which tests control the cluster, it keeps running while
-   * the node is down, so that a test can start the node again over HTTP.
+   * The node's admin HTTP server. If this server offers the API through which tests control the cluster, the server
+   * keeps running while the node is down. A test can then start the node again over HTTP.
    */
   #admin: OpenAdmin | undefined
   #status: AdminOptions['status'] = () => 'stopping'

@@ -71,7 +71,10 @@ export interface ClusterSetup {
   readonly controlsLogger?: Logger
 }
 
-/** A cluster in this process. Each node has its own ports and directory, and they are connected by TCP. */
+/**
+ * A cluster that runs in this process. Each node has its own ports and directory. The nodes talk to each other over
+ * TCP.
+ */
 export class Cluster {
   readonly #freshClusterId: string
   readonly nodes: readonly ClusterMember[]
@@ -155,8 +158,8 @@ export class Cluster {
   }
 
   /**
-   * The total number of logs that the nodes have flushed (see `Node.flushedLogs`); undefined before the first node
-   * flushes.
+   * The total number of logs that the nodes have flushed to disk while stopping (see `Node.flushedLogs`). The value is
+   * undefined until a stopping node begins to flush its logs.
    */
   get flushedLogs(): number | undefined {
     const counts = this.nodes.flatMap(({ broker }) => broker?.flushedLogs ?? [])
@@ -206,7 +209,8 @@ export class Cluster {
 }
 
 /**
- * Returns the setup of node `id`. `common` holds the settings shared by all nodes; the ports in it are those of node 1.
+ * Returns the setup of node `id`. `common` holds the settings shared by all nodes. The ports in `common` are the ports
+ * of node 1.
  */
 function nodeSetup(
   setup: ClusterSetup,
@@ -238,7 +242,8 @@ function nodeSetup(
     ...(ports.registry === undefined ? {} : { 'odradek.schema.registry.listener': ports.registry }),
     ...(rack === undefined ? {} : { 'broker.rack': rack }),
   }
-  // This is only a default. A flag, an environment variable or the user's configuration file overrides it.
+  // The replication factor set here is only a default. A flag, an environment variable or the user's configuration file
+  // overrides the value.
   const file = { 'default.replication.factor': String(Math.min(brokers, DEFAULT_REPLICATION_FACTOR)), ...options.file }
   const made = setUp({ ...options, file, flags, dataDir: nodeDirectory(setup.dataDir, id), logLevel })
   return { ...made, topics: [], clusterId: setup.clusterId, freshClusterId, maxTailBytes: setup.maxTailBytes }

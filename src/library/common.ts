@@ -44,13 +44,13 @@ export interface CommonOptions {
    */
   controls?: number
   /**
-   * Also starts a schema registry. Its address is in the `schemaRegistryUrl` property of the started broker or cluster.
-   * By default there is no registry.
+   * Starts a schema registry along with the broker or cluster. The registry's address is in the `schemaRegistryUrl`
+   * property of the started broker or cluster. By default there is no registry.
    */
   schemaRegistry?: boolean | SchemaRegistryOptions
   /**
-   * Serves the web console on this loopback port, or on a free port if the value is true. Its address is in the
-   * `consoleUrl` property of the started broker or cluster.
+   * Serves the web console on this loopback port, or on a free port if the value is true. The console's address is in
+   * the `consoleUrl` property of the started broker or cluster.
    */
   console?: boolean | number
   /** Requires clients to authenticate with SASL. Default: no authentication. */

@@ -2,8 +2,9 @@ import { runInThisContext } from 'node:vm'
 import { ConfigError } from '../node/config/config-sources.ts'
 
 /**
- * Refuses to start if `process.nextTick` is faked: Node's own sockets call it, so the start would hang. Jest fakes only
- * its own copy of `process`, which does no harm.
+ * Throws a ConfigError if fake timers have replaced `process.nextTick`. The sockets of Node.js call that function, so
+ * the broker would hang during startup. Jest's fake timers pass this check: they change only Jest's own copy of
+ * `process`, which the sockets do not use.
  */
 export function refuseFakedTicks(): void {
   if (!runInThisContext("'clock' in (globalThis.process?.nextTick ?? {})")) return

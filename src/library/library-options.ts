@@ -81,7 +81,7 @@ export async function securityOf(
 
 /**
  * Returns the broker settings and the schemas for the option `schemaRegistry`, or undefined if the option is not set.
- * Throws a ConfigError if it is invalid.
+ * Throws a ConfigError if the option is invalid.
  */
 async function registryOf(option: boolean | SchemaRegistryOptions | undefined, config: Config) {
   if (option === undefined || option === false || option === null) return undefined
@@ -113,7 +113,7 @@ function configTexts(owner: string, config: Config): Record<string, string> {
   return texts
 }
 
-/** Converts the option `topics` to a list of topics to create. Throws a ConfigError if it is invalid. */
+/** Converts the option `topics` to a list of topics to create. Throws a ConfigError if the option is invalid. */
 export function topicsToCreate(topics: Topics): TopicToCreate[] {
   if (isList(topics)) return topics.map(listedTopic)
   if (typeof topics !== 'object' || topics === null)

@@ -32,8 +32,8 @@ type Texts = Record<string, string>
 
 export interface LocalSecurity {
   /**
-   * The options with which the broker must be started to enable TLS or SASL. They replace the caller's options of the
-   * same names.
+   * The start options that enable TLS or SASL. The caller must start the broker with these options, in place of any
+   * options of the same names that the caller already has.
    */
   readonly start: Required<Pick<StartOptions, 'flags'>> & Pick<StartOptions, 'validateToken' | 'scramUsers'>
   /** The value that clients must use for `security.protocol`. */

@@ -10,7 +10,10 @@ export type Config = Readonly<Record<string, string | number | boolean>>
 export interface TlsOptions {
   /** The kind of certificate that the broker presents to clients. Default: valid. */
   certificate?: 'valid' | 'expired' | 'wrong-host'
-  /** Whether clients must present a certificate, like ssl.client.auth. Default: requested, or none if `sasl` is set. */
+  /**
+   * Whether clients must present a certificate, as with Kafka's ssl.client.auth. The default is 'none' if the `sasl`
+   * option is set, and 'requested' otherwise.
+   */
   clientAuth?: 'required' | 'requested' | 'none'
 }
 
@@ -63,8 +66,9 @@ export interface SchemaRegistryOptions {
    */
   port?: number
   /**
-   * The schemas that the registry has at the start and after each `reset`, by subject: `{ 'orders-value': 'order.avsc'
-   * }`. A string is the path of a file, and a list holds the versions of a subject.
+   * The schemas that the registry holds after startup and after each `reset`. Each key is a subject, as in
+   * `{ 'orders-value': 'order.avsc' }`. A value is the path of a schema file, or an options object. To give a subject
+   * several versions, pass a list of such values.
    */
   schemas?: Readonly<Record<string, string | SchemaOptions | readonly (string | SchemaOptions)[]>>
 }

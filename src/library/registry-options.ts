@@ -9,7 +9,10 @@ import type { StartSchema } from '../registry/schema-files.ts'
 import { checkOptions } from './library-options.ts'
 import type { Config, SchemaOptions, SchemaRegistryOptions } from './option-types.ts'
 
-/** Size limit of a schema file. It allows for UTF-16, which has two bytes for each character and a byte-order mark. */
+/**
+ * The size limit of a schema file. The limit leaves room for a file in UTF-16, which needs two bytes per character,
+ * plus two bytes for the byte-order mark.
+ */
 const MAX_FILE_BYTES = 2 * MAX_SCHEMA_BYTES + 2
 
 /**
@@ -36,8 +39,8 @@ export function registrySetup(given: true | SchemaRegistryOptions, config: Confi
 }
 
 /**
- * Returns a schema to register under `subject` at the start. `given` is the path of a schema file, or an options
- * object. Throws a ConfigError if it is invalid.
+ * Returns the schema to register under `subject` when the registry starts. `given` is either the path of a schema file
+ * or an options object. Throws a ConfigError if `given` is invalid.
  */
 export function startSchema(subject: string, given: string | SchemaOptions): StartSchema {
   const owner = `the schema of subject ${subject}`

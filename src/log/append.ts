@@ -22,9 +22,9 @@ export interface ProducerChecks {
   /** For a transaction marker: its transaction version (KIP-1228). Default: 0. */
   transactionVersion?: number | undefined
   /**
-   * The token from `startVerification`, which is called before the broker asks the transaction coordinator whether this
-   * partition is part of the transaction. A batch that begins a transaction is accepted only with this token. Null
-   * means that no verification was started, and undefined disables the check.
+   * The token that `startVerification` returned. The broker gets this token before it asks the transaction coordinator
+   * whether this partition is part of the transaction. A batch that begins a transaction is accepted only with this
+   * token. Null means that no verification was started. Undefined disables the check of the token.
    */
   verification?: Verification | null | undefined
 }
@@ -58,7 +58,8 @@ export function noteEpochs(epochs: LeaderEpochs, batches: readonly BatchView[]):
     bytes += batch.sizeInBytes
     if (batch.magic < 2) epochs.clear()
     // If the batch's epoch is lower than the latest cached leader epoch, the batch's epoch replaces that cache entry.
-    // This happens when an earlier leader began the higher epoch, but none of its records reached this replica.
+    // The cache can hold the higher epoch if a leader began that epoch, but no record of that epoch reached this
+    // replica.
     else if (batch.partitionLeaderEpoch >= 0) epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset)
   }
   return bytes

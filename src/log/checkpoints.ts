@@ -48,16 +48,16 @@ export class Checkpoints {
   }
 
   /**
-   * Writes one kind of checkpoint file in each log directory where its offsets have changed. The promise never rejects:
-   * if a write fails, that directory goes offline.
+   * Writes one kind of checkpoint file in each log directory, skipping directories in which the offsets for that file
+   * have not changed. The promise never rejects. If a write fails, the affected directory goes offline.
    */
   write(checkpoint: Checkpoint): Promise<void> {
     return this.#write(checkpoint, this.#options.onFailure)
   }
 
   /**
-   * Works like `write`, except that a full disk causes only a warning. Use it where it is harmless for the file to keep
-   * its older offsets.
+   * Works like `write`, except that a full disk causes only a warning. Use this method when older offsets in the
+   * checkpoint file would do no harm.
    */
   writeIfRoom(checkpoint: Checkpoint): Promise<void> {
     const { logger, onFailure } = this.#options

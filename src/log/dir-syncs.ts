@@ -1,8 +1,8 @@
 import type { Disk } from '../base/disk.ts'
 
 /**
- * Combines fsync calls on directories that many logs share. All requests that arrive during one fsync are served
- * together by the next.
+ * Combines fsync calls on directories that many logs share. All requests that arrive while a directory is being synced
+ * are served together by the next fsync of that directory.
  */
 export class DirSyncs {
   readonly #disk: Disk

@@ -11,9 +11,9 @@ export interface ReadStep {
 }
 
 /**
- * A generator that describes how to read a file without doing the I/O itself: it yields each read request and receives
- * the bytes. `runSync` executes it synchronously, for startup. `runAsync` executes it in a running broker, where a
- * synchronous read could block the event loop.
+ * A generator that describes how to read a file without doing the I/O itself. The generator yields each read request
+ * and receives the bytes. At startup, `runSync` executes the generator synchronously. A running broker uses `runAsync`
+ * instead, because a synchronous read could block the event loop.
  */
 export type Reading<T> = Generator<ReadStep, T, Buffer>
 
@@ -38,8 +38,9 @@ export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<
 }
 
 /**
- * Executes a generator of read requests asynchronously, using pooled buffers that are reused afterwards. If the
- * generator's result refers to one of these buffers, the generator must retain it (see base/slabs.ts).
+ * Executes a generator of read requests asynchronously. The bytes are read into pooled buffers, which return to the
+ * pool when the generator has finished. If the generator's result refers to a pooled buffer, the generator must retain
+ * that buffer so that the pool does not reuse it (see base/slabs.ts).
  *
  * @param readAhead returns the requested bytes in a pooled buffer if it can supply them, for example because their read
  *   was started earlier
@@ -69,8 +70,8 @@ export async function runLending<T>(
 }
 
 /**
- * The maximum number of reads that one search for a batch does synchronously instead of on the thread pool. A search
- * that can rely on the index needs two reads.
+ * The maximum number of reads that one search for a batch does synchronously instead of on the thread pool. The limit
+ * is enough for a search that can rely on the index, because such a search needs only two reads.
  */
 const MAX_CACHED_READS = 4
 

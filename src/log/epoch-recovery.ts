@@ -5,8 +5,9 @@ import type { Segment } from './segment.ts'
 import type { Segments } from './segments.ts'
 
 /**
- * Returns whether the log has flushed records that are older than the first known leader epoch. This happens if a power
- * failure destroyed the epoch checkpoint: recovery skips flushed records, so it finds only the later epochs.
+ * Returns whether the log contains flushed records below the start offset of the first known leader epoch. The epochs
+ * of such records are missing if a power failure destroyed leader-epoch-checkpoint: recovery does not read flushed
+ * records, so recovery finds only the epochs of later records.
  */
 export function lacksEpochs(
   epochs: LeaderEpochs,

@@ -21,7 +21,7 @@ export class Flusher {
    * appended from this offset on.
    */
   #truncatedTo = Number.POSITIVE_INFINITY
-  /** True if a file was created, renamed or removed in the log's directory since its last fsync. */
+  /** True if a file was created, renamed or removed in the log's directory since the directory was last synced. */
   #dirUnsynced: boolean
   #parentUnsynced: boolean
   /** True if the next flush must sync the directories even if there are no records to flush. */
@@ -47,8 +47,9 @@ export class Flusher {
   }
 
   /**
-   * The recovery point to write to the checkpoint file. It is never past the first segment with unflushed indexes,
-   * because recovery rebuilds indexes only for the segment that contains the recovery point and for later segments.
+   * The recovery point to write to the checkpoint file. This offset always lies below the end of the first segment with
+   * unflushed indexes, because recovery rebuilds indexes only for the segment that contains the recovery point and for
+   * later segments.
    */
   get checkpointOffset(): number {
     const { segments, logEndOffset } = this.#log
@@ -65,9 +66,9 @@ export class Flusher {
   }
 
   /**
-   * Schedules a flush of the segment indexes that recovery has rebuilt. They must reach the disk, because the broker
-   * may trust them after its next restart. If any of the segments are closed, the flush starts at once in the
-   * background, because compaction cannot process a segment until it is flushed.
+   * Schedules a flush of the segment indexes that recovery has rebuilt. The indexes must reach the disk, because the
+   * broker may trust them after its next restart. If any of the given segments is closed, the flush starts at once in
+   * the background, because compaction cannot process a segment until the segment is flushed.
    */
   recovered(segments: readonly Segment[]): void {
     if (segments.length === 0) return
@@ -93,8 +94,8 @@ export class Flusher {
   }
 
   /**
-   * Syncs the log's directory entries and the file with its topic id, so that a new log still exists after a power
-   * failure.
+   * Syncs the log's directory entries and the file that stores the log's topic id, so that a new log still exists after
+   * a power failure.
    */
   flushNames(): Promise<void> {
     if (this.#log.isClosed) return Promise.resolve()

@@ -8,11 +8,11 @@ const BLOCK_ENTRIES = 4096
 
 /**
  * The base class that reads and writes an index file. Entries have a fixed size, and are added and removed only at the
- * end. The subclass keeps them in memory. The entries of a closed segment may be freed, and are read again on demand.
- * Unlike Apache Kafka, which maps the file into memory, this class writes the entries when the segment is closed; after
- * a crash before that, recovery rebuilds the indexes anyway. As in Apache Kafka, the active segment's index is a sparse
- * file of full size, and is trimmed when the segment is closed. Invariant: the first `#persisted` entries are the same
- * in the file and in memory.
+ * end. The subclass keeps the entries in memory. The memory for a closed segment's entries may be freed, and the
+ * entries are then read again on demand. Apache Kafka maps the file into memory, but this class writes the entries when
+ * the segment is closed. A crash while the segment is active does no harm, because recovery rebuilds that segment's
+ * indexes anyway. As in Apache Kafka, the active segment's index is a sparse file of full size, and is trimmed when the
+ * segment is closed. Invariant: the first `#persisted` entries are the same in the file and in memory.
  */
 export abstract class IndexFile implements Releasable {
   path: string
@@ -131,7 +131,10 @@ export abstract class IndexFile implements Releasable {
     this.#persisted = 0
   }
 
-  /** Syncs the file if it was written. An empty index needs no sync: it reads the same if the file is lost. */
+  /**
+   * Syncs the file to disk if the file has changed since the last sync. An empty index needs no sync, because a lost
+   * index file is also read as an empty index.
+   */
   async sync(): Promise<void> {
     if (!this.#unsynced || this.count === 0) return
     this.#unsynced = false

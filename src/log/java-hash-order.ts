@@ -1,7 +1,7 @@
 /**
  * Reproduces the iteration order of a java.util.HashMap<Long, V>: by bucket, then by insertion. Apache Kafka writes the
- * entries of producer snapshots in that order, so it is needed to write identical files. Buckets of more than eight
- * entries, which Java turns into trees, are not modelled.
+ * entries of producer snapshots in that order, so this broker must use the same order to write identical files. Buckets
+ * of more than eight entries, which Java turns into trees, are not modelled.
  */
 export class JavaHashOrder {
   #capacity = 16

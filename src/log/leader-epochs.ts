@@ -22,10 +22,10 @@ const UNKNOWN: EpochEnd = { epoch: NO_EPOCH, endOffset: -1 }
  *
  * Invariant: epochs and start offsets both increase from entry to entry.
  *
- * The file must list the epochs below the recovery point, because a restart does not read those records. So `save` runs
- * before the recovery point advances, and `saveNow` runs when the log is truncated below it. Recovery finds later
- * epochs in the batches, so starting a new epoch needs no write. Every version of the file is synced before it replaces
- * the previous version.
+ * A restarted broker does not read the records below the recovery point, so the file must list the epochs of those
+ * records. Therefore `save` runs before the recovery point advances, and `saveNow` runs when the log is truncated below
+ * the recovery point. Recovery finds later epochs in the batches, so the file need not be written when a new epoch
+ * starts. Every version of the file is synced before it replaces the previous version.
  */
 export class LeaderEpochs {
   readonly #disk: Disk
@@ -36,8 +36,8 @@ export class LeaderEpochs {
   /** True if leader-epoch-checkpoint may differ from the entries in memory. */
   #changed = false
   /**
-   * Counts the writes that have begun. An asynchronous write uses it to detect that a later write has begun, in which
-   * case it must not replace the file.
+   * Counts the writes of the checkpoint file that have begun. An asynchronous write checks this counter to detect
+   * whether a later write has begun. If so, the earlier write must not replace the file.
    */
   #writes = 0
 
@@ -47,8 +47,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Loads the epochs from the file. If the file cannot be read, it returns the reason; no epoch is known then, and
-   * recovery must find the epochs in the log.
+   * Loads the epochs from the checkpoint file. If the file's content is invalid, this method returns a description of
+   * the problem. No epoch is known in that case, and recovery must find the epochs in the log.
    */
   load(): string | undefined {
     this.#saved = this.#disk.exists(this.#path) ? this.#disk.readFile(this.#path).toString() : ''
@@ -79,8 +79,9 @@ export class LeaderEpochs {
   }
 
   /**
-   * Records that `epoch` begins at `startOffset`. A known epoch keeps its entry. Entries that contradict the new one
-   * are removed, such as an epoch that got no records.
+   * Records that `epoch` begins at `startOffset`. Nothing changes if `epoch` is already the latest epoch and begins at
+   * or below `startOffset`. Otherwise, the entries that contradict the new entry are removed. An example is an earlier
+   * epoch that got no records and therefore also begins at `startOffset`.
    */
   assign(epoch: number, startOffset: number): void {
     assert(epoch >= 0 && startOffset >= 0, () => `epoch ${epoch} cannot begin at ${startOffset}`)

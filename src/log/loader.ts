@@ -156,17 +156,17 @@ class Loader {
 
   /**
    * Completes or rolls back a compaction that a crash has interrupted. Compaction writes new segments as .cleaned files
-   * and then renames them to .swap. If all were renamed, they replace the old segments. If .cleaned files remain, the
-   * old segments are kept.
+   * and then renames those files to .swap. If all .cleaned files were renamed, the .swap files replace the old
+   * segments. If .cleaned files remain, the old segments are kept.
    */
   #finishReplacements(): void {
     const names = [...this.#names]
     for (const name of names) if (name.endsWith(DELETED_SUFFIX)) this.#remove(name)
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX))
     const firstCleaned = Math.min(...cleaned.map((name) => offsetOfFile(name) ?? 0))
-    // Put the .log.swap files first, so that they are renamed before their indexes. If the broker restarts after a
-    // crash and finds a .log.swap file, it assumes that each index of that segment without the .swap suffix is
-    // outdated, and removes it.
+    // Put the .log.swap files first, so that they are renamed before their indexes. If a broker restarts after a crash
+    // and finds a .log.swap file, the broker removes that segment's indexes without the .swap suffix as outdated. So a
+    // new index would be lost if it had been renamed before its log file.
     const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX))
     swaps.sort((one, other) => Number(isSwapLog(other)) - Number(isSwapLog(one)))
     for (const name of swaps) if ((offsetOfFile(name) ?? 0) >= firstCleaned) this.#remove(name)
@@ -241,7 +241,10 @@ class Loader {
     }
   }
 
-  /** Removes index files without a log file. The records of a lost log file cannot be restored from them. */
+  /**
+   * Removes the index files whose log file is missing. Such indexes are useless, because the lost records cannot be
+   * restored from an index.
+   */
   #removeOrphans(): void {
     for (const name of [...this.#names]) {
       const offset = offsetOfFile(name)
@@ -294,7 +297,10 @@ class Loader {
     return gaps
   }
 
-  /** Reports a log that ends below the recovery point: flushed records were lost outside of this process. */
+  /**
+   * Logs an error if the log ends below the recovery point. In that case, something other than the broker has destroyed
+   * records that were already flushed.
+   */
   #checkEnd(endOffset: number): void {
     const { recoveryPoint } = this.#options
     if (endOffset >= recoveryPoint) return
@@ -363,8 +369,9 @@ class Loader {
   }
 
   /**
-   * Loads the producer snapshot at a segment's base offset, or writes it if it is missing. The snapshot is more
-   * reliable than the earlier segments, from which compaction may have removed transaction markers.
+   * Loads the producer snapshot at a segment's base offset, or writes that snapshot if it is missing. An existing
+   * snapshot is preferred to the producer state that was read from the earlier segments, because compaction may have
+   * removed transaction markers from those segments.
    */
   *#meetSnapshot(baseOffset: number): FilesReading<void> {
     if (this.#snapshots.latest(baseOffset) === baseOffset)
@@ -386,8 +393,9 @@ class Loader {
   }
 
   /**
-   * Rebuilds the indexes of a single segment below the recovery point. The producer state that this needs is restored
-   * from snapshots, separately from the log's own producer state.
+   * Rebuilds the indexes of a single segment below the recovery point. The rebuild needs the producer state at the
+   * start of the segment. This method restores that state from snapshots into a temporary object, so the log's own
+   * producer state does not change.
    */
   *#recoverAlone(segment: Segment): FilesReading<void> {
     const { logger } = this.#environment
@@ -507,7 +515,10 @@ class Loader {
   }
 }
 
-/** Restores the producer state at `end`: loads the newest snapshot at or below it and reads the log from there. */
+/**
+ * Restores the producer state as of the offset `end`. Loads the newest snapshot at or below `end`, and then applies the
+ * batches between the snapshot's offset and `end`.
+ */
 export function* replayProducers(
   producers: ProducerState,
   segments: Segments,
@@ -534,8 +545,8 @@ export function* replayProducers(
 const isSwapLog = (name: string): boolean => name.endsWith(LOG_SUFFIX + SWAP_SUFFIX)
 
 /**
- * Returns whether a batch is intact. Its size and magic were checked before, and the caller checks the base offset,
- * which the checksum does not cover.
+ * Returns whether a batch is intact. The size and the magic byte of the batch must already have been checked. The
+ * caller must also check the base offset, because the checksum does not cover that field.
  */
 function isSound(batch: BatchView): boolean {
   return batch.verifyCrc() && batch.lastOffset >= batch.baseOffset

@@ -41,8 +41,8 @@ export class LogDir {
   /** Offsets in each checkpoint file, by `topic-partition`. */
   readonly #stored = new Map<Checkpoint, ReadonlyMap<string, number>>()
   /**
-   * The asynchronous checkpoint write in progress. It is cleared if `writeCheckpointNow` writes the same checkpoint
-   * first.
+   * The asynchronous checkpoint write in progress. If `writeCheckpointNow` writes the same checkpoint meanwhile, that
+   * method clears this field, which cancels the asynchronous write.
    */
   #inFlight: { readonly checkpoint: Checkpoint; readonly offsets: ReadonlyMap<string, number> } | undefined
   #writing: Promise<void> = Promise.resolve()
@@ -165,7 +165,8 @@ export class LogDir {
 
   /**
    * Reads a checkpoint file and returns its offsets, keyed by `topic-partition`. A file that is missing or malformed is
-   * treated as empty. If that file held the recovery points, all logs are then recovered from their start.
+   * treated as empty. If the recovery point checkpoint is treated as empty, recovery reads every log in this directory
+   * from the beginning.
    */
   readCheckpoint(checkpoint: Checkpoint): Map<string, number> {
     const file = fileIn(this.path, CHECKPOINTS[checkpoint])

@@ -195,8 +195,9 @@ export class LogDirs {
   }
 
   /**
-   * Refuses an empty log directory if other log directories are in use: most likely its disk is not mounted. As in
-   * Apache Kafka, a new directory must be formatted.
+   * Throws if a log directory is empty while another log directory is in use, because most likely the disk of the empty
+   * directory is not mounted. As in Apache Kafka, the operator must format a newly added directory first (`odradek
+   * storage format`).
    */
   #ensureNoneMissing(nodeId: number, clusterId: string): void {
     const unmarked = this.online.filter((dir) => dir.meta === undefined)
@@ -230,7 +231,7 @@ export class LogDirs {
     return known
   }
 
-  // The following methods report disk usage, and choose the directories of new logs.
+  // Disk usage of the log directories, and the choice of a directory for a new log.
 
   usage(logs: Iterable<Log>): DirUsage[] {
     const all = [...logs]

@@ -33,8 +33,8 @@ export interface LogManagerOptions {
   config: LogConfig & Readonly<Record<string, unknown>>
   logger: Logger
   /**
-   * The node id and cluster id. If they are given, meta.properties is created where it is missing, and checked against
-   * them where it exists.
+   * The node id and cluster id. If this option is given, an existing meta.properties file is checked against these ids,
+   * and a missing meta.properties file is created.
    */
   identity?: Identity
   /**
@@ -70,11 +70,14 @@ export class LogManager {
   readonly #logger: Logger
   readonly #dirs: LogDirs
   readonly #logs = new Map<string, Log>()
-  /** Future logs: copies being moved to another directory (KIP-113), at most one per partition. */
+  /**
+   * The future logs, at most one per partition. While a replica moves to another log directory, its future log is the
+   * copy that is being built in the destination directory (KIP-113).
+   */
   readonly #futures = new Map<string, Log>()
   /**
-   * The extra log of each partition for which startup found two logs. This happens if a directory was offline for a
-   * while.
+   * The second log of each partition for which startup found two logs. A partition can get a second log while the log
+   * directory that holds its first log is offline (see `resolveDuplicates`).
    */
   readonly #duplicates = new Map<string, Log>()
   /** Directory requested for a replica that does not exist yet (KIP-113), by partition. */
@@ -356,8 +359,8 @@ export class LogManager {
   #delete(from: Map<string, Log>, name: string): void {
     const log = from.get(name)
     from.delete(name)
-    // A log in an offline directory cannot be deleted now. It is renamed to `-stray` when the directory is online
-    // again.
+    // A log cannot be deleted while its log directory is offline. When the log directory is online again, the
+    // partition's directory is renamed with the suffix `-stray`.
     if (log === undefined || log.failure !== undefined) return
     this.#retire(log, 'delete')
   }
@@ -395,7 +398,8 @@ export class LogManager {
   /**
    * Completes a move between log directories: replaces the current log with its caught-up copy, the future log. The
    * current log is renamed first, so that a crash between the two renames does not leave two indistinguishable copies.
-   * The replaced log can be read until its directory is removed. If the new directory fails, the current log stays.
+   * The replaced log can be read until its files are removed. If the future log cannot be renamed, for example because
+   * the destination directory has failed, the current log gets its name back and remains the partition's log.
    *
    * @throws DiskError if a disk operation fails. If `isBusy` is true for the error, the call may be retried.
    * @throws ProtocolError KAFKA_STORAGE_ERROR if either directory is offline
@@ -425,9 +429,9 @@ export class LogManager {
   }
 
   /**
-   * Completes, at startup, the moves between log directories that a crash interrupted. If a partition has only its
-   * future log (the copy in the destination directory), that copy becomes the partition's log. `isAssignedDirectory`
-   * must confirm that the cluster metadata places the replica in that directory.
+   * Completes, at startup, the moves between log directories that a crash interrupted. A future log (the copy in the
+   * destination directory) becomes the partition's log if two conditions hold: the partition has no current log, and
+   * `isAssignedDirectory` confirms that the cluster metadata places the replica in the destination directory.
    */
   async promoteFutures(isAssignedDirectory: (future: Log, dirId: string | undefined) => boolean): Promise<void> {
     for (const [name, future] of [...this.#futures]) {
@@ -451,9 +455,9 @@ export class LogManager {
   }
 
   /**
-   * At start-up, decides which log to keep for each partition that has two logs. The log that matches the cluster
-   * metadata stays. A second log can exist if its directory was offline while the topic was recreated, or while the
-   * replica moved away and back.
+   * At startup, decides which log to keep for each partition that has two logs. The log that matches the cluster
+   * metadata is kept. A partition can have two logs if the log directory of the older log was offline while the topic
+   * was recreated, or while the replica moved to another broker and back.
    *
    * @param rankOf returns 0 if the metadata does not place the log's replica on this broker, 1 if it places the replica
    *   on this broker, and 2 if it also places the replica in the log's directory
@@ -557,7 +561,7 @@ export class LogManager {
     for (const log of this.#everyLog()) {
       if (log.failure !== undefined || !log.isFlushDue(nowMs)) continue
       log.flush().catch(() => {
-        // The error can be ignored here: the log has already reported it, and its directory is offline.
+        // The error can be ignored here: the log has already reported the error, and the log directory is offline.
       })
     }
   }

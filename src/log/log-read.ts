@@ -77,8 +77,8 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
   if (wanted <= 0) return slice
   let bytes = yield { position, length: Math.min(Math.max(wanted, MIN_READ_BYTES), end - position) }
   slice.firstBatchBytes = headerAt(bytes, 0)?.sizeInBytes ?? 0
-  // Detect a segment file that something outside this process has truncated. The read then continues with the next
-  // segment.
+  // If the segment file ends inside the first batch, something outside this process has truncated the file. Return
+  // undefined in that case, so that the caller continues with the next segment.
   const isCutShort = slice.firstBatchBytes === 0 && end - position < BATCH_OVERHEAD
   if (isCutShort || slice.firstBatchBytes > end - position) return undefined
   const limit = minOneBatch ? Math.max(maxBytes, slice.firstBatchBytes) : maxBytes
@@ -99,9 +99,9 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
 const MIN_READ_BYTES = 128
 
 /**
- * Returns how many of the bytes that were read may be sent to the client. At most `limit` bytes are sent, and they end
- * before the first batch that contains an offset at or above `upTo`. The function also stores in `slice` where the next
- * sequential read will begin.
+ * Returns the length of the part of `bytes` that may be sent to the client. That part is at most `limit` bytes long,
+ * and ends before the first batch that contains an offset at or above `upTo`. The function also sets `slice.next` to
+ * the place where the next sequential read will begin.
  */
 function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number): number {
   let at = 0
@@ -144,8 +144,8 @@ const SEARCHED_AT_ONCE_BYTES = 4 * 1024 * 1024
  * `timestamp`.
  */
 export function* findByTimestamp(segment: Segment, timestamp: Int64, from: number, isAlone: boolean): Search {
-  // The time index rounds a timestamp above 2^53 by up to 512 ms. To search for such a large timestamp, look up a
-  // slightly earlier one in the index.
+  // The time index rounds a timestamp above 2^53 by up to 512 ms, so a lookup of such a timestamp could skip the wanted
+  // record. Look up a timestamp that is 2048 ms earlier, which safely exceeds the rounding error.
   const indexed = typeof timestamp === 'number' ? timestamp : Number(timestamp - 2048n)
   const start = Math.max(segment.timeIndex.lookup(indexed).offset, from)
   let { position } = segment.offsetIndex.lookup(start)
@@ -169,8 +169,9 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   if (first === undefined) return undefined
   let latest = first
   if (typeof first.batch.exactMaxTimestamp === 'bigint') {
-    // Scan the remaining batches too. Timestamps above 2^53 lose precision as JavaScript numbers, so a later batch may
-    // have a larger timestamp that looked equal.
+    // The segment tracks its largest timestamp as a JavaScript number, so different timestamps above 2^53 can round to
+    // the same value. A later batch may therefore have a larger exact timestamp than `first`. Scan the remaining
+    // batches to find the largest one.
     yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
       if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
       return false

@@ -134,7 +134,8 @@ export class LogReader {
 
   /** Runs a read, and returns undefined if the segment was removed meanwhile. */
   async #unlessRemoved<T>(segment: Segment, read: () => Promise<T>): Promise<T | undefined> {
-    // A read of a closed log would open the segment file again, and nothing would close that file.
+    // Throw if the log is closed. Otherwise the read would open the segment file again, and nothing would close that
+    // file.
     this.#log.ensureOnline()
     try {
       return await read()
@@ -216,8 +217,9 @@ export class LogReader {
     for (const segment of this.#log.segments.from(from)) {
       if (segment.largestTimestampMs < Number(timestamp)) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
-      // If nothing was found for a timestamp above 2^53, try the next segment. A segment's largest timestamp is rounded
-      // when it exceeds 2^53, so this segment may have been chosen wrongly.
+      // The search ends with this segment, unless nothing was found for a timestamp above 2^53 (a bigint). The check
+      // above rounds such timestamps, so it can select a segment whose records are all too early. The next segment is
+      // then searched.
       if (found !== undefined || typeof timestamp === 'number') return found
     }
     return undefined

@@ -50,7 +50,7 @@ export class LogState {
   layoutVersion = 0
   /** The offset below which the log is compacted; undefined before the first compaction. */
   compactedTo: number | undefined
-  /** The range of the log from which compaction may have removed tombstones and transaction markers. */
+  /** Compaction may have removed tombstones and transaction markers below the offset `purge.to`. */
   purge: Purge
   #highWatermark: number
   #failure: DiskError | undefined
@@ -165,8 +165,8 @@ export class LogState {
   }
 
   /**
-   * Handles an error from a read by passing it to `fail`. If it is a disk error and the log was closed during the read,
-   * this returns the error for a closed log instead.
+   * Returns the error to throw for a failed read. If `error` is a DiskError and the log was closed during the read, the
+   * result is the error that reports a closed log. In all other cases `error` is passed to `fail`.
    */
   failRead(error: unknown): unknown {
     return this.#isClosed && error instanceof DiskError ? this.#closedError(error) : this.fail(error)
@@ -187,7 +187,8 @@ export class LogState {
       try {
         segment.closeFile()
       } catch (error) {
-        // A disk error while closing is ignored, because all records that must survive have already been flushed.
+        // Ignore a disk error from closing the file. Records that had to be durable have already been flushed, so the
+        // error cannot affect those records.
         if (!(error instanceof DiskError)) throw error
       }
     }

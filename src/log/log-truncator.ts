@@ -60,8 +60,9 @@ export class LogTruncator {
     log.queue.clear()
     log.tail.clear()
     this.#remove(log.segments.all)
-    // Remove the old leader epochs and producer snapshots before the new segment is created. Otherwise, if the broker
-    // crashed in between, it could apply them to the new segment when it restarts.
+    // Remove the old leader epochs and producer snapshots before the new segment is created. In the opposite order, a
+    // crash between the two steps could make the restarted broker apply the old epochs and snapshots to the new
+    // segment.
     log.epochs.clear()
     log.epochs.saveNow(offset)
     log.producers.snapshots.removeWhere(() => true)
@@ -152,7 +153,10 @@ export class LogTruncator {
     compacted.renameTo('')
   }
 
-  /** Renames the files of segments that have left the log. They are deleted after `file.delete.delay.ms`. */
+  /**
+   * Marks the files of removed segments as deleted by renaming them, and schedules the deletion of those files after
+   * `file.delete.delay.ms`.
+   */
   #retire(segments: readonly Segment[]): void {
     const { environment, config } = this.#log
     // The files are closed first, so that none stays open if one of the following steps fails.

@@ -67,8 +67,8 @@ export interface LogOptions {
    */
   onLogStart?: () => Promise<void>
   /**
-   * Called when a truncation lowers the recovery point. The checkpoint file must then be updated, since it must not
-   * hold a higher offset.
+   * Called when a truncation lowers the recovery point. The checkpoint file must then be updated, because the recovery
+   * point in that file must not be higher than the log's actual recovery point.
    */
   onTruncation?: (log: Log) => void
   /**
@@ -149,8 +149,9 @@ export class Log {
       options.onFailure?.(this, error)
     }
     this.#state = new LogState({ environment, dir, config, highWatermark, onFailure }, loaded)
-    // Do not trust a checkpointed compaction offset that lies inside the active segment: after a truncation, that
-    // segment may have uncompacted records below the offset.
+    // The checkpoint file says that the log is compacted below `options.compactedTo`. Limit that offset to the base
+    // offset of the active segment, because after a truncation the active segment may have uncompacted records below
+    // the checkpointed offset.
     if (options.compactedTo !== undefined)
       this.#state.compactedTo = Math.min(options.compactedTo, loaded.segments.active.baseOffset)
     if (loaded.hasTopicId) this.#state.topicIdFile.read(logger)
@@ -271,8 +272,8 @@ export class Log {
   }
 
   /**
-   * The range of the log from which compaction may have removed tombstones and transaction markers. It is not stored,
-   * so after a restart it is the whole log.
+   * Compaction may have removed tombstones and transaction markers below the offset `purge.to`. That offset is not
+   * saved to disk, so after a restart it is set to the log end offset.
    */
   get purge(): Purge {
     return this.#state.purge
@@ -382,9 +383,9 @@ export class Log {
    * ignored. Batches larger than the segment size are accepted, because compaction can enlarge batches and
    * `segment.bytes` may have been larger before.
    *
-   * @param isFilling true if a leader is restoring stored batches into a new log. An offset gap normally forces
-   *   followers to copy the log again. Gaps in restored batches do not, because the followers never had the missing
-   *   records (ADR 14).
+   * @param isFilling true if a leader is restoring stored batches into a new log. Normally, an offset gap in the
+   *   batches counts as a possible removal of tombstones (see `Purge`), which forces followers to copy the log again.
+   *   With `isFilling`, gaps are ignored, because the followers never had the missing records (ADR 14).
    * @throws ProtocolError if a batch is invalid, for example CORRUPT_MESSAGE if its checksum is wrong
    */
   appendAsFollower(
@@ -405,7 +406,7 @@ export class Log {
 
   /**
    * Adds the leader epochs of the batches to the epoch cache, and rolls the segment if necessary. As in Apache Kafka,
-   * this happens before the producer state is checked.
+   * an append does both before it checks the producer state. Returns the total size of the batches in bytes.
    */
   #prepare(batches: readonly BatchView[]): number {
     const { epochs, config, segments, environment, logEndOffset } = this.#state
@@ -498,8 +499,9 @@ export class Log {
   }
 
   /**
-   * Like `read`, but committed records on disk are returned as a range of their file if `acceptsRange` returns true for
-   * their size. The range holds the file open until it is passed to `giveBack`.
+   * Like `read`, but may return a byte range of a segment file instead of the bytes. A range is returned only if the
+   * records are committed and on disk, and `acceptsRange` returns true for the size of the range. The segment file
+   * stays open until the caller passes the range to `giveBack`.
    */
   readToSend(options: ReadOptions, acceptsRange: AcceptsRange | undefined): SliceToSend | Promise<SliceToSend> {
     this.#state.ensureOnline()
@@ -616,7 +618,8 @@ export class Log {
   /**
    * Renames the log's directory. An open log stays open, and reads in progress continue.
    *
-   * @throws DiskError if the rename fails. If `isBusy` is true for that error, the log is unchanged.
+   * @throws DiskError if the rename fails. If the cause is that a file is still open (see `isBusy` in base/disk.ts),
+   *   the log is unchanged and stays online.
    */
   relocate(dir: string): void {
     const state = this.#state
@@ -637,7 +640,11 @@ export class Log {
     this.#flusher.renamed()
   }
 
-  /** After a move between log directories, copies from the replaced log the state that is not stored in records. */
+  /**
+   * Finishes a move between log directories, in which this log replaces `other`. Copies from `other` the state that the
+   * records do not contain: leader epochs without records, the log start offset, `compactedTo`, the high watermark and
+   * the pending transaction verifications.
+   */
   inherit(other: Log): void {
     const state = this.#state
     state.ensureOnline()
@@ -675,8 +682,9 @@ export class Log {
     const newest = producers.snapshots.latest()
     producers.takeSnapshot()
     if (producers.snapshots.latest() !== newest) this.#flusher.namesChanged()
-    // Make sure that the file segment-gap-checkpoint exists. Without it, the restarted broker would attribute every
-    // offset gap in the compacted part of the log to compaction, and would not notice lost records there.
+    // A compacted log needs the file segment-gap-checkpoint, which lists the offset gaps that compaction has left
+    // between segments. If the file were missing, the restarted broker would attribute every gap in the compacted part
+    // of the log to compaction, and would not notice lost records there.
     if ((this.compactedTo ?? 0) > 0) this.#state.gaps.ensureFile()
   }
 

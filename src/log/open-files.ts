@@ -9,7 +9,10 @@ const MAX_OPEN_FILES = 10_000
 interface OpenFile {
   file: DiskFile
   users: number
-  /** True if the file was renamed, removed or replaced. It is then closed when its last user is done. */
+  /**
+   * True once `drop` has taken the file out of the cache, for example because the file is being renamed, removed or
+   * replaced. A dropped file is closed when `users` reaches 0.
+   */
   dropped: boolean
   /** The number of unreleased leases on this file. Each lease keeps the file open. */
   leases: number
@@ -107,8 +110,8 @@ export class OpenFiles {
   }
 
   /**
-   * Ends one use of the file, which may close it. An error from closing is ignored: the descriptor is freed anyway, and
-   * there is no caller to report the error to.
+   * Ends one use of the file, and closes the file if it has been dropped and this was its last use. An error from
+   * closing is ignored: the descriptor is freed anyway, and there is no caller to report the error to.
    */
   #leaveQuietly(open: OpenFile): void {
     try {

@@ -15,9 +15,10 @@ import type { AbortedTxn } from './txn-index.ts'
 import { type Verification, Verifications } from './verifications.ts'
 
 /**
- * Says where appended batches come from, which decides how they are checked. For a client, the sequence numbers and the
- * producer epoch are checked. For a coordinator, only the producer epoch is checked. Batches that were fetched from a
- * leader or read back in recovery have already been accepted once, and are not checked.
+ * The source of appended batches, which decides how the batches are checked. For `client`, the sequence numbers and the
+ * producer epoch are checked. For `coordinator` and `raft`, the producer epoch is checked, but the sequence numbers are
+ * not. `replication` means that the batches were fetched from a leader or read back in recovery. Such batches have
+ * already been accepted once, so the producer checks never refuse them.
  */
 export type AppendOrigin = 'client' | 'coordinator' | 'raft' | 'replication'
 
@@ -106,8 +107,8 @@ export class ProducerState {
   }
 
   /**
-   * Throws OUT_OF_ORDER_SEQUENCE_NUMBER if a batch would overtake an earlier batch of its producer that is still
-   * waiting for the coordinator to verify the transaction.
+   * Throws OUT_OF_ORDER_SEQUENCE_NUMBER if the producer has a batch with a lower sequence number that must be appended
+   * before `batch`. That earlier batch is still waiting for the coordinator to verify the transaction.
    */
   #checkPending(entry: ProducerEntry | undefined, batch: BatchView): void {
     const pending = this.verifications.get(batch.producerId)
@@ -295,9 +296,9 @@ export class ProducerState {
   }
 
   /**
-   * Writes a producer snapshot in several steps, between which the producer state may change. It writes nothing if an
-   * earlier snapshot is still being written, or if the log is truncated meanwhile. Recovery then reads the log from an
-   * older snapshot on.
+   * Writes a producer snapshot in several steps. The producer state may change between the steps. No snapshot results
+   * if an earlier snapshot is still being written, or if the log is truncated before the last step. In those cases,
+   * recovery starts from an older snapshot and reads the log from that snapshot's offset.
    */
   *takeSnapshotInSteps(): Steps<void> {
     if (this.#sliced !== undefined || this.#endOffset <= (this.snapshots.latest() ?? 0)) return

@@ -39,8 +39,8 @@ export function* findExtent(segment: Segment, options: ReadOptions): Reading<Ext
 
 /**
  * Returns whether all batches that begin before the file position `end` are known to be below both `upTo` and the high
- * watermark. Only such batches are sent with sendfile. Uncommitted batches may be truncated, and truncating bytes that
- * a socket still refers to requires copying the segment.
+ * watermark. Only such batches are sent with sendfile, because a truncation may remove uncommitted batches. If a socket
+ * were still sending the removed bytes from the file, the truncation would have to copy the segment.
  */
 export function isCommitted(log: LogState, segment: Segment, end: number, upTo: number): boolean {
   const bound = Math.min(upTo, log.highWatermark)

@@ -58,8 +58,9 @@ export class ReadAhead {
    */
   maybeStart(segment: Segment, { position, length }: ReadStep): void {
     if (length < MIN_AHEAD_BYTES || length > MAX_READ_BYTES || position + length > segment.writtenBytes) return
-    // Skip the prefetch if it would exceed the memory limit, or if disk reads are being throttled. Prefetching would
-    // use up the CPU time that the throttling frees for other clients.
+    // Skip the prefetch if it would exceed the memory limit. Also skip it while `isPacing` reports that large disk
+    // reads are being throttled. The throttling is meant to leave CPU time for other clients, and prefetching would use
+    // up that time.
     if (this.#bytes + length > MAX_AHEAD_BYTES || this.#disk.isPacing?.()) return
     const into = this.#slabs.take(length)
     const bytes = segment.readInto(position, into).then(
@@ -91,7 +92,7 @@ export class ReadAhead {
   }
 
   /**
-   * Frees the prefetched data of reads that were started before `beforeMs`, because no consumer has fetched it since.
+   * Discards the prefetches that were started before the time `beforeMs` and whose data no consumer has fetched yet.
    */
   evictIdle(beforeMs: number): void {
     for (const ahead of this.#waiting) {

@@ -9,8 +9,9 @@ import type { Checkpoints } from './checkpoints.ts'
 const PAUSE_MS = 1000
 
 /**
- * Removes the entries of deleted logs from the checkpoint files in the background. Otherwise, creating a new log with
- * the same name would have to rewrite those files synchronously (see `Checkpoints.ensureNotListed`).
+ * Removes the entries of deleted logs from the checkpoint files in the background. A new log must not inherit the
+ * offsets of a deleted log with the same name. If the old entries were still there, the broker would have to rewrite
+ * the files synchronously when it creates the new log (see `Checkpoints.ensureNotListed`).
  */
 export class RemovalCheckpoints {
   readonly #checkpoints: Checkpoints

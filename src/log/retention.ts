@@ -21,8 +21,9 @@ type IsOld = (segment: Segment, next: Segment | undefined) => boolean
 /**
  * Removes the oldest segments of a log. Segments below the log start offset are always removed. With
  * cleanup.policy=delete, segments beyond retention.bytes or retention.ms are removed too. Segments with records above
- * the high watermark stay. A future log (the copy made during a move between log directories, KIP-113) loses only the
- * segments below its log start offset, which follows that of the current log.
+ * the high watermark stay. A future log is the copy that is made while a log moves between log directories (KIP-113).
+ * From a future log, only the segments below the log start offset are removed. A future log takes its log start offset
+ * from the log that is being moved.
  */
 export class Retention {
   readonly #log: LogState
@@ -90,7 +91,8 @@ export class Retention {
 
   #remove(maxSegments: number, isOld: IsOld): number {
     const { segments, highWatermark, logEndOffset, gaps } = this.#log
-    // Retention stops before a range of lost records, since those records may be too recent to be removed.
+    // Do not remove segments beyond `holeOffset`, where the first range of lost records begins. The lost records may
+    // still be within the retention period, so the log start offset must not move past them.
     const limit = Math.min(highWatermark, gaps.holeOffset ?? highWatermark)
     const { all } = segments
     let count = 0

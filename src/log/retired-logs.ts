@@ -10,8 +10,8 @@ import type { Log } from './log.ts'
 /** The pause before the next attempt to rename a directory that is in use. */
 const RETRY_MS = 10
 /**
- * How long the broker waits for a directory that it cannot rename or remove because the directory is in use. After that
- * time the broker logs an error, and keeps retrying at this interval.
+ * A directory that is in use cannot always be renamed or removed. This is how long the broker waits for such a
+ * directory to become free. After that time the broker logs an error, and keeps retrying at this interval.
  */
 const PATIENCE_MS = 10_000
 
@@ -61,8 +61,8 @@ export class RetiredLogs {
   }
 
   /**
-   * A promise that resolves when the directories of all deleted or stray logs have been renamed, or when the wait for
-   * that has timed out. The value is undefined if no rename is pending.
+   * A promise that resolves when every pending rename of a deleted or stray log's directory has finished or timed out.
+   * The value is undefined if no rename is pending.
    */
   get renaming(): Promise<unknown> | undefined {
     return this.#renaming.size === 0 ? undefined : Promise.all(this.#renaming)
@@ -114,7 +114,10 @@ export class RetiredLogs {
     })
   }
 
-  /** Closes the deleted logs that are still open. Their directories are removed after the broker restarts. */
+  /**
+   * Closes the deleted logs that are still open, but does not remove their directories. The broker removes those
+   * directories after it restarts.
+   */
   close(): void {
     for (const log of this.#deleting.values()) log?.abandon()
   }
@@ -150,7 +153,10 @@ export class RetiredLogs {
     })
   }
 
-  /** Runs an action on a directory. If the directory is in use, it returns the error instead of throwing it. */
+  /**
+   * Runs an action on a directory. If the action fails because the directory is in use, this method returns the error
+   * instead of throwing it.
+   */
   #attempt(dir: string, action: () => void): DiskError | undefined {
     try {
       action()

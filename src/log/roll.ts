@@ -10,8 +10,8 @@ import { Segment } from './segment.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from './topic-config.ts'
 
 /**
- * With more producers than this, a segment roll writes the producer snapshot in time slices. A snapshot of this many
- * producers takes about 10 ms.
+ * If a log has more producers than this, a segment roll writes the producer snapshot in time slices. Writing a snapshot
+ * of this many producers in one go blocks the event loop for about 10 ms.
  */
 const MAX_PRODUCERS_AT_ONCE = 5000
 
@@ -49,8 +49,8 @@ export function mustRoll(active: Segment, batches: readonly BatchView[], config:
 }
 
 /**
- * Returns whether a segment is older than segment.ms. Its age is measured from the timestamp of its first batch, or by
- * the clock if that batch has no timestamp.
+ * Returns whether a segment is older than segment.ms. The age is the time from the timestamp of the segment's first
+ * batch to `maxTimestamp`. If the first batch has no timestamp, the age is the time from `createdMs` to `nowMs`.
  */
 function isOld(active: Segment, maxTimestamp: number, config: TopicConfig, nowMs: number): boolean {
   const compaction = isCompacted(config) ? config['max.compaction.lag.ms'] : Number.POSITIVE_INFINITY
@@ -118,8 +118,8 @@ export class Roller {
     if (producers.producers.size <= MAX_PRODUCERS_AT_ONCE) producers.takeSnapshot()
     else void this.#snapshotInSlices()
     this.addSegment(baseOffset)
-    // If the new segment starts past the log end, record the offset gap as expected. Compaction on the leader has
-    // removed those records, so they are not lost.
+    // If the new segment starts past the log end, mark the skipped offsets as a legal gap. The records at those offsets
+    // were not lost: compaction on the leader has removed them.
     if (baseOffset > logEndOffset) gaps.allow({ from: logEndOffset, to: baseOffset })
     this.#flusher.flush(baseOffset).catch(() => {
       // The error can be ignored here: the failed flush has taken the log offline, and later calls report that.
@@ -142,7 +142,10 @@ export class Roller {
     }
   }
 
-  /** Replaces an empty segment that cannot take the append, for example because its index file has no room. */
+  /**
+   * Replaces the empty active segment with a new one at the same base offset. This is needed if the empty segment
+   * cannot accept a batch, for example because its index file has no room.
+   */
   #recreate(active: Segment): void {
     this.#log.segments.remove([active])
     active.release()

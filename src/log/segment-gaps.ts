@@ -21,8 +21,8 @@ export class SegmentGaps {
   #isUnsaved = false
   #hasFile = false
   /**
-   * Counts the writes that have begun. An asynchronous write uses it to detect that a later write has begun, in which
-   * case it must not replace the file.
+   * Counts the writes of `segment-gap-checkpoint` that have begun. If the count changes during an asynchronous write, a
+   * newer write has begun, and the older write must not replace the file.
    */
   #writes = 0
 
@@ -36,8 +36,8 @@ export class SegmentGaps {
   }
 
   /**
-   * Loads the offset gaps listed in `segment-gap-checkpoint`, which must exist. A damaged file is treated as an empty
-   * list.
+   * Loads the offset gaps listed in the file `segment-gap-checkpoint`. The file must exist. A damaged file is treated
+   * as an empty list.
    */
   load(): void {
     this.#hasFile = true

@@ -47,8 +47,8 @@ export interface SegmentOptions {
 }
 
 /**
- * The number of read positions that a segment remembers for sequential readers. Each one maps the offset that a reader
- * will request next to its position in the file.
+ * The number of read marks that a segment keeps for sequential readers. A read mark holds the offset that a reader will
+ * request next, and the file position of that offset.
  */
 const MAX_READ_MARKS = 16
 
@@ -102,8 +102,8 @@ export class Segment {
   /** True while the segment file is preallocated, and so is longer than the batches in it. */
   #preallocated = false
   /**
-   * The file position below which bytes may have been handed to a socket for sendfile (see `range`). The file is never
-   * overwritten below this position.
+   * The end of the part of the file that may have been handed to a socket for sendfile (see `range`). The bytes before
+   * this position are never overwritten.
    */
   #sharedBytes = 0
   /**
@@ -146,7 +146,10 @@ export class Segment {
     this.preallocateIndexes()
   }
 
-  /** Initializes a segment that already exists on disk from the size of its log file. */
+  /**
+   * Initializes this object for a segment that already exists on disk. The segment's size is taken from the size of its
+   * `.log` file.
+   */
   openExisting(): void {
     this.sizeBytes = this.#disk.stat(this.path)?.size ?? 0
     this.writtenBytes = this.sizeBytes
@@ -261,8 +264,8 @@ export class Segment {
       this.close()
     } catch (error) {
       if (!isDiskFull(error)) throw error
-      // The disk is full, so remove the offset index file. The log can be read without that file, and the broker
-      // rebuilds it when it restarts.
+      // The indexes could not be written completely, because the disk is full. Remove the offset index file: the log
+      // can be read without that file, and the broker rebuilds the file when it restarts.
       this.offsetIndex.discard()
     }
     return cut
@@ -403,9 +406,10 @@ export class Segment {
   }
 
   /**
-   * True if the last index entries match the segment file, and only complete batches follow them up to the end of the
-   * file. This is the only check after a clean shutdown. It matters because a wrong last entry would give a wrong log
-   * end offset, and because records appended after invalid bytes could not be found again.
+   * True if the last index entries match the segment file, and the file holds only complete batches from the last
+   * indexed position to its end. After a clean shutdown, a segment gets no other check. The first condition matters
+   * because a wrong last index entry would give a wrong log end offset. The second matters because records appended
+   * after invalid bytes could not be found again.
    */
   get indexesFit(): boolean {
     if (this.writtenBytes === 0) return true
@@ -444,8 +448,9 @@ export class Segment {
   }
 
   /**
-   * Returns the offset after the last batch of a closed segment. It reads one index entry and the batch headers after
-   * that entry, or all batch headers if the entry does not lead to its batch.
+   * Returns the offset after the last batch of a closed segment. This method reads the batch headers from the position
+   * in the last offset index entry onwards. If none of those batches ends at the entry's offset, the entry is wrong,
+   * and the method reads all batch headers of the segment.
    */
   *findEndOffset(): Reading<number> {
     const indexed = this.offsetIndex.peekLast()
@@ -614,8 +619,8 @@ export class Segment {
 
   /**
    * Cleans up after an earlier segment with the same base offset, and is called before `create`. It removes that
-   * segment's indexes and empties its log file. The log file is kept, since its name may be the only record of the
-   * offset at which an empty log continues.
+   * segment's indexes and empties its `.log` file. The `.log` file is not removed, because if the partition has no
+   * records, the file's name may be the only place that stores the log end offset.
    */
   removeLeftovers(): void {
     for (const kind of SEGMENT_SUFFIXES) {

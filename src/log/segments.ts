@@ -59,7 +59,10 @@ export class Segments {
     return this.#segments.slice(Math.max(0, this.#after(offset) - 1))
   }
 
-  /** Yields the segments that may contain abort markers. Segments before `first` are skipped. */
+  /**
+   * Yields the segments that may contain abort markers: the closed segments with aborted transactions, from the segment
+   * `first` onwards, and then the active segment.
+   */
   *withAbortsFrom(first: Segment): Generator<Segment, void, undefined> {
     this.#withAborts ??= this.#segments.slice(0, -1).filter(hasAborts)
     const closed = this.#withAborts

@@ -20,8 +20,8 @@ export interface StoredLogsOptions {
   /** The setting `num.recovery.threads.per.data.dir`, which limits how many logs are loaded at the same time. */
   readonly logsAtATime: number
   /**
-   * Returns the options for opening a log, except those that are read from its directory: the topic, the partition and
-   * the topic id.
+   * Returns the options for opening a log. The result leaves out the topic, the partition and the topic id, because the
+   * loader reads those three from the log's directory.
    */
   optionsOf(dir: string, topic: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
   onLoaded(log: Log): void

@@ -13,8 +13,8 @@ export const MAX_TAIL_BYTES = 64 * 1024 * 1024
  */
 const SHORT_TAIL_BYTES = 256 * 1024
 /**
- * The memory limit for the cached recent batches of all logs that have no lagging reader. With a higher limit, buffers
- * would live long enough to reach the garbage collector's old generation.
+ * The total memory for cached batches that is shared by all logs without a lagging reader. With a higher limit, buffers
+ * would stay cached long enough to reach the garbage collector's old generation, where memory is freed late.
  */
 const ALL_SHORT_TAILS_BYTES = 4 * 1024 * 1024
 /**
@@ -128,8 +128,8 @@ export class TailMemory {
   evictIdle(beforeMs: number): boolean {
     for (let chunk = this.#oldest; chunk !== undefined; ) {
       const { newer } = chunk
-      // `evictOldest` removes the oldest cached data of one log, which here is `chunk` itself. Any older data of that
-      // log has been idle at least as long, so this loop has already evicted it.
+      // `evictOldest` removes the oldest chunk of a log. Here that is `chunk`: every older chunk of the same log has
+      // been idle at least as long, so this loop has already evicted the older chunks.
       if (chunk.touchedMs < beforeMs) chunk.tail.evictOldest()
       chunk = newer
     }
@@ -149,8 +149,8 @@ export class Tail {
   readonly #memory: TailMemory
   readonly #limit: number
   /**
-   * The buffers of cached batches, oldest first. A released entry is removed from the array at once, since its memory
-   * would otherwise stay allocated until a full garbage collection.
+   * The chunks (buffers of cached batches), oldest first. An evicted chunk is removed from this array at once.
+   * Otherwise the chunk's buffer would stay allocated until a full garbage collection.
    */
   readonly #chunks: Chunk[] = []
   #bytes = 0
@@ -182,8 +182,8 @@ export class Tail {
       buffer: copy ? Buffer.from(new ArrayBuffer(this.#arenaFor(batch.length))) : batch,
       used: 0,
       firstOffset,
-      // The arrays start with their first element to save memory: V8 allocates room for 17 elements at the first `push`
-      // to an empty array.
+      // To save memory, `starts` and `lasts` are created with one element instead of empty. V8 would allocate room for
+      // 17 elements at the first `push` to an empty array.
       starts: [0],
       lasts: [lastOffset],
       touchedMs: nowMs,
@@ -297,7 +297,7 @@ export class Tail {
     return slice
   }
 
-  /** Returns the index in `#chunks` of the first buffer whose cached batches reach `offset` or a higher offset. */
+  /** Returns the index in `#chunks` of the first chunk whose last offset is at or above `offset`. */
   #chunkOf(offset: number): number {
     let [low, high] = [0, this.#chunks.length]
     while (low < high) {

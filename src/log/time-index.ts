@@ -98,8 +98,9 @@ export class TimeIndex extends IndexFile {
   }
 
   /**
-   * Returns whether a slot holds a real entry, as opposed to the zero padding of a preallocated file. A real entry of
-   * all zeros carries no information, so it is treated as padding.
+   * Returns whether a slot holds an index entry, and not the zero padding of a preallocated file. An entry whose
+   * timestamp and relative offset are both 0 looks like padding. Such an entry carries no information, so it is treated
+   * as padding.
    */
   protected isEntry(entry: number): boolean {
     return this.#timestamps[entry]! > 0 || this.#offsets[entry]! > 0

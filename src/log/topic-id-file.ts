@@ -9,7 +9,8 @@ import { PARTITION_METADATA_FILE } from './file-names.ts'
 
 /**
  * Reads and writes the file `partition.metadata`, which holds the topic id of a partition's directory. The file is
- * written in place, since there is no older version to lose. The log syncs it in the background.
+ * written directly, without a temporary file, because there is no older version that a crash could destroy. The log
+ * syncs the file to disk in the background.
  */
 export class TopicIdFile {
   readonly #disk: Disk

@@ -10,15 +10,16 @@ export interface AbortedTxn {
   firstOffset: number
   lastOffset: number
   /**
-   * The last stable offset at the time when the abort marker was written. A read that ends below this offset can skip
-   * all later entries of the index.
+   * The last stable offset at the time when the abort marker was written. A fetch that ends below this offset can skip
+   * the index entries after this entry, because their transactions begin at or above this offset.
    */
   lastStableOffset: number
 }
 
 /**
  * Manages a segment's `.txnindex` file, which lists the aborted transactions whose abort markers are in that segment.
- * The file is created when the first entry is added. Like the other indexes, it is written when the segment is closed.
+ * As with the other indexes, new entries are kept in memory and are written to the file when the segment is closed. The
+ * file is created only if there is an entry to write.
  */
 export class TxnIndex {
   path: string

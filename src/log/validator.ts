@@ -9,9 +9,9 @@ import { type CheckedRecords, checkPlainBatch, checkRecords } from './record-che
 import type { TopicConfig } from './topic-config.ts'
 
 /**
- * A callback that runs record validation, which can be slow for compressed records. The callback may throw to postpone
- * the append. Validation then continues in the background, and the callback returns the stored result when the append
- * is retried.
+ * A callback that runs record validation. Validation can be slow for compressed records, so the callback may throw to
+ * postpone the append. Validation then continues in the background, and its result is stored. When the append is
+ * retried, the callback returns that result.
  */
 export type CheckRunner = (start: () => Steps<CheckedRecords>) => CheckedRecords
 
@@ -154,8 +154,10 @@ function place(batch: BatchView, baseOffset: number, leaderEpoch: number): void 
 }
 
 /**
- * Checks that the batches that a follower has fetched have valid checksums, and are in order from `nextOffset` on.
- * Leaves out an incomplete last batch, and batches whose leader epoch is later than the epoch of the fetch.
+ * Validates the batches that a follower has fetched, and returns the batches to append. The checksums must be valid,
+ * and the offsets must increase and be at least `nextOffset`. An incomplete last batch is left out. The result ends
+ * before the first batch whose leader epoch is higher than `leaderEpoch`, the epoch in which the follower sent its
+ * fetch.
  */
 export function validateForFollower(records: Buffer, nextOffset: number, leaderEpoch: number): BatchView[] {
   const accepted: BatchView[] = []

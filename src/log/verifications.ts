@@ -7,7 +7,10 @@ export interface Verification {
    * the batch with that sequence may begin the transaction.
    */
   lowestSequence: number
-  /** True if the client uses transaction version 2, in which an unknown producer must begin at sequence 0. */
+  /**
+   * True if the client uses transaction version 2, which bumps the producer epoch after every transaction. In that
+   * version, a producer for which this partition has no state must begin at sequence 0.
+   */
   readonly supportsEpochBump: boolean
   readonly sinceMs: number
 }

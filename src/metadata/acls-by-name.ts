@@ -1,7 +1,10 @@
 import type { Acl, AclEntry } from './acls.ts'
 import { PersistentMap } from './persistent-map.ts'
 
-/** The ACLs of one resource name, by principal and host. Each list is short, and is sorted by id. */
+/**
+ * Holds the ACLs of one resource name. It maps each pair of principal and host to a short list of ACLs, sorted by ACL
+ * id.
+ */
 type OfName = PersistentMap<readonly AclEntry[]>
 
 const clientKey = ({ principal, host }: Acl): string => `${principal} ${host}`

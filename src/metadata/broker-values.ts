@@ -67,7 +67,10 @@ export function problemOfBrokerValues(
   return problemOfCombination(after)
 }
 
-/** If a key cannot be changed at runtime, returns advice for the user. Otherwise returns undefined. */
+/**
+ * If a config key cannot be changed at runtime, returns a message that tells the user what to do instead. Otherwise
+ * returns undefined.
+ */
 function whyFixed(name: string, key: ConfigKey | undefined): string | undefined {
   const ofListener = name.startsWith(LISTENER_PREFIX)
   if (key?.needsRestart && name.startsWith('ssl.')) return `set ${LISTENER_PREFIX}<listener>.${name}`

@@ -8,7 +8,10 @@ export type DelegationToken = RecordValue<'DelegationTokenRecord'>
 /** Returns the tokens by id. */
 export const tokensOf = ({ security }: MetadataImage) => security.tokens as ReadonlyMap<string, DelegationToken>
 
-/** Returns the password of a token. It is not stored: each node derives it from delegation.token.secret.key. */
+/**
+ * Returns the HMAC of a delegation token, which clients use as the token's password. The HMAC is not stored: each node
+ * computes it from the token id and delegation.token.secret.key.
+ */
 export const hmacOf = ({ tokenId }: DelegationToken, secret: string): Buffer =>
   createHmac('sha512', secret).update(tokenId).digest()
 

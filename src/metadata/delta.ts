@@ -78,7 +78,10 @@ export class MetadataDelta {
     this.#nextProducerId = id
   }
 
-  /** Returns the metadata image after the replayed records. `offset` and `epoch` belong to the last record. */
+  /**
+   * Returns a new metadata image that includes the changes of all replayed records. `offset` and `epoch` are the offset
+   * and the leader epoch of the last replayed record.
+   */
   apply(offset: Offset = this.image.offset, epoch: number = this.image.epoch): MetadataImage {
     const { image } = this
     const next = this.#nextProducerId

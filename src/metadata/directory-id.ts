@@ -27,7 +27,10 @@ export function directoryForNewReplica(broker: BrokerImage | undefined): string 
   return open.length === 1 ? open[0]! : DIRECTORY.UNASSIGNED
 }
 
-/** Returns whether a replica with this directory id can be online on the broker. */
+/**
+ * Returns whether a replica's log directory counts as online. It does if the broker lists the directory id among its
+ * log directories, or if the id is UNASSIGNED or MIGRATING.
+ */
 export function isOnlineDirectory(broker: BrokerImage, directory: string): boolean {
   if (directory === DIRECTORY.LOST) return false
   if (directory === DIRECTORY.UNASSIGNED || directory === DIRECTORY.MIGRATING) return true

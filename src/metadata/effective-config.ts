@@ -46,8 +46,8 @@ export interface StaticConfig {
   readonly topicTable: ConfigTable
   readonly brokerTable: ConfigTable
   /**
-   * Returns the table of config keys that the broker accepts but does not act on. Their values are only validated, and
-   * reported by DescribeConfigs. The table is built on first use.
+   * Returns the table of config keys that the broker accepts but does not act on. The broker only validates the values
+   * of these keys and reports the values in DescribeConfigs. The table is built on first use.
    */
   readonly acceptedKeys?: () => ConfigTable
   /** The values that are set in the configuration file, in environment variables or by flags, as text. */
@@ -250,8 +250,9 @@ export class EffectiveConfig {
   }
 
   /**
-   * Returns the synonyms that DescribeConfigs reports for a config. These are the values of the broker configs named in
-   * `keys`, highest precedence first. Entries that come before the first entry named `primary` are dropped.
+   * Returns the synonyms that DescribeConfigs reports for a config. The synonyms are the values of the broker configs
+   * named in `keys`, highest precedence first. The list starts at the first synonym whose name equals `primary`, and is
+   * empty if no synonym has that name.
    */
   #synonyms(image: MetadataImage, primary: string, keys: readonly string[]): ConfigSynonym[] {
     const keysByName = this.#allKeys()
@@ -306,8 +307,9 @@ function apply(
 }
 
 /**
- * Writes the dynamic broker configs into `values`: first the cluster-wide defaults, then this broker's own overrides. A
- * value is skipped if its key cannot be updated at that level.
+ * Writes the dynamic broker configs into `values`: first the cluster-wide defaults, then this broker's own overrides.
+ * Keys that are read-only or need a restart are skipped. A cluster-wide default is also skipped if its key can be
+ * updated only per broker.
  */
 function applyOverrides(table: ConfigTable, { own, defaults }: Overrides, values: Record<string, unknown>): void {
   apply(table, defaults, values, ({ update, needsRestart }) => update === 'cluster-wide' && !needsRestart)

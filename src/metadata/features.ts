@@ -44,7 +44,7 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
 
 /**
  * Returns an error message with advice if this release does not support the finalized level of a feature, and otherwise
- * undefined. Level 0 means that the feature is off.
+ * undefined. Level 0 is always supported, because it means that the feature is off.
  */
 export function problemOfLevel(feature: string, level: number): string | undefined {
   const range = SUPPORTED_FEATURES.get(feature)

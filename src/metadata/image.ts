@@ -70,9 +70,10 @@ export interface TopicsImage {
   readonly byName: ReadonlyMap<string, TopicImage>
   readonly byId: ReadonlyMap<string, TopicImage>
   /**
-   * An index for finding topic names that would collide. Metric names treat `.` and `_` alike, and some file systems
-   * ignore case. The index maps a normalized name (see `collidingName`) to the topic names that have this form and
-   * contain `.`, `_` or a capital letter.
+   * An index for finding topic names that would collide. Names can collide because metric names treat `.` and `_`
+   * alike, and because some file systems ignore case. Each key is a name in lower case with `.` replaced by `_` (see
+   * `collidingName`). The value lists the topic names that convert to that key. Only topic names that contain `.`, `_`
+   * or a capital letter are indexed.
    */
   readonly byCollidingName: ReadonlyMap<string, readonly string[]>
 }

@@ -17,14 +17,16 @@ export class MetadataLoader {
   #published: MetadataImage
   #delta: MetadataDelta
   /**
-   * The offset and epoch of the last replayed record, if no metadata image contains it yet. While there are no
-   * publishers, an image is built only on demand.
+   * The offset and epoch of the last replayed record, if no metadata image contains that record yet. This happens while
+   * there are no publishers, because the loader then builds an image only when a caller asks for one.
    */
   #unpublished: { offset: Offset; epoch: number } | undefined
   #inTransaction = false
   readonly #publishers: MetadataPublisher[] = []
 
-  /** Starts from `image`, the state that the quorum had already replayed when it opened the metadata log. */
+  /**
+   * Starts from `image`, which holds the records that the Raft quorum already replayed while opening the metadata log.
+   */
   constructor(image: MetadataImage = EMPTY_IMAGE) {
     this.#published = image
     this.#delta = new MetadataDelta(image)
@@ -36,7 +38,10 @@ export class MetadataLoader {
     return this.#published
   }
 
-  /** True if the log ends inside a metadata transaction, whose records are not in the metadata image yet. */
+  /**
+   * True if the replayed records have begun a metadata transaction but have not ended it. The records of that
+   * transaction are not in the metadata image yet.
+   */
   get transactionOpen(): boolean {
     return this.#inTransaction
   }

@@ -19,8 +19,8 @@ export class MapFollower<V, Index extends MapIndex<V>> {
   }
 
   /**
-   * Updates the index to match `map`, and returns it. The index is modified in place, so the result is valid only until
-   * the next call.
+   * Updates the index to match `map`, and returns the index. Every call modifies the same index in place, so the result
+   * matches `map` only until the next call.
    */
   indexOf(map: ReadonlyMap<string, V>): Index {
     if (map === this.#indexed) return this.#index

@@ -204,7 +204,8 @@ function inChain<V>(chain: Leaf<V> | undefined, key: string): Leaf<V> | undefine
 }
 
 /**
- * Yields all leaves. It uses an explicit stack, because nested generators would pass each entry through every level.
+ * Yields all leaves of the trie. This function uses an explicit stack instead of recursion, because nested generators
+ * would pass each leaf up through every level of the trie.
  */
 function* leaves<V>(root: Node<V> | undefined): Generator<Leaf<V>, undefined> {
   const ahead = root === undefined ? [] : [root]

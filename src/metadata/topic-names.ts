@@ -18,8 +18,9 @@ export function problemOfTopicName(name: string): string | undefined {
 }
 
 /**
- * Returns a topic whose name differs from `name` only in `.` and `_`. Apache Kafka refuses such a name, because the
- * metrics of both topics would have the same names.
+ * Returns the name of an existing topic that equals `name` when `.` and `_` are treated as the same character. If such
+ * a topic exists, Apache Kafka refuses to create the topic `name`, because the metrics of both topics would have the
+ * same names.
  */
 export function collidingTopic(image: MetadataImage, name: string): string | undefined {
   return similarTopics(image, name).find((other) => other.replaceAll('.', '_') === name.replaceAll('.', '_'))

@@ -15,7 +15,7 @@ export interface TopicDelta {
   readonly name: string
   /** True if the topic did not exist before. */
   readonly created: boolean
-  /** The state of the topic before the changes. For a newly created topic, it has no partitions. */
+  /** The state of the topic before the changes. If the topic is newly created, `before` has no partitions. */
   readonly before: TopicImage
   /** New and changed partitions, in their new state. */
   readonly partitions: ReadonlyMap<number, PartitionImage>
@@ -271,8 +271,8 @@ function directoriesAfter(old: PartitionImage, replicas: readonly number[]): rea
 export const NO_CHANGES: LocalChanges = { deletes: [], leaders: [], electedLeaders: [], followers: [] }
 
 /**
- * Returns the key under which similar topic names are indexed: the name in lower case, with each `.` replaced by `_`.
- * Returns undefined if the name has no capital letter, `.` or `_`.
+ * Returns the key of a topic name in `TopicsImage.byCollidingName`: the name in lower case, with each `.` replaced by
+ * `_`. Returns undefined if the name has no capital letter, `.` or `_`, because such a name is not indexed.
  */
 export const collidingName = (name: string): string | undefined =>
   /[._A-Z]/.test(name) ? name.toLowerCase().replaceAll('.', '_') : undefined

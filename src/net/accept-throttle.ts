@@ -1,7 +1,10 @@
 import type { Socket } from '../base/network.ts'
 import type { Timer, Timers } from '../base/time.ts'
 
-/** The limits for the rate of new connections (KIP-612). Each call of a method counts one new connection. */
+/**
+ * The limits for the rate of new connections (KIP-612). Each call of a method also counts one new connection toward the
+ * rate that the method checks.
+ */
 export interface AcceptRates {
   /**
    * Returns 0 if the client's address is within its connection rate quota. Otherwise it returns the delay in ms after
@@ -21,12 +24,14 @@ export interface AcceptThrottleOptions {
 }
 
 /**
- * At most this many connections wait to be accepted on one listener, and at most this many wait to be closed. Further
- * connections are closed at once.
+ * The size limit for two groups of delayed connections: those that wait to be accepted on one listener, and those that
+ * were refused and wait to be closed. A connection whose group is full is closed at once.
  */
 const MAX_HELD = 1000
 
-/** Delays new connections while a connection rate is exceeded. Nothing is read from a delayed connection. */
+/**
+ * Delays new connections while they arrive faster than a rate limit allows. Nothing is read from a delayed connection.
+ */
 export class AcceptThrottle {
   readonly #options: AcceptThrottleOptions
   /** The waiting connections of each listener, oldest first. A timer runs only for the oldest connection. */

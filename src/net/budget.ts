@@ -26,9 +26,9 @@ export interface BudgetWaiter {
 /**
  * Limits the memory for the requests of all connections (queued.max.request.bytes, KIP-72). As in Apache Kafka, a
  * request is admitted if any memory is left, so the total can exceed the limit by one request. Unlike in Apache Kafka,
- * a partly received request is charged only for the memory allocated so far, and can block only other partly received
- * requests. A client that announces a request and sends nothing therefore delays no other client. A client that stalls
- * in the middle of a request is disconnected when other clients need the memory.
+ * a partly received request is charged only for the memory allocated so far. That charge can make other partly received
+ * requests wait, but never a complete request. So a client that sends the size of a request and nothing more delays no
+ * other client. A client that stalls in the middle of a request is disconnected when other clients need the memory.
  */
 export class RequestBudget {
   readonly #limitBytes: number
@@ -38,7 +38,10 @@ export class RequestBudget {
   #arrivingBytes = 0
   #wholeBytes = 0
   readonly #timers: Timers
-  /** The number of bytes that each incomplete request must have reached by the next check for stalled clients. */
+  /**
+   * For each connection with a partly received request, the minimum value of `arrivedBytes` at the next check for
+   * stalled clients. A connection below its minimum counts as stalled.
+   */
   readonly #due = new Map<BudgetWaiter, number>()
   #progressTimer: Timer | undefined
 
@@ -67,8 +70,9 @@ export class RequestBudget {
   reserve(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0
     if (bytes <= reserved || this.#limitBytes === Number.POSITIVE_INFINITY) return true
-    // When the oldest partly received request asks for memory, do not count what the other partly received requests
-    // hold. Otherwise they could all wait for each other forever.
+    // When the oldest partly received request asks for memory, ignore the memory that the other partly received
+    // requests hold. Without this exception, partly received requests could fill the budget and wait for each other
+    // forever.
     const isOldest = this.#arriving.keys().next().value === waiter
     if (this.#wholeBytes + (isOldest ? 0 : this.#arrivingBytes - reserved) >= this.#limitBytes)
       return this.#wait(waiter)
@@ -88,8 +92,8 @@ export class RequestBudget {
   }
 
   /**
-   * Removes a connection from the budget, and frees the memory reserved for its partly received request. Call `release`
-   * afterwards, which wakes the connections that are waiting for memory.
+   * Removes a connection from the budget, and frees the memory reserved for its partly received request. This method
+   * does not resume the connections that are waiting for memory, so the caller must call `release` afterwards.
    */
   forget(waiter: BudgetWaiter): void {
     this.#waiting.delete(waiter)

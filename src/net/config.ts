@@ -97,7 +97,10 @@ export const netConfig = configTable({
 })
 export type NetConfig = ConfigOf<typeof netConfig>
 
-/** Parses `address:count` pairs; returns undefined if the text is invalid. Addresses can contain colons. */
+/**
+ * Parses comma-separated `address:count` pairs. Returns undefined if the text is invalid. Each pair is split at its
+ * last colon, because an IPv6 address contains colons.
+ */
 export function parseOverrides(text: string): ReadonlyMap<string, number> | undefined {
   const overrides = new Map<string, number>()
   for (const pair of text.split(',').filter((item) => item.trim() !== '')) {

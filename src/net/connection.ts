@@ -33,7 +33,10 @@ export interface ConnectionOptions {
   clock: Clock
   timers: Timers
   maxRequestBytes: number
-  /** Whether a response may be sent directly from a range of a file. This is done only if the socket supports it. */
+  /**
+   * Whether the connection may send response bytes directly from a file. The option has no effect if the socket cannot
+   * send from files.
+   */
   sendsFiles?: boolean
   budget: RequestBudget
   unsent: UnsentBytes
@@ -66,7 +69,10 @@ type Step = 'started' | 'needs data' | 'blocked'
 interface Slot {
   readonly frameBytes: number
   readonly pipelined: boolean
-  /** The buffer that holds the request, if it is to be reused once the response is ready. Otherwise it is undefined. */
+  /**
+   * The request's buffer, which goes back to the buffer pool once the response is ready. The field is undefined if the
+   * buffer must not be reused.
+   */
   readonly reusable: Buffer | undefined
   reply: Reply | Failure | undefined
 }
@@ -114,8 +120,8 @@ export class Connection implements ClientConnection {
   #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
   #next: IncomingRequest | Token | undefined
   /**
-   * The number of bytes that the next request has reserved in the server's memory budget for requests. It is set only
-   * until the header of that request has been decoded.
+   * The number of bytes that the next request has reserved in the server's memory budget for requests. The field
+   * becomes undefined again as soon as the header of that request has been decoded.
    */
   #admittedBytes: number | undefined
   readonly #inFlight: Slot[] = []
@@ -413,8 +419,8 @@ export class Connection implements ClientConnection {
   }
 
   /**
-   * Gathers the responses from one turn of the event loop into one write. If no other request is in flight, a response
-   * is sent at once.
+   * Writes the queued responses at once if no request is in flight, or if their size has reached MAX_BYTES_UNSENT.
+   * Otherwise the write is postponed, so that the responses from one turn of the event loop share one write.
    */
   #flushOrGather(): void {
     if (this.#outbox.pendingBytes === 0) return
@@ -444,8 +450,9 @@ export class Connection implements ClientConnection {
   #readOrPause(step: Step): void {
     if (this.#state === 'closed') return
     const isFull = step === 'blocked' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
-    // A throttled connection stops reading too. Otherwise it could see the client close the socket, and would drop the
-    // acks=0 requests that it has not handled yet.
+    // Reading also pauses while the connection is throttled. If reading continued, the connection could notice that the
+    // client has closed the socket. The connection would then close and drop the acks=0 requests that it has not
+    // handled yet.
     const pause = this.#state !== 'open' || isFull || this.isMuted
     if (pause === this.#paused) return
     this.#paused = pause

@@ -4,11 +4,14 @@ import { hold, release, type SlabPool } from '../base/slabs.ts'
 export const SIZE_BYTES = 4
 
 /**
- * The buffer for a frame may be at most this many times larger than the bytes received so far. It is therefore
- * allocated only when a quarter of the frame has arrived.
+ * The maximum ratio of the size of a frame's new buffer to the bytes of that frame received so far. With a ratio of 4,
+ * the buffer is allocated only when a quarter of the frame has arrived.
  */
 export const MAX_ALLOCATION_FACTOR = 4
-/** Limit for one read from a connection, so that other connections are not delayed. */
+/**
+ * The maximum number of bytes in one socket read into a frame's buffer, so that a long read does not delay other
+ * connections.
+ */
 const MAX_READ_BYTES = 1024 * 1024
 
 /**
@@ -24,8 +27,9 @@ export class FrameError extends Error {
  *
  * A frame that spans several socket reads gets a buffer of its own, and the socket reads the rest directly into that
  * buffer (see `space`). The buffer is allocated only when a quarter of the frame has arrived, so that merely announcing
- * a size costs no memory. If the pool has a free buffer that is large enough, the frame gets that buffer without
- * waiting. Frames that arrive in the same socket read share one copy of the received bytes.
+ * a size costs no memory. However, if the reader's buffer pool has a free buffer that is large enough, the frame gets
+ * that buffer before a quarter has arrived. Frames that arrive in the same socket read share one copy of the received
+ * bytes.
  */
 export class FrameReader {
   #maxBytes: number
@@ -103,8 +107,8 @@ export class FrameReader {
   }
 
   /**
-   * Copies a chunk that starts an incomplete frame directly into the frame's buffer. Returns false if the frame does
-   * not get a buffer of its own yet.
+   * If `chunk` holds the beginning of a frame but not its end, gives the frame a buffer of its own and copies the bytes
+   * into that buffer. Returns false if nothing was copied, for example because too little of the frame has arrived.
    */
   #begin(chunk: Buffer): boolean {
     if (this.#size >= 0 || this.#waitingBytes > 0 || chunk.length < SIZE_BYTES) return false
@@ -164,8 +168,8 @@ export class FrameReader {
   }
 
   /**
-   * Drops all data. The pooled buffer of an incomplete frame is not released, since the operating system may still
-   * write to it.
+   * Drops all received bytes. The buffer of an incomplete frame is not returned to the buffer pool, because the
+   * operating system may still write to that buffer.
    */
   clear(): void {
     this.#forgetFrame()

@@ -33,7 +33,8 @@ export interface ListenerTexts {
 
 /**
  * Looks up the security protocol of a listener in listener.security.protocol.map. The listener may belong to another
- * node. If the map has no entry for it, the result is PLAINTEXT, as Kafka assumes for controller listeners.
+ * node. If the map has no entry for the listener, the result is PLAINTEXT, which is Apache Kafka's default for
+ * controller listeners.
  */
 export function securityProtocolOf(map: string, name: string): SecurityProtocol {
   return parseProtocolMap(map, []).get(normalName(name)) ?? 'PLAINTEXT'
@@ -135,8 +136,8 @@ function normalName(name: string): string {
 }
 
 /**
- * Returns whether two hosts would conflict if they used the same port. They do not if one is an IPv4 address and the
- * other an IPv6 address.
+ * Returns whether listeners on these two hosts would conflict if they used the same port. The listeners can share a
+ * port only if one host is an IPv4 address and the other host is an IPv6 address.
  */
 function clash(one: string, other: string): boolean {
   const family = (host: string) => (host.includes(':') ? 6 : /^\d+\.\d+\.\d+\.\d+$/.test(host) ? 4 : undefined)

@@ -13,8 +13,8 @@ export class Outbox {
   readonly #socket: Socket
   #chunks: Chunk[] = []
   /**
-   * The unfinished socket writes that send bytes straight from a file. If the socket closes, those files must be
-   * released.
+   * The chunks of each unfinished socket write that sends bytes straight from a file. The chunks are kept so that
+   * `clear` can release their files if the socket closes before the write finishes.
    */
   readonly #writesWithFiles = new Set<Chunk[]>()
   /** Bytes not passed to the socket yet. */
@@ -77,7 +77,8 @@ export class Outbox {
 
   /** Releases the buffers and files of all unsent responses. Call it only after the socket has closed. */
   clear(): void {
-    // The buffers of an unfinished write are not reused, because the operating system may still read them.
+    // Release only the file ranges of an unfinished write. The buffers of that write must not be reused, because the
+    // operating system may still read them.
     for (const chunks of this.#writesWithFiles) giveBack(chunks.filter(isFileRange))
     this.#writesWithFiles.clear()
     giveBack(this.#chunks)

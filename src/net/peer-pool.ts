@@ -13,8 +13,8 @@ export class PeerPool {
   #isClosed = false
 
   /**
-   * Creates an empty pool. If `options` does not set a timeout, each connection uses the timeout of the request for
-   * which it is opened.
+   * Creates an empty pool. If `options` does not set a timeout, a connection takes its timeout from the first request
+   * that needs the connection.
    */
   constructor(connector: Connector, options: ConnectOptions) {
     this.#connector = connector
@@ -40,7 +40,8 @@ export class PeerPool {
       if (error instanceof EncodeError || (error instanceof PeerError && error.code === 'EVERSION')) {
         throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION, error.message, { cause: error })
       }
-      // Close the connection. After a timeout it may be broken even though the socket still appears to be open.
+      // Close the connection. After a timeout, the connection may be broken even though the socket still appears to be
+      // open.
       peer.close()
       throw error
     }

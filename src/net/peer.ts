@@ -32,9 +32,9 @@ export interface PeerOptions {
   address: HostPort
   clientId: string
   /**
-   * The software name and version sent in ApiVersions (KIP-511). By default the client identifies itself as a node of
-   * the cluster. Such a client is offered all API versions, even if `odradek.as.version` makes the broker imitate an
-   * older Kafka release.
+   * The software name and version sent in ApiVersions (KIP-511). The default name identifies the client as a node of
+   * the cluster. A broker offers all API versions to a node of the cluster, even if `odradek.as.version` makes the
+   * broker imitate an older Kafka release.
    */
   software?: { name: string; version: string }
   /** Credentials for a listener with SASL. */
@@ -91,7 +91,7 @@ export class Peer {
   readonly #socket: Socket
   readonly #outbox: Outbox
   readonly #frames: FrameReader
-  /** The pooled buffers of the responses that `send` has returned. They are released at the next `send`. */
+  /** The pooled buffers that hold responses already returned by `send`. The next `send` releases these buffers. */
   readonly #returned: Buffer[] = []
   readonly #pending: Pending[] = []
   readonly #waiting: { send: () => void; reject: (error: unknown) => void }[] = []
@@ -222,9 +222,9 @@ export class Peer {
   }
 
   /**
-   * Asks the server for its API versions. If the server does not support the version of ApiVersions that was sent, it
-   * answers in v0 and lists the versions that it does support. The request is then repeated in one of those versions
-   * (KIP-35).
+   * Asks the server for its API versions, starting with the newest version of the ApiVersions request. A server that
+   * does not support that version responds in v0 and lists the ApiVersions versions that it supports. The client then
+   * repeats the request in one of the listed versions (KIP-35).
    */
   async #negotiate(): Promise<void> {
     const { name: clientSoftwareName, version: clientSoftwareVersion } = this.#options.software ?? {
@@ -373,8 +373,8 @@ export class Peer {
     this.#options.system.timers.soon(() => {
       this.#flushScheduled = false
       this.#outbox.flush()
-      // No drain event follows if the operating system has accepted all bytes at once, so waiting requests are sent
-      // here.
+      // Queued requests are normally sent when the socket drains. There is no drain event if the operating system has
+      // accepted all bytes at once, so try to send the queued requests here too.
       this.#sendWaiting()
     })
   }

@@ -31,7 +31,7 @@ const WARNING_PERIOD_MS = 10_000
  * 32,767 bytes long.
  */
 const MAX_CLIENT_TEXT = 300
-/** Limits how often the server looks for idle connections: at most this many times per connections.max.idle.ms. */
+/** The maximum number of checks for idle connections within one period of connections.max.idle.ms. */
 const IDLE_CHECKS = 64
 
 export interface ListenerTls {
@@ -49,8 +49,8 @@ export interface NetServerOptions {
   config: NetConfig
   listeners: readonly ListenerSpec[]
   /**
-   * The name of the inter-broker listener. If there are other listeners, this one is exempt from the broker-wide
-   * connection limit, so that clients cannot lock out other brokers.
+   * The name of the inter-broker listener. Unless it is the only listener, the inter-broker listener is exempt from the
+   * broker-wide connection limit, so that clients cannot lock out other brokers.
    */
   interBroker?: string
   /** The host name to advertise for a listener that binds all interfaces and has no advertised host of its own. */
@@ -144,7 +144,7 @@ export class NetServer {
     this.#serveWaiting()
   }
 
-  /** Limits the rate of new connections. If they arrive faster than `rates` allows, they are delayed or closed. */
+  /** Limits the rate of new connections. Connections that arrive faster than `rates` allows are delayed or closed. */
   limitAcceptRates(rates: AcceptRates): void {
     this.#throttle = new AcceptThrottle({
       rates,
@@ -177,8 +177,9 @@ export class NetServer {
   }
 
   /**
-   * Stops listening, sends the responses that are ready, drops requests in flight, and closes all connections. Destroys
-   * connections that are still open after `graceMs`. Resolves when all are closed.
+   * Stops listening and starts to close every connection. Responses that are ready are still sent, and requests in
+   * flight are dropped. A connection that has not finished closing after `graceMs` is destroyed. Resolves when all
+   * connections are closed.
    */
   async close({ graceMs = 500 }: { graceMs?: number } = {}): Promise<void> {
     this.#serving = false

@@ -27,8 +27,8 @@ export interface ClusterEventsOptions {
 type Partitions = Set<string>
 
 /**
- * The newest controller epoch that was logged through each logger. It keeps nodes that share a logger from logging the
- * same change of the active controller several times.
+ * The newest controller epoch that was logged through each logger. When several nodes share a logger, this map ensures
+ * that a change of the active controller is logged only once.
  */
 const writtenEpochs = new WeakMap<Logger, number>()
 

@@ -13,7 +13,8 @@ import { PeerPool } from '../net/peer-pool.ts'
  */
 const RETRY_MS = 50
 /**
- * Timeouts for opening a connection. They are fixed, because requests with different deadlines share the connection.
+ * Timeouts for opening a connection. They do not depend on the deadline of any one request, because requests with
+ * different deadlines share the connection.
  */
 const OPENING = { connectTimeoutMs: 2000, requestTimeoutMs: 30_000 }
 
@@ -86,7 +87,8 @@ export class ControllerChannel {
   }
 
   /**
-   * Sends the request once. Resolves with undefined if there was no answer, or the node is not the active controller.
+   * Sends the request once to the last known leader of the quorum. Resolves with undefined if no answer arrived, or if
+   * the call threw NOT_CONTROLLER because that leader is not the active controller.
    */
   async #ask(key: ApiKey, body: unknown, timeoutMs: number): Promise<object | undefined> {
     const { leader, nodeId, callLocal } = this.#options

@@ -14,8 +14,8 @@ const TOPIC_APPEARS_MS = 5000
 const TOPIC_CREATION_MS = 30_000
 const PRODUCER_IDS_MS = 5000
 /**
- * The time limit for an AlterPartition request. When it expires, the partition's leader proposes the ISR change again.
- * Apache Kafka has no such limit.
+ * The time limit for an AlterPartition request. If no response arrives within this time, the partition's leader
+ * proposes the ISR change again. Apache Kafka has no such limit.
  */
 const ALTER_PARTITION_MS = 30_000
 /** Time limit for a forwarded request, including retries after a change of the controller, as in Apache Kafka. */
@@ -103,8 +103,9 @@ export class ControllerClient {
     this.channel('alter-partition').send(API_KEY.ALTER_PARTITION, request, { timeoutMs: ALTER_PARTITION_MS })
 
   /**
-   * Forwards a client's request in an Envelope (KIP-590). Resolves with the response and its header, or with the error
-   * for the client.
+   * Forwards a client's request to the active controller in an Envelope (KIP-590). Resolves with the bytes of the
+   * controller's response, including the response header. If forwarding fails, resolves with the error code to send to
+   * the client.
    */
   async forward(frame: Buffer, { remote, principal }: ClientConnection): Promise<Buffer | ErrorCode> {
     const envelope = {

@@ -31,8 +31,8 @@ export interface NodeHooks {
    */
   readonly openAdmin?: (options: AdminOptions) => Promise<OpenAdmin | undefined>
   /**
-   * Tracks the records that were acknowledged before they were replicated. All nodes in a test share this object, so
-   * that it outlives the restart of a node.
+   * Tracks the records that were acknowledged before they were replicated. All nodes in a test share one tracker, so
+   * that restarting a node does not erase what has been tracked.
    */
   readonly earlyAcks: EarlyAcks
   readonly onAppend: AppendListener

@@ -19,8 +19,8 @@ import { Measurements } from './metrics/measurements.ts'
 import type { NodeResources } from './node-resources.ts'
 
 /**
- * How long a client's request waits for a missing topic to be created automatically. Later requests on the same
- * connection wait behind it.
+ * How long a client's request waits for a missing topic to be created automatically. During this wait, later requests
+ * on the same connection are held up too.
  */
 const TOPIC_ON_DEMAND_MS = 5000
 
@@ -160,7 +160,8 @@ function servicesOf(
     logger,
     faults: setup.hooks?.faults,
     requests: setup.hooks?.requests,
-    // Until the metadata has caught up, only super users are served, since a DENY entry may not have been read yet.
+    // Until this node has caught up with the metadata log, only super users are authorized. The ACLs read so far could
+    // allow a request that an unread DENY entry forbids.
     authorizer: authorizerOf(values, () => (parts.isCaughtUp() ? image().security.acls : undefined)),
     quotas: parts.quotas,
     telemetry: parts.telemetry,
@@ -180,8 +181,8 @@ function servicesOf(
     forward: (frame, connection) => client.forward(frame, connection),
     createTopic: async (topic) => {
       const outcome = await client.createTopic(topic, TOPIC_ON_DEMAND_MS)
-      // Waits until this broker hosts the new replicas, because the client sends its next request to the leader that
-      // this response names, which may be this broker.
+      // Wait until this broker hosts its replicas of the new topic. The response to the client may name this broker as
+      // a partition's leader, and the client then sends its next request here.
       await settled()
       return outcome
     },

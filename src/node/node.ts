@@ -69,8 +69,8 @@ export class Node {
   #separateDir: SeparateMetadataDir | undefined
   #controllerServer: NetServer | undefined
   /**
-   * Handles the requests to the controller ports. The ports are bound early, and this is undefined until the node has
-   * created its controller role.
+   * Handles the requests to the controller ports. The node binds those ports before it creates its controller role, and
+   * this field is undefined until that role exists.
    */
   #controllerDispatch: Dispatch | undefined
   #quorum: MetadataQuorum | undefined
@@ -140,8 +140,8 @@ export class Node {
   }
 
   /**
-   * The TLS settings and SASL mechanisms with which the web console connects to this node. They stay valid after the
-   * node has stopped.
+   * The TLS settings and SASL mechanisms with which the web console connects to this node. Unlike `components`, this
+   * property can still be used after the node has stopped.
    */
   get security(): { readonly tls: NodeTls | undefined; mechanismsOf(listener: string): readonly string[] } {
     return { tls: this.#tls, mechanismsOf: (listener) => this.#sasl?.listeners.get(listener)?.mechanisms ?? [] }
@@ -192,8 +192,9 @@ export class Node {
       onRequest: noteVersion,
       authenticator: (listener) => this.#saslServer?.authenticator(listener),
       tls: (listener) => this.#tls?.listener(listener),
-      // Envelope and CreateTopics requests on one connection are handled concurrently. A broker sends them for all its
-      // clients on a single connection, and each of them waits for a commit of the quorum.
+      // Envelope and CreateTopics requests on one connection are handled concurrently. A broker sends these requests
+      // for all its clients over a single connection, and each request waits for the quorum to commit. Handling one
+      // request at a time would make the clients wait for each other.
       pipelined: (apiKey) => apiKey === API_KEY.ENVELOPE || apiKey === API_KEY.CREATE_TOPICS,
     })
     await this.#controllerServer.open()
@@ -252,8 +253,9 @@ export class Node {
       if (!hasOtherNodes) await this.#registry?.prepare(schemas, true)
       await this.#setup.beforeServing?.(components)
     })
-    // In a cluster, the schemas from the start options are registered only after this node has begun to serve requests,
-    // because the followers of `_schemas` must be able to fetch from it.
+    // In a cluster, the schemas from the start options are registered only after this node has begun to serve requests.
+    // Registering writes to the topic `_schemas`, and the followers of that topic must be able to fetch the new records
+    // from this node.
     if (hasOtherNodes) await this.#registry?.prepare(schemas, false)
     this.#registry?.load()
     this.#serves = true
@@ -323,9 +325,10 @@ export class Node {
     }
     await this.#controllerServer?.close()
     await this.#quorum?.close()
-    // The log directories are closed last, because closing them releases the locks that keep other processes away from
-    // them and from the metadata log. The broker epoch is stored in the clean shutdown marker. If the broker has not
-    // registered since it started, the epoch that the marker held before is stored again.
+    // Closing the log directories releases their locks, which keep other processes from opening the partition logs and
+    // the metadata log. The directories are therefore closed only after the quorum. Closing also stores the broker
+    // epoch in the clean shutdown marker. A broker that has not registered since it started has no epoch, so the marker
+    // gets its previous epoch again.
     const epoch = components?.broker?.lifecycle.epoch ?? -1n
     await this.#logs?.shutdown(epoch < 0n ? this.#logs.lastBrokerEpoch : epoch)
     this.#separateDir?.release()

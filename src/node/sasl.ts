@@ -92,7 +92,7 @@ export function nodeSasl(
 }
 
 /**
- * Throws if the SASL mechanism for connections between nodes is not enabled on the listener that they use. With such a
+ * Throws if nodes connect to `listener` with a SASL mechanism that is not enabled on that listener. With such a
  * configuration, the nodes would reject each other and retry forever.
  */
 function requireEnabled(
@@ -161,8 +161,8 @@ export async function warnOfKeySets(system: System, { listeners }: NodeSasl, log
 type ScramRecord = RecordValue<'UserScramCredentialRecord'>
 
 /**
- * Returns a function that looks up the SCRAM credential of a user. The credential is derived from the user's password
- * at the first login.
+ * Returns a function that looks up the SCRAM credential of a user. The credential is derived from the password when the
+ * user first logs in with a mechanism, and is then cached.
  */
 function credentialsOf(passwords: Readonly<Record<string, string>>, random: Random) {
   const derived = new Map<string, ScramRecord>()

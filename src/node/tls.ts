@@ -63,7 +63,10 @@ export class NodeTls {
    * When the fingerprint changes, the files are reloaded.
    */
   readonly #stamps = new Map<string, string>()
-  /** For each listener whose new certificate is not valid yet: the time at which to load that certificate again. */
+  /**
+   * If a reload finds a certificate that is not valid yet, this map holds the time at which the certificate becomes
+   * valid, by listener name. The listener's stores are reloaded at that time.
+   */
   readonly #validFromMs = new Map<string, number>()
   #dynamic: Texts = new Map()
   #timer: Timer | undefined
@@ -122,15 +125,16 @@ export class NodeTls {
   }
 
   /**
-   * Returns the user name under which other nodes see this node when it authenticates with its certificate. This
-   * assumes that they have the same TLS settings. Returns undefined if the certificate gives no user name.
+   * Returns the user name that other nodes derive from this node's certificate on the listener `name`. The result
+   * assumes that the other nodes have the same TLS settings as this node. Returns undefined if the certificate gives no
+   * user name.
    */
   ownUser(name: string | undefined): string | undefined {
     const loaded = this.#loaded.get(name ?? '')
     const certificate = loaded?.stores.identities[0]?.chain[0].raw
     if (loaded === undefined || certificate === undefined) return undefined
-    // If this node only connects to the listener and does not open it, the node cannot know the listener's
-    // ssl.client.auth setting. It then assumes that client authentication is enabled.
+    // If this node uses the listener only as a client, the node cannot know the listener's ssl.client.auth setting. The
+    // node then assumes that client authentication is enabled.
     if (loaded.server !== undefined && loaded.config['ssl.client.auth'] === 'none') return undefined
     return loaded.rules(subjectOf(certificate))
   }
@@ -170,8 +174,8 @@ export class NodeTls {
   }
 
   /**
-   * Applies the dynamic configs. As in Apache Kafka, only key store and trust store settings can change after the
-   * start.
+   * Applies the dynamic configs. While the node is starting (`isStarting`), all TLS settings take effect. Later, only
+   * key store and trust store settings take effect, as in Apache Kafka.
    */
   apply(dynamic: Texts, isStarting: boolean): void {
     this.#dynamic = dynamic

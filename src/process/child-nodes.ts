@@ -33,7 +33,10 @@ export class ChildNodes {
     this.#onExit = onExit
   }
 
-  /** Resolves when the node is ready. Stays pending if the child exits first; `onExit` reports that. */
+  /**
+   * Starts a node in a child process, and resolves when the node is ready. If the child process exits before then, the
+   * promise stays pending, and `onExit` reports the exit.
+   */
   start(order: ChildOrder): Promise<ChildReport> {
     return new Promise((resolve) => {
       if (this.#isStopping) return

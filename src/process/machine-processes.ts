@@ -17,8 +17,8 @@ const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
 
 /**
  * Runs the configured node in this process, and further brokers in child processes. If any of the processes ends, all
- * of them stop, so that they behave as one service. The children stop first, because their shutdown may need the
- * controller in this process.
+ * of them stop, so that they behave as one service. The child processes stop first, because their brokers may need to
+ * reach the controller in this process in order to shut down.
  */
 export async function startProcesses(options: ProcessOptions, count: number): Promise<void> {
   const end = new ProcessShutdown(options)

@@ -8,7 +8,7 @@ import { onNpmExit } from './npm-parent.ts'
  */
 const REPEATED_SIGNAL_MS = 500
 
-/** If a shutdown is requested while the node is still starting, it waits at most this long for the start to finish. */
+/** The longest time that a shutdown waits for a node that is still starting to finish its start. */
 const START_WITHIN_MS = 2000
 
 /**
@@ -81,12 +81,15 @@ export class ProcessShutdown {
  */
 function onInputEnd(callback: () => void): void {
   const input = process.stdin.once('end', callback).on('error', callback).resume()
-  // Standard input must not keep the process alive after a failed start. If it is redirected from a file, the stream
-  // has no `unref` method, but it ends by itself.
+  // Standard input must not keep the process alive after a failed start. A stream that is redirected from a file has no
+  // `unref` method. Such a stream needs none, because it ends at the end of the file.
   if ('unref' in input) input.unref()
 }
 
-/** Time limit for the flush of one log, which may write a gigabyte to a busy disk. */
+/**
+ * While a shutdown is flushing logs, the process exits if no further log has been flushed for this long. The limit is
+ * high because the flush of one log may write a gigabyte to a busy disk.
+ */
 const NO_LOG_FLUSHED_MS = 300_000
 
 function exitUnlessProgress(withinMs: number, flushedLogs: () => number | undefined, before?: number): void {

@@ -27,8 +27,8 @@ import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics 
 
 export interface ProcessOptions extends StartOptions {
   /**
-   * Set if another program owns this process. That program reads one line of JSON from standard output, and closes
-   * standard input to stop the process.
+   * True if another program has launched this process and controls how long it runs. That program reads one line of
+   * JSON from this process's standard output, and closes this process's standard input to stop it.
    */
   readonly owned?: boolean
   /** The directory to which the options --tls and --sasl have written the files that clients need to connect. */

@@ -16,9 +16,9 @@ export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
 }
 
 /**
- * Loads the files written by `odradek dump`, if the setup names any, into a cluster that has nodes in other processes.
- * The node must already be serving requests, since the followers fetch the records from it. A failure stops the
- * process.
+ * Loads the files written by `odradek dump` into the cluster, if `setup` names any such files. This function is used
+ * when some nodes of the cluster run in other processes. This node must already be serving requests, because the
+ * followers fetch the loaded records from this node. If loading fails, the process stops.
  */
 export async function loadWhileServing(node: Node, setup: NodeSetup, logger: Logger, end: ProcessShutdown) {
   if (setup.dump === undefined) return
@@ -34,8 +34,8 @@ export async function loadWhileServing(node: Node, setup: NodeSetup, logger: Log
 }
 
 /**
- * Throws if topics are to be filled with initial records (seeds) although this process does not lead all partitions.
- * Seeds are written directly into the local logs.
+ * Throws if a topic is to be filled with initial records (seeds) and the cluster has nodes in other processes. Seeds
+ * are written directly into the local logs, so this process must lead all partitions.
  */
 export function refuseRemoteSeeds(setup: NodeSetup): void {
   if (setup.topics.some((topic) => 'seed' in topic) && !isWholeCluster(setup))

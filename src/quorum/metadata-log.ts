@@ -30,7 +30,7 @@ export class MissingSnapshotError extends Error {
 
 interface MetadataLogOptions {
   readonly environment: LogEnvironment
-  /** The value of the setting `metadata.log.dir`, below which the metadata log has its directory. */
+  /** The value of the setting `metadata.log.dir`. The metadata log is stored in a subdirectory of this directory. */
   readonly dir: string
   readonly config: Pick<QuorumConfig, 'metadata.log.segment.bytes' | 'metadata.log.segment.ms'>
 }
@@ -84,8 +84,8 @@ export class MetadataLog implements LogView {
     if (latest && (latest.offset > this.log.logEndOffset || latest.epoch > this.log.latestEpoch)) {
       this.log.truncateFullyAndStartAt(latest.offset)
     } else if (latest && this.log.holeOffset !== undefined) {
-      // The remaining gaps in the log's offsets all lie before the end of the latest snapshot. Move the log start
-      // offset to the end of that snapshot.
+      // The log still has gaps in its offsets, but only among the records that the latest snapshot covers. Start the
+      // log at the end of that snapshot, so that the gaps are never read.
       this.startAt(latest.offset)
     }
     if (this.startOffset > (latest?.offset ?? 0)) {
@@ -219,8 +219,8 @@ export class MetadataLog implements LogView {
   }
 
   /**
-   * Reads the records for a Fetch response. Returns no records if the log was truncated during the read, since they
-   * could come from another leader.
+   * Reads the records for a Fetch response. Returns an empty list if the log was truncated during the read, because the
+   * records that were read could then come from another leader.
    */
   async read({ offset, maxBytes }: LogRead): Promise<Buffer[]> {
     const truncations = this.#truncations

@@ -69,10 +69,10 @@ interface Append {
 }
 
 /**
- * This node's member of the metadata quorum (KRaft). It keeps a copy of the metadata log, votes if the node is a voter,
- * and appends records for the active controller. Its files and requests are the same as in Apache Kafka. A committed
- * batch is delivered first to `loader`, then to the listeners in the order of their registration, and last to the
- * caller of `append`.
+ * Implements this node's part in the metadata quorum (KRaft). The class keeps a copy of the metadata log, votes if the
+ * node is a voter, and appends records for the active controller. It uses the same files and requests as Apache Kafka.
+ * A committed batch is delivered first to `loader`, then to the `onCommit` listeners in the order of their
+ * registration, and last to the caller of `append`.
  */
 export class MetadataQuorum {
   readonly loader: MetadataLoader
@@ -212,7 +212,10 @@ export class MetadataQuorum {
     return raft.isVoter || raft.leadership.role === 'leader' ? raft.leadership.role : 'observer'
   }
 
-  /** True if this voter may have lost its log, and therefore refuses to vote for candidates whose log has records. */
+  /**
+   * True if this voter refuses to vote for any candidate whose log has records. A voter refuses when it may have lost
+   * its own log, because the candidate might lack the lost records too.
+   */
   get withholdsVote(): boolean {
     return this.#driver.raft?.mayHaveLostLog ?? false
   }
@@ -274,7 +277,10 @@ export class MetadataQuorum {
     this.#claims.push(listener)
   }
 
-  /** Calls the listener when this node stops leading. Its unanswered appends may still be committed. */
+  /**
+   * Calls the listener when this node stops being the leader. Batches whose `append` call has not resolved by then may
+   * still be committed later.
+   */
   onResign(listener: () => void): void {
     this.#resignations.push(listener)
   }

@@ -1,6 +1,9 @@
 import { ExpectedError } from '../../protocol/expected-error.ts'
 
-/** The metadata directory is damaged or does not fit the configured quorum. The message is for users. */
+/**
+ * Thrown if the metadata directory is damaged or does not match the configured quorum. The error message is meant to be
+ * shown to users.
+ */
 export class QuorumError extends ExpectedError {
   override name = 'QuorumError'
 }

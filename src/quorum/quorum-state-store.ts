@@ -10,8 +10,9 @@ const FILE = 'quorum-state'
 const NO_NODE = -1
 
 /**
- * Reads and writes the file quorum-state, so that this node never votes twice in an epoch. A new version is synced
- * before it replaces the old one.
+ * Reads and writes the file quorum-state. The file records this node's vote, so that the node never votes twice in an
+ * epoch, even after a restart. Each update goes into a new file, which is synced to disk before it replaces the old
+ * file.
  */
 export class QuorumStateStore {
   readonly path: string

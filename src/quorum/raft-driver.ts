@@ -39,7 +39,7 @@ export interface DriverOptions {
   readonly onFailure: (cause: unknown) => void
 }
 
-/** A warning is logged for at most this many nodes that reject this node's requests. */
+/** The maximum number of nodes about which this node logs the warning that they reject its requests. */
 const MAX_REJECTED_BY = 1000
 /**
  * The error codes with which another node will keep rejecting this node's requests until the configuration is changed,
@@ -76,7 +76,9 @@ export class RaftDriver {
   readonly #waiting = new Map<number, Waiting>()
   #nextToken = 1
   readonly #shutdowns: (() => void)[] = []
-  /** The functions that settle the promises of pending `run` calls when `halt` is called. */
+  /**
+   * One function for each pending `run` call. `halt` calls these functions to resolve the pending calls with undefined.
+   */
   readonly #runs = new Set<() => void>()
   /** The addresses of the nodes that have rejected this node's requests. */
   readonly #rejectedBy = new Set<string>()
@@ -130,7 +132,10 @@ export class RaftDriver {
     })
   }
 
-  /** Tells Raft that the controller has appended records, at most once in each turn of the event loop. */
+  /**
+   * Tells Raft that the controller has appended records. The notification is deferred, so that consecutive calls of
+   * this method notify Raft only once.
+   */
   appended(): void {
     if (!this.#isAppendKnown) return
     this.#isAppendKnown = false
@@ -221,8 +226,8 @@ export class RaftDriver {
     if (electionState) {
       const voters = log.voterSet?.voters ?? raft.staticVoters
       const quorum = { kraftVersion: log.kraftVersion, voterIds: voters.map(({ id }) => id) }
-      // A quorum's only voter need not sync its election state at once, because no other node depends on its vote. The
-      // state is written before the first commit.
+      // If this node is the only voter, no other node depends on its vote. Writing and syncing the election state can
+      // then be deferred, and both happen before the first commit.
       const isAlone = raft.endpoints.length === 0 && voters.length === 1 && voters[0]!.id === raft.local.id
       stateStore.write(electionState, quorum, !isAlone)
     }
@@ -296,8 +301,8 @@ export class RaftDriver {
   }
 
   /**
-   * Logs a warning that another node has rejected this node's request, once for each such node. Without it, the user
-   * would only see that this node does not join the cluster.
+   * Logs a warning that another node has rejected this node's request. The warning is logged once for each rejecting
+   * node. Without the warning, the user would see that this node does not join the cluster, but not why.
    */
   #warnRejected({ id: node, host, port }: Peer, what: string): void {
     const { environment, raft } = this.#options
@@ -329,7 +334,10 @@ export class RaftDriver {
     }
   }
 
-  /** Makes sure that Raft is woken by `atMs`. There is only one timer, and it does no harm if it fires too early. */
+  /**
+   * Makes sure that Raft's `tick` is called no later than `atMs`. The driver has only one timer. If that timer is
+   * already set to an earlier time, it is left unchanged, because an early `tick` does no harm.
+   */
   #schedule(atMs: number): void {
     if (atMs === Number.POSITIVE_INFINITY || (this.#timer && this.#timer.atMs <= atMs)) return
     this.#timer?.timer.cancel()

@@ -20,7 +20,10 @@ export const raftConfigOf = (config: QuorumConfig): RaftConfig => ({
 
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/
 
-/** Returns whether all addresses belong to this node, which means that the quorum has no other node. */
+/**
+ * Returns whether every bootstrap server in `servers` is one of this node's own `endpoints`. In that case the quorum
+ * has no other node.
+ */
 function areAllLocal(servers: readonly HostPort[], endpoints: readonly VoterEndpoint[]): boolean {
   return servers.every(({ host, port }) =>
     endpoints.some((own) => own.port === port && (own.host === host || LOOPBACK.test(host))),
@@ -30,7 +33,10 @@ function areAllLocal(servers: readonly HostPort[], endpoints: readonly VoterEndp
 interface Formatted {
   /** Files that have been written but not synced. */
   readonly files: readonly string[]
-  /** True if this node is one of several voters. Its directory may then be empty because its disk was replaced. */
+  /**
+   * True if this node is one of several voters and its empty metadata log may be the result of data loss, for example
+   * because its disk was replaced.
+   */
   readonly mayHaveLostLog: boolean
 }
 
@@ -102,8 +108,9 @@ function roleProblem({ isController, config }: Node): string | undefined {
 }
 
 /**
- * Returns a message if a controller has reached the largest possible epoch. A node without the controller role can
- * still follow a leader of that epoch.
+ * Returns an error message if this node is a controller and has reached the largest possible epoch, after which no
+ * leader can be elected. A node without the controller role passes this check, because it can still follow a leader of
+ * that epoch.
  */
 function epochProblem({ isController, dir }: Node, { epoch }: Found): string | undefined {
   if (!isController || epoch < LAST_EPOCH) return undefined

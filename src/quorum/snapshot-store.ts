@@ -33,7 +33,8 @@ interface Partial {
 export interface SnapshotWriter {
   write(bytes: Buffer): void
   /**
-   * Syncs the file, then calls `isWanted`. Keeps the snapshot only if that returns true, and resolves with the result.
+   * Syncs the snapshot file to disk, then calls `isWanted`. The snapshot is kept only if `isWanted` returns true.
+   * Resolves with true if the snapshot was kept.
    */
   finish(isWanted: () => boolean): Promise<boolean>
   abandon(): void
@@ -66,7 +67,10 @@ export class SnapshotStore {
     this.#ids = listSnapshots(this.#disk, this.#dir)
   }
 
-  /** The ids of the snapshots, oldest first, including the bootstrap checkpoint with offset 0 and epoch 0. */
+  /**
+   * The ids of the snapshots, oldest first. The list includes the snapshot with offset 0 and epoch 0, if one was
+   * written when the directory was formatted.
+   */
   get ids(): readonly SnapshotId[] {
     return this.#ids
   }
@@ -107,8 +111,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Throws QuorumError if the snapshot is damaged: missing records would look like deleted ones. Apache Kafka does not
-   * start with such a snapshot either.
+   * Throws a QuorumError if the snapshot is damaged. If the node loaded a damaged snapshot, it would treat the metadata
+   * in the missing records as deleted. Apache Kafka also refuses to start with a damaged snapshot.
    */
   ensureWhole(id: SnapshotId): void {
     try {

@@ -10,8 +10,8 @@ const IP_QUOTA = 'connection_creation_rate'
  */
 export class AddressLimits implements MapIndex<ReadonlyMap<string, number>> {
   /**
-   * Maps each canonical IP address to the limits of all quotas that name it. An address can have several quotas,
-   * because they can spell it in different ways.
+   * Maps each canonical IP address to the limits of all quotas for that address. One address can have several quotas,
+   * because the same address can be spelled in different ways.
    */
   readonly #limits = new Map<string | null, Map<string, number>>()
 

@@ -17,8 +17,8 @@ export interface ConnectionRatesOptions {
   /** The static settings whose keys begin with `listener.name.`, with their unparsed values. */
   readonly ofListeners: ReadonlyMap<string, string>
   /**
-   * The listener that is exempt from the broker-wide limit. It is the inter-broker listener, unless the broker has no
-   * other listener.
+   * The listener that is exempt from the broker-wide connection rate limit. The inter-broker listener is exempt if the
+   * broker has several listeners. If the broker has only one listener, the value is undefined.
    */
   readonly protectedListener: string | undefined
   image(): MetadataImage
@@ -41,8 +41,8 @@ export class ConnectionRates {
   }
 
   /**
-   * Counts a new connection against the quota of its IP address. Returns 0 if the address is within its quota.
-   * Otherwise it returns the delay in ms after which the connection must be closed.
+   * Counts a new connection against the quota of its IP address. Returns 0 if the address is within its quota. A result
+   * above 0 means that the connection is refused: the caller must wait that many ms and then close the connection.
    */
   refusalMs(listener: string, host: string): number {
     const limits = this.#addressLimits.indexOf(this.#options.image().security.quotas)

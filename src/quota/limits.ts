@@ -30,8 +30,9 @@ type Part = string | null | undefined
 
 /**
  * Returns the quotas that apply to a client, or undefined if there are none. For each kind of quota, the most specific
- * matching entity wins (KIP-55). That entity also determines which clients are measured together. All clients of a user
- * share that user's quota, whereas a default quota applies to each user or client id separately.
+ * matching entity wins (KIP-55). The winning entity also determines which clients share the quota. For example, a quota
+ * for a user is shared by all clients of that user. A default quota is not shared between users or client ids: each
+ * user or client id that it applies to gets the full amount.
  */
 export function limitsOf(quotas: SecurityImage['quotas'], user: string, clientId: string): Limits | undefined {
   let limits: Partial<Record<QuotaName, Limit>> | undefined

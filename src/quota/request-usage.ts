@@ -91,9 +91,9 @@ export class RequestUsage {
     const bytes = bytesOf(records)
     const wasQuiet = meter.used(nowMs) < limit.perSecond
     meter.record(bytes, nowMs)
-    // A single batch can have more bytes than the fetch quota lets a client fetch in the whole measuring period. Apache
-    // Kafka never delivers such a batch. Odradek delivers it if the client has fetched little recently, and throttles
-    // the client afterwards.
+    // A single batch can be larger than `maxFetchBytes`, the most that the fetch quota allows in a whole measuring
+    // period. Apache Kafka never delivers such a batch. Odradek delivers the batch if the client has fetched little
+    // recently, and throttles the client afterwards.
     const isOversized = bytes > this.maxFetchBytes && wasQuiet
     const throttleMs = isOversized
       ? Math.round((bytes * 1000) / limit.perSecond)
@@ -120,7 +120,10 @@ export class RequestUsage {
     return isAdmitted
   }
 
-  /** Stops charging time to this request, because it now only waits for replicas, records or other group members. */
+  /**
+   * Stops measuring the request's processing time. Call this method when the request begins to wait, for example for
+   * replication, for new records or for other group members.
+   */
   waits(): void {
     this.worked(this.#currentWorkMs)
     this.#workBeganMs = undefined
@@ -190,8 +193,8 @@ export class RequestUsage {
 export const asWorkOf = <T>(usage: RequestUsage | undefined, work: () => T): T => (usage ? usage.during(work) : work())
 
 /**
- * Returns the response with the throttle time of `usage`, unless the controller has already put a longer throttle time
- * into it.
+ * Returns the response with its `throttleTimeMs` set to the throttle time of `usage`. If the response already has a
+ * longer throttle time, which the controller may have set, the response is returned unchanged.
  */
 export function withThrottleTime(response: unknown, usage: RequestUsage): { readonly throttleTimeMs?: number } {
   const given = response as { readonly throttleTimeMs?: number }

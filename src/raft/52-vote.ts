@@ -12,9 +12,9 @@ import type { Peer, RaftReply, RaftRequestOf } from './types.ts'
 import { sameKey } from './voters.ts'
 
 /**
- * Vote: a candidate asks for a vote in the epoch `replicaEpoch`. With `preVote`, a node in that epoch asks whether it
- * would get a vote in the next epoch (KIP-996). The sender need not be in the receiver's voter set, which may be out of
- * date.
+ * This file handles Vote requests, with which a candidate asks for a vote in the epoch `replicaEpoch`. If `preVote` is
+ * set, `replicaEpoch` is the sender's current epoch, and the sender only asks whether it would get a vote in the next
+ * epoch (KIP-996). The sender need not be in the receiver's voter set, because that voter set may be out of date.
  */
 
 type VotePartition = VoteRequest['topics'][number]['partitions'][number]
@@ -126,9 +126,9 @@ export function handleVoteResponse(
 }
 
 /**
- * Schedules the next election earlier than usual. This is done if this node cannot reach the leader, and another voter
- * has nevertheless refused its vote. That voter has probably not noticed the leader's failure yet, or is a candidate
- * itself. Both conditions last much less than an election timeout, so an early retry can succeed (ADR 10).
+ * Schedules the next election earlier than usual, if this node cannot reach the leader and another voter has refused to
+ * vote for this node. The other voter has probably not noticed the leader's failure yet, or is a candidate itself.
+ * Either reason for the refusal lasts much less than an election timeout, so an early retry can succeed (ADR 10).
  */
 function retryEarly(quorum: QuorumState, role: Prospective | Candidate): void {
   if (role.attempts > 0) role.electionAtMs = Math.min(role.electionAtMs, quorum.drawAttemptAtMs(role.attempts))

@@ -37,8 +37,8 @@ export function handleBeginQuorumEpochRequest(
 const refusal = (errorCode: ErrorCode): BeginQuorumEpochResponse => ({ errorCode, topics: [], nodeEndpoints: [] })
 
 /**
- * Makes this node a follower of the leader that sent the request. As in Apache Kafka, it checks only afterwards whether
- * the request was addressed to this voter.
+ * Makes this node a follower of the leader that sent the request. As in Apache Kafka, the node follows that leader even
+ * if the request was addressed to a different voter. In that case the function returns INVALID_VOTER_KEY.
  */
 function follow(
   quorum: QuorumState,

@@ -10,8 +10,8 @@ import { leaderOf } from './replies.ts'
 import type { RaftReply, RaftRequestOf } from './types.ts'
 
 /**
- * This file handles DescribeQuorum, which reports each replica's log end offset and fetch times. Only the leader knows
- * them.
+ * This file handles DescribeQuorum, which reports each replica's log end offset and fetch times. Only the leader can
+ * answer the request, because no other node tracks these values.
  */
 
 type ReplicaState = DescribeQuorumResponse['topics'][number]['partitions'][number]['observers'][number]

@@ -86,8 +86,8 @@ export function handleApiVersionsResponse(quorum: QuorumState, from: Peer, respo
 }
 
 /**
- * Fails the pending addition of a voter after the ApiVersions request to it has failed, since a node that does not
- * answer could not vote either.
+ * Handles a failed ApiVersions request to the node that is being added as a voter. The AddRaftVoter request then fails
+ * too, because a node that does not answer would be unable to vote.
  */
 export function handleApiVersionsError({ role }: QuorumState): boolean {
   if (role.name !== 'leader' || role.candidate === undefined) return false
@@ -111,8 +111,8 @@ function add(
     leader.endChange(ErrorCode.REQUEST_TIMED_OUT, `${notAdded}: it has not caught up with the metadata log`)
   } else {
     leader.appendChange(quorum, [...quorum.voters, { id, directoryId, endpoints, kRaftVersionFeature: range }])
-    // If `ackWhenCommitted` is false, answer before the change is committed. A controller that adds itself sends such a
-    // request, and later learns from the log that it is a voter.
+    // If `ackWhenCommitted` is false, answer the request before the new voter set is committed. A controller that adds
+    // itself sets this field to false, and later learns from the log that it has become a voter.
     if (!ackWhenCommitted) leader.change?.answer(ErrorCode.NONE)
   }
 }

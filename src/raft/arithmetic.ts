@@ -43,7 +43,8 @@ const MAX_DOUBLINGS = 10
 
 /**
  * Returns the longest delay before a follower of an unreachable leader starts an election. The delay doubles with each
- * failed attempt, and soon exceeds the fetch timeout. So a single voter that cannot reach a healthy leader does not
- * keep sending extra requests to the other voters.
+ * failed attempt, so that a single voter that cannot reach a healthy leader does not keep sending extra requests to the
+ * other voters. After a few attempts the delay exceeds the fetch timeout, and the fetch timeout then decides when the
+ * election starts.
  */
 export const attemptSpreadMs = (attempts: number): number => ATTEMPT_SPREAD_MS * 2 ** Math.min(attempts, MAX_DOUBLINGS)

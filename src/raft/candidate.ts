@@ -15,7 +15,8 @@ export class Candidate implements RoleState {
   readonly highWatermark: Offset
   readonly election: Election
   /**
-   * The number of elections started since the leader became unreachable. It is 0 if this election has another cause.
+   * The number of elections that this node has started since its leader became unreachable. The number is 0 if the
+   * current election was not caused by an unreachable leader.
    */
   readonly attempts: number
   electionAtMs: number

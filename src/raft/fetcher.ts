@@ -26,8 +26,8 @@ const MAX_WAIT_MS = 500
 const FIRST_BOOTSTRAP_ID = -2
 
 /**
- * Fetches from the leader. While the leader does not answer, it fetches from any node instead. Returns the time of the
- * next attempt.
+ * Fetches from the leader. If the leader's address is unknown, or requests to the leader are in a backoff after a
+ * failure, this node fetches from a random node instead. Returns the time of the next attempt.
  */
 export function fetchFromBestNode(quorum: QuorumState, role: Follower): number {
   const leader = quorum.peer(role.leaderId, role.leaderEndpoints)
@@ -55,9 +55,10 @@ export function fetchFromAnyNode(quorum: QuorumState): number {
 }
 
 /**
- * Pauses fetching after corrupt data has arrived. The pause covers the bootstrap servers too, because one of them may
- * be the leader that sent the data. It doubles each time, so that a large corrupt snapshot is not downloaded over and
- * over. It is capped at half the fetch timeout, so that neither the leader nor the follower times out.
+ * Pauses fetching after corrupt data has arrived. Fetches from the bootstrap servers are paused too, because one of
+ * those servers may be the leader that sent the data. The pause doubles with each failure at the same offset, so that a
+ * large corrupt snapshot is not downloaded over and over. The pause is capped at half the fetch timeout, so that
+ * neither the leader nor the follower times out.
  */
 export function pauseFetches(quorum: QuorumState, role: Follower): void {
   const { retryBackoffMs, fetchTimeoutMs } = quorum.config
@@ -70,8 +71,9 @@ export function pauseFetches(quorum: QuorumState, role: Follower): void {
 }
 
 /**
- * Handles a refused connection, which may show that the leader is down. It compares addresses and not node ids, because
- * the leader may have been contacted as a bootstrap server, whose id is unknown.
+ * Handles a refused connection. If the connection was to the leader, the follower treats the leader as unreachable. The
+ * leader is recognized by its address, because it may have been contacted as a bootstrap server, and the node id of a
+ * bootstrap server is unknown.
  */
 export function connectionRefused(quorum: QuorumState, { host, port }: Peer): void {
   const { role } = quorum
@@ -184,7 +186,8 @@ function truncate(quorum: QuorumState, role: Follower, end: EpochEnd): void {
  */
 function download(quorum: QuorumState, role: Follower, id: SnapshotId): void {
   if (role.download?.id.offset === id.offset && role.download.id.epoch === id.epoch) return
-  // The snapshot must cover all committed records, or they would disappear from the metadata image.
+  // The snapshot will replace this node's log, so it must cover all committed records. A committed record beyond the
+  // snapshot's end would disappear from the metadata image.
   assert(
     id.offset >= role.highWatermark,
     `the leader's snapshot ends at ${id.offset}, below the high watermark ${role.highWatermark}`,

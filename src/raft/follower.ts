@@ -85,8 +85,8 @@ export class Follower implements RoleState {
 
   /**
    * Schedules an early election, because the leader's port refuses connections (ADR 10). Apache Kafka would wait for
-   * the fetch timeout instead. From now on this node grants pre-votes, which it refuses while it has a healthy leader.
-   * It keeps trying to fetch until the election starts.
+   * the fetch timeout instead. This node no longer considers the leader healthy, so it now grants pre-votes to other
+   * voters. This node keeps trying to fetch until the election starts.
    */
   leaderUnreachable(quorum: QuorumState): void {
     if (this.isLeaderUnreachable || !quorum.mayStartElection) return
@@ -96,8 +96,8 @@ export class Follower implements RoleState {
   }
 
   /**
-   * Adopts the leader's high watermark, capped at this node's log end offset. This node's log matches the leader's log
-   * up to that offset.
+   * Adopts the leader's high watermark, capped at this node's log end offset. This is safe because all records in this
+   * node's log match the leader's log.
    */
   leaderCommitted(highWatermark: Offset, quorum: QuorumState): void {
     this.#leaderHighWatermark = Math.max(this.#leaderHighWatermark, highWatermark)

@@ -36,9 +36,9 @@ export function isConsistent({ role, local }: QuorumState, { epoch, leaderId }: 
 }
 
 /**
- * Updates this node's role from the leader and epoch that another node has reported. If the epoch is higher, the node
- * moves to it. If it is the current epoch and the node did not know the leader or its endpoints, the node starts to
- * follow that leader.
+ * Updates this node's role from the leader and epoch that another node has reported. If the reported epoch is higher
+ * than the current epoch, this node moves to the reported epoch. If the two epochs are equal and this node did not know
+ * the leader or the leader's endpoints, this node starts to follow the reported leader.
  */
 export function observeLeader(quorum: QuorumState, info: LeaderInfo): void {
   const { role } = quorum

@@ -188,8 +188,9 @@ export class Leader implements RoleState {
   }
 
   /**
-   * Advances the high watermark. The leader's own log counts only as far as it is synced. Apache Kafka counts unsynced
-   * records too, and so can lose a committed record if the leader and one more voter lose power.
+   * Advances the high watermark to the offset that a majority of the voters has reached. For the leader itself, only
+   * records that are synced to disk count toward that majority. Apache Kafka counts the leader's unsynced records too,
+   * and so can lose a committed record if the leader and one more voter lose power.
    */
   advance(quorum: QuorumState): void {
     const endOffsets = this.replicas.voters.map(({ endOffset }) => endOffset)

@@ -12,8 +12,8 @@ const VALID: FetchPosition = { kind: 'valid' }
 /** Compares a follower's log, which ends at `offset` with a record of `epoch`, to the leader's. */
 export function positionOf(log: LogView, offset: Offset, epoch: number): FetchPosition {
   const { latestSnapshot, oldestSnapshot, startOffset } = log
-  // A follower with an empty log is sent the snapshot even if the leader's log still starts at offset 0, because the
-  // snapshot is smaller.
+  // A follower with an empty log is sent the latest snapshot even if the leader's log still starts at offset 0, because
+  // the snapshot is smaller than the records that it replaces.
   if (offset === 0 && latestSnapshot !== undefined) return { kind: 'snapshot', id: latestSnapshot }
   if (offset === 0 && startOffset === 0) return VALID
   if (latestSnapshot !== undefined && oldestSnapshot !== undefined) {
@@ -26,7 +26,10 @@ export function positionOf(log: LogView, offset: Offset, epoch: number): FetchPo
   return end.epoch !== epoch || end.endOffset < offset ? { kind: 'diverging', end } : VALID
 }
 
-/** Returns where a follower truncates its log, given that `epoch` ends at `endOffset` in the leader's log. */
+/**
+ * Returns the offset to which a follower must truncate `log`. The leader has reported that `epoch` ends at `endOffset`
+ * in the leader's log.
+ */
 export function truncationPoint(log: LogView, { epoch, endOffset }: EpochEnd): Offset {
   if (epoch === 0) return Math.min(endOffset, log.endOffset)
   const own = log.endOfEpoch(epoch)

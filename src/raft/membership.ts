@@ -36,8 +36,8 @@ function report(quorum: QuorumState, role: Follower, leader: Peer): boolean {
 }
 
 /**
- * Asks the leader to add this controller to the voters. If the controller's disk was replaced, it first asks the leader
- * to remove the voter entry with the old directory id.
+ * Asks the leader to add this controller to the voters. After a disk replacement, the voter set still has an entry with
+ * this controller's old directory id. The controller then first asks the leader to remove that entry.
  */
 function join(quorum: QuorumState, leader: Peer): boolean {
   const { clusterId, config } = quorum.options
@@ -63,9 +63,9 @@ function join(quorum: QuorumState, leader: Peer): boolean {
 }
 
 /**
- * Handles an AddRaftVoter response. Returns true, which means that no backoff is needed, if the request succeeded,
- * timed out or found the voter already added. If this node is still not a voter afterwards, it repeats the request at
- * the usual interval.
+ * Handles an AddRaftVoter response. Returns true if the request succeeded, if it timed out, or if this node was already
+ * a voter. True means that no backoff is needed. If this node is still not a voter afterwards, it repeats the request
+ * at the usual interval.
  */
 export const handleAddRaftVoterResponse = (_: QuorumState, { errorCode }: AddRaftVoterResponse): boolean =>
   isTemporary(errorCode) || errorCode === ErrorCode.DUPLICATE_VOTER

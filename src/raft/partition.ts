@@ -18,8 +18,8 @@ export function onlyPartition<P>(
 }
 
 /**
- * Returns the partition of a request that identifies its topic by name. Returns undefined unless the request addresses
- * the metadata partition and no other.
+ * Returns a request's entry for the metadata partition, or undefined unless the request addresses that partition and no
+ * other. This function is for the APIs that identify topics by name.
  */
 export const metadataPartition = <P extends { readonly partitionIndex: number }>(
   topics: readonly { readonly topicName: string; readonly partitions: readonly P[] }[],

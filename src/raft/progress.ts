@@ -30,8 +30,9 @@ const unknownProgress = (key: ReplicaKey): Progress => ({
 })
 
 /**
- * Records a fetch from `endOffset`. The replica has caught up if it has reached the leader's log end offset, either as
- * it is now or as it was at the replica's previous fetch.
+ * Records a replica's fetch from `endOffset`. The replica is caught up now if `endOffset` has reached the leader's
+ * current log end offset. Otherwise, the replica counts as caught up at the time of its previous fetch, if `endOffset`
+ * has reached the log end offset that the leader had at that time.
  */
 export function recordFetch(progress: Progress, endOffset: Offset, leaderEndOffset: Offset, nowMs: number): void {
   if (endOffset >= leaderEndOffset) progress.lastCaughtUpMs = nowMs
@@ -52,8 +53,8 @@ export const hasCaughtUp = (progress: Progress | undefined, nowMs: number): bool
 /** Progress of the other replicas, as the leader knows it. */
 export class Replicas {
   /**
-   * All voters except the leader. A statically configured voter has no directory id, so it matches any directory of its
-   * node.
+   * All voters except the leader. The entry of a statically configured voter has no directory id, so a fetch from that
+   * node matches the entry whatever directory id the fetch carries.
    */
   #voterSet: VoterSet = []
   /**

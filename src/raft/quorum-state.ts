@@ -59,11 +59,12 @@ export class QuorumState {
   /** True while the Raft state machine has requested a change of the log that `RaftDriver` has not carried out yet. */
   isLogPending = false
   /**
-   * True while the log may lack records that this voter acknowledged before it lost its disk. The voter then refuses to
-   * vote for any candidate whose log has records, since the candidate and its other supporters may lack the lost
-   * records too. The first leader of a new cluster has an empty log, and so can still be elected. With an even number
-   * of voters the flag is always false, for two reasons. This voter and the voters that lack a committed record can
-   * then never form a majority. And in a quorum of two, no leader could be elected without this vote.
+   * True while this voter's log may lack records that the voter acknowledged before it lost its disk. While the flag is
+   * true, this voter refuses to vote for any candidate whose log has records, because the candidate and its other
+   * supporters may lack the lost records too. A new cluster can still elect its first leader, because that candidate's
+   * log is empty. With an even number of voters the flag is always false, for two reasons. First, every majority then
+   * includes another voter that has acknowledged each committed record. Second, a quorum of two could never elect a
+   * leader if this voter refused to vote.
    */
   mayHaveLostLog: boolean
   /** The election state that the quorum-state file will contain once all requested writes have been carried out. */
@@ -144,7 +145,10 @@ export class QuorumState {
     return this.log.syncedOffset >= this.log.endOffset || !(this.options.controllerRole || this.isVoter)
   }
 
-  /** Returns the address of a node on the controller listener; undefined if `endpoints` lacks it. */
+  /**
+   * Returns the address of node `id` on the controller listener, or undefined if `endpoints` has no entry for that
+   * listener.
+   */
   peer(id: number, endpoints: readonly VoterEndpoint[]): Peer | undefined {
     const endpoint = endpointOf(endpoints, this.options.listenerName)
     return endpoint && { id, host: endpoint.host, port: endpoint.port }
@@ -172,8 +176,9 @@ export class QuorumState {
   }
 
   /**
-   * Picks a random time at which the next election starts or times out. It is used for elections that are held because
-   * the leader is unreachable.
+   * Picks a random deadline for an election that is held because the leader is unreachable. A follower starts the
+   * election at this deadline. A node that is already in such an election uses the deadline to shorten its election
+   * timeout.
    */
   drawAttemptAtMs(attempts: number): number {
     return this.nowMs + this.options.random.below(attemptSpreadMs(attempts))

@@ -88,8 +88,8 @@ export class Raft {
   }
 
   /**
-   * Called when fetched records could not be appended. They are fetched again only after a pause, because the leader's
-   * copy may be damaged.
+   * Called when fetched records could not be appended. This node pauses before it fetches the records again, because
+   * the records may be damaged in the leader's log, and the next fetch would then fail too.
    */
   appendFailed(): void {
     const quorum = this.#quorum
@@ -155,8 +155,8 @@ export class Raft {
   }
 
   /**
-   * Whether this node follows a leader that has not answered within the fetch timeout. This state can last for an
-   * observer, because an observer starts no elections.
+   * Whether this node follows a leader that has not answered within the fetch timeout. A voter soon leaves this state
+   * by starting an election. An observer starts no elections, so it can stay in this state for a long time.
    */
   get isLeaderSilent(): boolean {
     const { role, options } = this.#quorum
@@ -180,8 +180,9 @@ export class Raft {
   }
 
   /**
-   * Whether this voter may have lost its disk (see RaftOptions). It becomes false once the log has all committed
-   * records, or a new cluster has its first leader.
+   * Whether this voter may have lost acknowledged records because its disk was replaced (see
+   * `RaftOptions.mayHaveLostLog`). The value becomes false once this voter's log has all committed records, or once a
+   * new cluster has its first leader.
    */
   get mayHaveLostLog(): boolean {
     return this.#quorum.mayHaveLostLog

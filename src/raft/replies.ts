@@ -2,7 +2,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { QuorumState } from './quorum-state.ts'
 
-/** Returns whether the request has the id of another cluster. A request without a cluster id is accepted. */
+/** Returns whether the request has the id of another cluster. Returns false if the request has no cluster id. */
 export const isOfOtherCluster = (quorum: QuorumState, clusterId: string | null): boolean =>
   clusterId !== null && clusterId !== quorum.options.clusterId
 
@@ -42,7 +42,8 @@ export function leaderRequestError(quorum: QuorumState, epoch: number): ErrorCod
 }
 
 /**
- * Returns whether the request is addressed to another node or directory. A request without an addressee is accepted.
+ * Returns whether the request is addressed to another node or directory. A negative node id or an all-zero directory id
+ * means that the sender left the field unset, and such a field is not checked.
  */
 export function isMisaddressed({ local }: QuorumState, id: number, directoryId: string): boolean {
   return (id >= 0 && id !== local.id) || (directoryId !== ZERO_UUID && directoryId !== local.directoryId)

@@ -17,11 +17,12 @@ import type { Clock } from '../base/time.ts'
 
 /**
  * This file defines the inputs and outputs of the Raft state machine, which does no I/O itself. `RaftDriver` in
- * src/quorum does the I/O. After each input, it calls `ready()` and carries out the returned actions in the order of
- * the fields of `Ready`. Only then does it give the next input. It calls `receive` for a request, `handleResult` for a
- * response, `tick` at `nextDeadlineMs`, and `logChanged` after an append, truncation or sync. The other inputs are
- * `snapshotInstalled`, `resign`, `shutdown` and `upgradeKRaftVersion`. If data from the leader is damaged, it calls
- * `appendFailed` instead of `logChanged`, and `snapshotFailed` instead of `snapshotInstalled`.
+ * src/quorum does the I/O. An input is a call from the driver: `receive` for a request, `handleResult` for a response,
+ * `tick` at `nextDeadlineMs`, and `logChanged` after an append, truncation or sync. The other inputs are
+ * `snapshotInstalled`, `resign`, `shutdown` and `upgradeKRaftVersion`. If data from the leader is damaged, the driver
+ * calls `appendFailed` instead of `logChanged`, and `snapshotFailed` instead of `snapshotInstalled`. After each input,
+ * the driver calls `ready()` and carries out the returned actions in the order of the fields of `Ready`. Only then does
+ * the driver give the next input.
  */
 
 /**
@@ -94,9 +95,10 @@ export interface LogView {
    */
   readonly lastEpoch: number
   /**
-   * Returns the largest epoch of the log that is not above `epoch`, with its end offset. If `epoch` is below all known
-   * epochs, returns the epoch and offset of the oldest snapshot, or 0 for both if there is no snapshot. An epoch that
-   * `Ready.beginEpoch` has started counts even before it has a record.
+   * Searches the log's epoch history for the largest epoch that is not above `epoch`, and returns that epoch with its
+   * end offset. The history includes an epoch that `Ready.beginEpoch` has started, even if that epoch has no record
+   * yet. If the search finds nothing, returns the epoch and offset of the oldest snapshot, or 0 for both if there is no
+   * snapshot.
    */
   endOfEpoch(epoch: number): EpochEnd
   /**
@@ -108,9 +110,10 @@ export interface LogView {
   /** Returns the size in bytes of a complete snapshot; undefined if it is missing or is the bootstrap checkpoint. */
   snapshotSize(id: SnapshotId): number | undefined
   /**
-   * The newest voter set, committed or not, from the log or else from the latest snapshot; undefined for static voters.
-   * `offset` is the offset of the set's record. For a set from a snapshot it is the snapshot's last offset, which is -1
-   * for the bootstrap checkpoint. The same object is returned until the set changes.
+   * The newest voter set, committed or not. It comes from the log, or from the latest snapshot if the log has no voter
+   * set. The value is undefined if the voters are statically configured. For a set from the log, `offset` is the offset
+   * of the set's record. For a set from a snapshot, `offset` is the snapshot's last offset, which is -1 for the
+   * bootstrap checkpoint. The same object is returned until the set changes.
    */
   readonly voterSet: { readonly voters: VoterSet; readonly offset: Offset } | undefined
   /** The voter set before the newest set; undefined if neither the log nor the bootstrap checkpoint has it. */
@@ -153,9 +156,9 @@ export interface RaftOptions {
   /** Content of quorum-state; undefined if there is no file. */
   readonly stored: ElectionState | undefined
   /**
-   * True if this voter's disk may have been replaced, so that it may have acknowledged records that it no longer has.
-   * That is assumed if the metadata log is empty and either no user has formatted the directory, or the node already
-   * stores topic partitions. The default is false.
+   * True if this voter's disk may have been replaced. The voter may then have acknowledged records that it no longer
+   * has. A replacement is suspected in two cases: the metadata log is empty and no user has formatted the directory, or
+   * the metadata log is empty although the node already stores topic partitions. The default is false.
    */
   readonly mayHaveLostLog?: boolean
   readonly clock: Clock
@@ -212,7 +215,8 @@ export type RaftRequestOf<Key extends ServedApi['apiKey']> = Extract<RaftRequest
 
 /**
  * A range of the metadata log to send in a Fetch response. The Raft state machine does no I/O, so its caller reads the
- * range into the response's `records` field. At least one batch is always read.
+ * range into the response's `records` field. The caller reads at least one batch, even if that batch is larger than
+ * `maxBytes`.
  */
 export interface LogRead {
   readonly offset: Offset
@@ -264,9 +268,9 @@ export type OutgoingRequest = {
 }[SentApi['apiKey']]
 
 /**
- * The outcome of a request to another node: either its response or an error code. The code is UNSUPPORTED_VERSION if
- * the peer supports no version that can express the request, and BROKER_NOT_AVAILABLE if its port refuses connections.
- * Any other code means that the peer may still be running.
+ * The outcome of a request to another node: either the response or an error code. The code is UNSUPPORTED_VERSION if
+ * the peer supports no version of the API that has all the fields that the request needs. The code is
+ * BROKER_NOT_AVAILABLE if the peer's port refuses connections. Any other code means that the peer may still be running.
  */
 export type RequestResult =
   | { readonly requestId: number; readonly body: SentApi['response']; readonly error?: undefined }

@@ -25,9 +25,9 @@ export class Unattached implements RoleState {
   }
 
   /**
-   * Decides whether to grant a vote. If this node has already voted in this epoch, it grants the vote only to the same
-   * candidate. Otherwise it grants the vote only if it knows no leader and the candidate's log is at least as complete
-   * as its own.
+   * Returns whether this node votes for `candidate`. A node that has already voted in this epoch votes only for the
+   * same candidate again. A node that has not voted yet requires that no leader is known, and that the candidate's log
+   * is at least as complete as the local log.
    */
   grantsVote(candidate: ReplicaKey, isUpToDate: boolean): boolean {
     if (this.votedKey !== undefined) return matchesKey(this.votedKey, candidate)

@@ -20,8 +20,8 @@ export const changeResult = (errorCode: ErrorCode, message = errorMessage(errorC
 })
 
 /**
- * A pending addition or removal of one voter (KIP-853). The new voter set is in force as soon as it is in the log, and
- * a majority of the new set commits it.
+ * A pending addition or removal of one voter (KIP-853). The new voter set takes effect as soon as its record is
+ * appended to the log. So the majority that must commit that record is a majority of the new voter set.
  */
 export class VoterChange {
   /** The new voter set. When a voter is being added, this is undefined until that voter has answered ApiVersions. */

@@ -70,7 +70,7 @@ const sameEndpoint = (one: VoterEndpoint, other: VoterEndpoint | undefined): boo
 export const sameEndpoints = (ones: readonly VoterEndpoint[], others: readonly VoterEndpoint[]): boolean =>
   ones.length === others.length && ones.every((one) => sameEndpoint(one, endpointOf(others, one.name)))
 
-/** Returns whether the voter set has the current endpoints and kraft.version range of this voter. */
+/** Returns whether `voters` has an entry with the same key, endpoints and kraft.version range as `own`. */
 export const isDescribed = (voters: VoterSet, own: Voter): boolean =>
   voters.some(
     (voter) =>

@@ -31,9 +31,9 @@ export class JobResults {
 }
 
 /**
- * The forms in which a stored schema is printed when it is compared with a request. Several are needed, because the
- * same schema may be stored as a different text if it was registered with `normalize` or by another registry
- * implementation.
+ * The text forms into which a stored schema is converted before it is compared with a request's schema. Several forms
+ * are needed, because one schema can be stored as different texts: it may have been registered with `normalize`, or by
+ * another registry implementation.
  */
 type Form = 'asGiven' | 'normalized' | 'loose'
 
@@ -110,7 +110,10 @@ export class Candidate {
     return printed.hasShiftedIndexes && request.schema ? countingOf(request.schema, request.client) : undefined
   }
 
-  /** Returns an existing version with the same content in any subject. The new version then reuses its schema id. */
+  /**
+   * Returns an existing version, from any subject, that has the same content as the request. If there is such a
+   * version, registering the request reuses that version's schema id.
+   */
   sameContent(): Version | undefined {
     const { state, subject, printed } = this.#options
     const find = (schema: string) => state.byFingerprint(fingerprintOf({ ...this.content, schema }), subject)
@@ -121,8 +124,8 @@ export class Candidate {
   }
 
   /**
-   * Throws a RegistryError if the format's own compiler, such as protoc, would refuse the schema. A schema that already
-   * has an id is accepted anyway.
+   * Throws a RegistryError if the format's own compiler, such as protoc, would refuse the schema. The check is skipped
+   * if the same content is already registered under a schema id.
    */
   checkCompiles(): void {
     const { objection } = this.#options.printed
@@ -145,8 +148,9 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // An older version may have been stored with its numbers rounded to doubles. Compare its stored text directly,
-      // because parsing and printing an Avro schema again would reorder numeric keys such as "404".
+      // An older version may have been stored with its numbers rounded to doubles, so compare the stored text with the
+      // rounded text of the request. Do this before the stored text is parsed and printed again below. For an Avro
+      // schema, that step would reorder numeric keys such as "404", and the texts would no longer match.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')

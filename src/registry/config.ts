@@ -1,5 +1,5 @@
-// Defines the schema registry's configuration keys. A node whose registry is disabled loads no other file of the
-// registry.
+// Defines the schema registry's configuration keys. If the registry is disabled, this is the only file of the registry
+// that a node loads.
 import { boolean, type ConfigOf, configTable, enumeration, list, long, password, string } from '../base/config.ts'
 import { isLoopback } from '../base/loopback.ts'
 import { parseHttpAddress } from '../http/address.ts'

@@ -5,8 +5,8 @@ import type { SchemaReference, SchemaType } from './formats/schema.ts'
 export type JsonObject = Readonly<Record<string, unknown>>
 
 /**
- * The metadata and rules that can be attached to a schema, which Confluent calls a data contract. The registry only
- * stores the rules; clients execute them.
+ * The metadata and rules that can be attached to a schema. Confluent calls this feature a data contract. The registry
+ * only stores the rules; clients execute them.
  */
 export interface Contract {
   readonly metadata?: JsonObject | undefined

@@ -53,8 +53,8 @@ const SOFT_DELETED = 'was soft deleted. Set permanent=true to delete it permanen
 const NOT_SOFT_DELETED = 'was not deleted first before being permanently deleted.'
 
 /**
- * Refuses to delete a version that another schema refers to. For a permanent deletion, soft-deleted schemas count too,
- * since their ids still resolve.
+ * Throws if a schema that is not being deleted refers to one of `versions`. A reference from a soft-deleted schema
+ * prevents only a permanent deletion. It does so because clients can still fetch the soft-deleted schema by its id.
  */
 function checkUnreferenced(state: RegistryState, versions: readonly Version[], isPermanent: boolean): void {
   const deleted = new Set(versions)

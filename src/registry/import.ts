@@ -21,7 +21,10 @@ export interface ImportedVersion extends Content {
   readonly id: number
   /** The GUID of the schema, if the other registry has GUIDs. */
   readonly guid?: string | undefined
-  /** True for a version that is soft-deleted. Records and references may still name its schema. */
+  /**
+   * True for a version that is soft-deleted. Kafka records and other schemas may still refer to the schema of such a
+   * version.
+   */
   readonly deleted: boolean
 }
 
@@ -87,8 +90,9 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // Only Odradek uses the fingerprint of a schema's content as its GUID. A version with any other GUID is therefore
-  // stored as if another registry implementation had written its record.
+  // Only Odradek uses the fingerprint of a schema's content as the schema's GUID, so a version with any other GUID
+  // comes from another registry implementation. Such a version is stored without the field `odradekFormat`, as if that
+  // implementation had written the `_schemas` record.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   return { key, value: { ...value, guid, deleted } }
 }

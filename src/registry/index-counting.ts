@@ -1,6 +1,6 @@
 // A Protobuf record identifies its message type by indexes into the schema. Some clients count the hidden entry types
-// of map fields in these indexes, and others do not. A record does not say which way was used, so this file stores that
-// for each schema.
+// of map fields in these indexes, and others do not. A record does not say how its producer counted. This file
+// therefore stores, for each schema, how the clients of that schema count.
 import { isSerialized } from './formats/protobuf/files.ts'
 import type { IndexCounting } from './formats/schema.ts'
 import type { RegistryState, Version } from './state.ts'
@@ -22,11 +22,11 @@ export function countingOf(schema: string, client = ''): ClientCounting {
       : client.startsWith('javascript/')
         ? 'withoutMapEntries'
         : 'unknown'
-  // Confluent's Go serializer computes message indexes from its own descriptor. The schema text that it sends does not
-  // reveal the order of the messages in that descriptor.
+  // The way of counting is unknown for Confluent's Go serializer. That serializer computes message indexes from its own
+  // descriptor, and the schema text that it sends does not reveal the order of the messages in the descriptor.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // Other clients number the messages that their schema text declares. So they count map entry types only if the text
-  // declares those explicitly.
+  // Other clients number the messages that their schema text declares. These clients therefore count map entry types
+  // only if the text declares the entry types explicitly.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 

@@ -35,13 +35,14 @@ export interface SchemasTopic {
    */
   checkMissing(): Promise<void>
   /**
-   * Returns the offset after the last committed record, or undefined if a newly elected leader does not know it yet.
-   * Rejects if the offset could be outdated, because a newer leader may have acknowledged records before this call.
+   * Returns the offset after the last committed record, or undefined if a newly elected leader does not know that
+   * offset yet. Rejects if a newer leader may have acknowledged records before this call, since the offset could then
+   * be outdated.
    */
   end(): Promise<number | undefined>
   /**
-   * Reads committed batches from a position. The last batch may be cut short. Returns undefined if the position is no
-   * longer valid in the log.
+   * Reads committed batches, starting at the position `from`. The returned bytes may end in the middle of a batch.
+   * Returns undefined if `from` is no longer a valid position in the log.
    *
    * @param lastEpoch leader epoch of the batch before the position; -1 if unknown
    */

@@ -94,9 +94,9 @@ export class Registry {
 }
 
 function lookupIn(store: Store): SchemaLookup {
-  // Looks a schema up in the store, and resolves with undefined if it does not exist. Internally, a missing schema
-  // causes a 404 error, which is caught here. The store can replace that error with a different one if its copy of the
-  // `_schemas` topic is outdated.
+  // Looks a schema up in the store, and resolves with undefined if the schema does not exist. A miss is first raised as
+  // a 404 error, so that the store notices the miss. If the store's copy of the `_schemas` topic may be outdated, the
+  // store replaces the 404 with an error saying that the topic cannot be read. Otherwise the 404 is caught here.
   const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
     store
       .read((state) => find(state) ?? Promise.reject(schemaNotFound('')))

@@ -14,8 +14,8 @@ export interface StartSchema {
   /** The format of the schema. By default it is detected from the extension of the file and from the text. */
   readonly schemaType?: SchemaType | undefined
   /**
-   * The schemas that this schema refers to. By default, they are the schemas that were registered earlier during
-   * startup and whose names occur in this schema's text.
+   * The schemas that this schema refers to. If this field is omitted, the references are found by searching this
+   * schema's text for the names of the schemas that were registered earlier during startup.
    */
   readonly references?: readonly SchemaReference[] | undefined
 }
@@ -52,8 +52,8 @@ export interface EarlierSchema extends StartSchema {
 }
 
 /**
- * Returns the request that registers a schema during startup. If the schema refers to a name that several earlier
- * schemas have, the last of those schemas is used.
+ * Returns the request that registers a schema during startup. If a name in the schema's text matches several schemas in
+ * `earlier`, the request refers to the last matching schema.
  */
 export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]): SchemaRequest {
   const { text, file = '', schemaType = typeOfSchemaFile(file, text) } = schema
@@ -80,8 +80,8 @@ function avroNames(text: string, other: EarlierSchema): string[] {
 }
 
 /**
- * Returns the Protobuf imports and `$ref` URLs in `text` that refer to the schema `other`. They may refer to it by its
- * subject, its `$id` or its file name.
+ * Returns the Protobuf imports and `$ref` URLs in `text` that refer to the schema `other`. An import or URL refers to
+ * `other` if it matches the subject, the `$id` or the file name of `other`.
  */
 function fileNames(text: string, other: EarlierSchema): string[] {
   const pattern = /\bimport\s+(?:public\s+|weak\s+)?["']([^"']+)|"\$ref"\s*:\s*"([^"#]+)/g

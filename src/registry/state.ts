@@ -11,7 +11,10 @@ export interface Version extends Content {
   readonly version: number
   readonly id: number
   readonly guid: string
-  /** A hash of the schema's content. It equals the schema's GUID, unless another registry has written the record. */
+  /**
+   * A hash of the schema's content. The hash equals `guid`, unless another registry implementation wrote this version
+   * to `_schemas`.
+   */
   readonly fingerprint: string
   /**
    * True if another registry implementation wrote this version to `_schemas`. That registry may have stored the parts
@@ -19,17 +22,19 @@ export interface Version extends Content {
    */
   readonly isForeign: boolean
   /**
-   * False if the registry that wrote this record may have rounded the numbers in the schema text. See `roundedText`.
+   * True if the numbers in the stored schema text are spelled exactly as the client sent them. If false, the registry
+   * that stored this version may have rounded the numbers. See `roundedText`.
    */
   readonly keepsSpelling: boolean
   /**
-   * The ways in which the clients that sent this Protobuf schema number its nested messages in message indexes. They
-   * are recorded only if the numbering makes a difference for this schema.
+   * Clients differ in how they number the nested messages of a Protobuf schema in message indexes. This field lists the
+   * numberings of the clients that have sent this schema. A numbering is recorded only if the choice of numbering
+   * affects this schema's message indexes.
    */
   readonly countings: readonly ClientCounting[]
   /**
-   * How producers number this Protobuf schema's nested messages in message indexes. It is known only if all clients
-   * that have sent a schema with this id number them in the same way.
+   * The numbering that producers use for this Protobuf schema's nested messages in message indexes. This field is set
+   * only if all clients that have sent a schema with this id use the same numbering.
    */
   messageIndexes?: IndexCounting | undefined
   /** True if this version has been soft-deleted. */
@@ -48,7 +53,8 @@ export interface Settings {
   /** The subject to which requests for this subject are redirected. */
   readonly alias?: string
   /**
-   * The name of a metadata property. A new schema is compared only with the versions that have the same value for it.
+   * The name of the metadata property that divides a subject's versions into groups. A new schema is checked for
+   * compatibility only against the versions in which this property has the same value as in the new schema.
    */
   readonly compatibilityGroup?: string
   readonly defaultMetadata?: JsonObject
@@ -82,7 +88,11 @@ class Index<Key> {
   }
 }
 
-/** Returns the context of a subject such as `:.context:name`. In other registries each context has its own ids. */
+/**
+ * Returns the schema context (namespace) of a subject: `.context` for the subject `:.context:name`, and `.` for a
+ * subject without such a prefix. Other registries assign ids separately in each context, so an id that they wrote may
+ * stand for different schemas in different contexts.
+ */
 export const contextOf = (subject: string): string => /^:(\.[^:]*):/.exec(subject)?.[1] ?? '.'
 
 const inContextOf = (subject: string) => (version: Version) => contextOf(version.subject) === contextOf(subject)
@@ -142,8 +152,9 @@ export class RegistryState {
   }
 
   /**
-   * Checks that the registry has room for a change before the change is written. The size limit does not apply when
-   * `_schemas` is replayed, so a topic that already exceeds it can still be loaded.
+   * Checks, before a change is written to `_schemas`, that the state will stay within
+   * `odradek.schema.registry.max.bytes`. Replayed records are not checked, so a `_schemas` topic that already exceeds
+   * this limit can still be loaded.
    *
    * @throws RegistryError if the state would grow beyond its limit
    */

@@ -21,7 +21,10 @@ const STALE_AFTER_MS = 2000
 const RETRY_MS = 20
 /** A node pauses after this many writes to `_schemas`, so that other nodes get to write too. */
 const WRITES_BETWEEN_PAUSES = 16
-/** How long a node pauses to let other nodes write, as a multiple of the duration of its most recent write. */
+/**
+ * When a node pauses to let other nodes write, the pause lasts this many times as long as the node's most recent write
+ * took.
+ */
 const PAUSE_IN_WRITES = 3
 
 export interface Decision<T> {
@@ -37,8 +40,8 @@ interface Write<T> {
   readonly decide: Decide<T>
   readonly deadlineMs: number
   /**
-   * For each batch that was sent but got no response, the result to return if it turns out to have been written. The
-   * key consists of the batch's offset and CRC.
+   * Has an entry for each batch that was sent but got no response. The key consists of the batch's offset and CRC. The
+   * value is the result to return if the batch is later found in `_schemas`.
    */
   readonly unanswered: Map<string, T>
   /** The result of the change. It is set when a batch that got no response turns out to be in the log. */
@@ -101,9 +104,10 @@ export class Store {
   }
 
   /**
-   * Makes a change: calls `decide` to compute its records, writes them, and resolves when they are committed. `decide`
-   * runs several times, and should cache expensive work. Its first run is concurrent with other changes, but other
-   * changes must wait for its later runs.
+   * Changes the registry: calls `decide` to compute the records of the change, writes the records to `_schemas`, and
+   * resolves when they are committed. `decide` normally runs once in advance and again for each attempt to write, so it
+   * should cache expensive work. The advance run is concurrent with other changes. During the later runs, the other
+   * changes on this node must wait.
    *
    * @throws RegistryError if `decide` refuses the change, or if the records cannot be written
    */
@@ -200,8 +204,8 @@ export class Store {
       await pause(timers, 1)
     }
     if (!isAppended) return undefined
-    // Read the write back at once, so that this node remembers the new schema id even if the topic is deleted before
-    // the next request.
+    // This node learns of a new schema id only by reading `_schemas`. Read the appended records at once, so that the
+    // node remembers the id even if the topic is deleted before the next request.
     this.#copy.update().catch(() => {})
     // Pause now and then to let other nodes write. Otherwise the node that leads `_schemas` would win every race to
     // append, since its writes need no network round trip.

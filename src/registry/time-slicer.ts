@@ -30,8 +30,9 @@ export class TimeSlicer {
   }
 
   /**
-   * Pauses the registry's work. The pause lasts as long as the work has overrun its time slice, so that Kafka clients
-   * get half of the time even with large schemas.
+   * Pauses the registry's work. The length of the pause equals the time by which the work exceeded its time slice, up
+   * to `LONGEST_PAUSE_MS`. Kafka clients thus get half of the event loop's time even while the registry processes large
+   * schemas.
    */
   #pause(): void {
     const ms = Math.min(Math.ceil(this.#usedMs - SLICE_MS), LONGEST_PAUSE_MS)

@@ -101,8 +101,9 @@ export class TopicCopy {
   }
 
   /**
-   * Replaces the in-memory state with a newly loaded one. The highest schema id is carried over unless a test has reset
-   * the registry. This prevents the reuse of ids that records in other topics may still carry.
+   * Replaces the in-memory state with a newly loaded one. The new state inherits the highest schema id, so that no id
+   * is reused while records in other topics may still contain it. The id is not inherited if a test has reset the
+   * registry.
    */
   #replace(copy: Copy): void {
     const { topicId, state } = this.#copy

@@ -17,8 +17,8 @@ export interface TopicRecord {
 }
 
 /**
- * The subject name of a NOOP record that preserves the highest schema id after the schema with that id is deleted.
- * Other registries ignore NOOP records.
+ * The registry writes a NOOP record under this subject name to remember the highest schema id when the schema with that
+ * id is deleted. Other registries ignore NOOP records.
  */
 const HIGHEST_ID = 'odradek.highest.id'
 
@@ -79,8 +79,9 @@ export const highestIdRecord = (id: number): TopicRecord => ({
 })
 
 /**
- * Serializes records for the `_schemas` topic. The topic may hold the same JSON key as different bytes, for example
- * with its fields in another order. A tombstone is therefore written for each of those variants.
+ * Serializes records for the `_schemas` topic. The topic may hold several spellings of one JSON key, for example with
+ * the fields in different orders. Compaction compares keys byte by byte, so a deletion produces one tombstone for each
+ * spelling.
  */
 export function encodeRecords(
   state: RegistryState,

@@ -17,12 +17,12 @@ export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
   /**
-   * The first version of the cluster metadata that this broker applied after it started. If this version assigns a
-   * replica to the broker, the broker may already have had a log for that replica before it started.
+   * The first cluster metadata that this broker applied after start-up, or an empty image if all log directories were
+   * online then. A replica that this metadata assigns to the broker may have had a log here before the broker started.
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
-  /** The replicas whose logs were found to have lost a range of records at start-up. */
+  /** The replicas whose logs lack a range of records. These losses were detected at start-up. */
   readonly #withHole = new Set<Partition>()
   /**
    * The replicas whose log could not be created because its directory name is in use, keyed by topic id and partition
@@ -88,8 +88,9 @@ export class HostedPartitions {
 
   /** Applies metadata changes. Returns the replicas that have a new leader epoch or were deleted. */
   apply(changes: LocalChanges, changedConfigs: ReadonlySet<string>, image: MetadataImage): Partition[] {
-    // The broker remembers its first cluster metadata after start-up only if a log directory is offline. The replicas
-    // that this metadata assigns to the broker may have their logs in the offline directory.
+    // If a log directory is offline at start-up, any replica that the first metadata assigns to this broker may have
+    // its log in that directory. The broker remembers that metadata to recognize such replicas. If all directories are
+    // online, the metadata is not needed.
     if (this.#atStart === undefined) this.#atStart = this.#logs.dirs.every(isOnline) ? EMPTY_IMAGE : image
     const restarted: Partition[] = []
     // This set collects the changed partitions. Requests that are waiting on these partitions are checked only after
@@ -130,7 +131,7 @@ export class HostedPartitions {
       return isNewEpoch ? partition : undefined
     } catch (error) {
       if (!isStorageFailure(error)) throw error
-      // If this broker already hosts the replica, the replica is not reported as missing. It has merely gone offline
+      // A replica that this broker already hosts is not recorded as absent. Such a replica has merely gone offline
       // together with its log directory.
       if (this.get(topic, index) !== undefined) return undefined
       this.#absent.add(topic, index, error.message)
@@ -144,8 +145,8 @@ export class HostedPartitions {
     const { index } = registration
     const config = this.#topicConfig(image, topic)
     const found = this.#logs.get(topic, index)
-    // A log with another topic id is left over from a deleted topic of the same name, whose deletion a crash
-    // interrupted.
+    // A log with another topic id belongs to a deleted topic of the same name. The log still exists because a crash
+    // interrupted the deletion of that topic.
     const isStray = found !== undefined && found.topicId !== ZERO_UUID && found.topicId !== topicId
     if (isStray) this.#logs.retainOnly((log) => log.topicId !== found.topicId || log.partition !== index)
     const { brokerId } = this.#context
@@ -181,8 +182,8 @@ export class HostedPartitions {
   }
 
   /**
-   * Applies changed topic configs to the replicas, including changes of the broker configs that serve as their
-   * defaults.
+   * Applies config changes to the replicas. A change of a topic's config affects that topic's replicas. A change of
+   * this broker's config affects all replicas, because broker configs are the defaults of topic configs.
    */
   #configure(resources: ReadonlySet<string>, image: MetadataImage, changed: Set<Partition>): void {
     const topics = new Set<string>()

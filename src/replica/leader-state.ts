@@ -57,9 +57,9 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether compaction may remove tombstones and transaction markers below `end`. Every follower that has
-   * fetched recently must have reached `end`. It must also have reached the offset up to which earlier compactions
-   * removed such records. ADR 14 explains why.
+   * Returns whether compaction may remove tombstones and transaction markers below `end`. The removal is allowed if
+   * every follower that has fetched recently has reached two offsets: `end`, and the offset up to which earlier
+   * compactions removed such records. ADR 14 explains why.
    */
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
@@ -69,8 +69,8 @@ export class LeaderState {
   }
 
   /**
-   * Forgets which followers have copied this log from its start, because they may have fetched a part of their copy
-   * from another leader.
+   * Clears `copyBeganAt` of every follower. That field describes a copy of the log that was fetched entirely from this
+   * leader, but the followers may have fetched a part of their copies from another leader.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined

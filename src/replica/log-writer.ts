@@ -46,15 +46,16 @@ export class LogWriter {
     const waiters = partition.takeWriteWaiters()
     const { truncations } = partition
     const written = () => {
-      // Mark the partition as written up to `end`, unless the log was truncated during the fsync. In that case `end` is
-      // outdated, and the truncation has already set the correct offset.
+      // Advance the partition's written end to `end`, unless the log was truncated during the fsync. After a truncation
+      // `end` is outdated, and the truncation has already corrected the written end.
       const moved = partition.truncations === truncations && partition.written(end)
       for (const waiter of waiters) waiter.written(partition)
       this.#onWritten(partition, moved)
     }
     const failed = (error: unknown) => {
       if (!(error instanceof DiskError)) throw error
-      // The replica moved to another log directory during the write; its new log has all records.
+      // If the replica moved to another log directory during the write, the error concerns only the old log. The write
+      // counts as successful, because the new log has all records.
       if (partition.log !== log && partition.log.failure === undefined) {
         written()
         return
@@ -73,7 +74,7 @@ export class LogWriter {
       return
     }
     if (syncing === undefined) written()
-    // Errors other than DiskError become an unhandled rejection on purpose, which stops the process.
+    // An error other than DiskError is deliberately left as an unhandled rejection, so that the process stops.
     else syncing.then(written, failed)
   }
 }

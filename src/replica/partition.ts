@@ -118,8 +118,8 @@ export class Partition {
   }
 
   /**
-   * The partition's log. It is replaced when the replica moves to another log directory (KIP-113), so do not keep it
-   * across an await.
+   * The partition's log. Read this property again after every await, because the Log object is replaced when the
+   * replica moves to another log directory (KIP-113).
    */
   get log(): Log {
     return this.#log
@@ -205,8 +205,9 @@ export class Partition {
   }
 
   /**
-   * Whether this leader may tell clients the partition's latest offset. It may not until its high watermark reaches the
-   * start of its leader epoch, because the previous leader may have reported a higher offset.
+   * Whether this leader may tell clients the partition's latest offset. The leader must wait until the high watermark
+   * reaches the first offset of the current leader epoch. Until then, the previous leader may have reported a higher
+   * offset than this leader would.
    */
   get knowsLatest(): boolean {
     return this.#epochStartOffset <= this.highWatermark
@@ -262,8 +263,9 @@ export class Partition {
 
   /**
    * Handles records that are missing from the middle of the log, for example because a segment file was removed. A
-   * follower truncates its log at the first missing offset, and so fetches everything from there again. An ISR member
-   * does not truncate, since it may have to lead. A leader accepts the loss.
+   * follower outside the ISR truncates its log at the first missing offset, and then fetches everything from that
+   * offset again. A follower in the ISR does not truncate, since it may have to become the leader. The leader accepts
+   * the loss.
    *
    * @param image the partition's metadata. It must be newer than this broker's registration, since registering ends the
    *   broker's earlier ISR membership and leadership.
@@ -351,15 +353,16 @@ export class Partition {
   }
 
   /**
-   * Applies the high watermark and the log start offset of a leader's response, after its records are written. The high
-   * watermark may go down. Returns whether either offset changed.
+   * Applies the high watermark and the log start offset from the leader's Fetch response. Call it after the records of
+   * that response have been written to the log's file. The high watermark may go down. Returns whether either offset
+   * changed.
    */
   applyLeaderOffsets(highWatermark: Offset, logStartOffset: Offset): boolean {
     const { log } = this
     const [oldHighWatermark, oldStart] = [log.highWatermark, log.logStartOffset]
     log.highWatermark = Math.min(highWatermark, this.#writtenEnd)
-    // If the log ends below the leader's log start offset, it is left alone here. After the next fetch, the log is
-    // emptied and begins again at that offset.
+    // If this log ends below the leader's log start offset, the local log start offset is not changed here. After the
+    // next fetch, the log is emptied and begins again at the leader's log start offset.
     if (logStartOffset <= log.logEndOffset) log.advanceLogStart(logStartOffset)
     return log.highWatermark !== oldHighWatermark || log.logStartOffset !== oldStart
   }

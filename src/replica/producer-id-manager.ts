@@ -20,9 +20,9 @@ const PREFETCH_AT = 0.9
 
 /**
  * Assigns producer ids (KIP-98) from blocks that the controller allocates. Ids that are left in a block when the broker
- * stops are never used. While a block is being requested, Apache Kafka answers COORDINATOR_LOAD_IN_PROGRESS, whereas
- * this class makes callers wait for the block. Only one request for a block is pending at a time, and all callers share
- * its outcome. If it fails, the next call sends a new request.
+ * stops are never used. When no ids are left, this class makes callers wait for the next block, whereas Apache Kafka
+ * answers COORDINATOR_LOAD_IN_PROGRESS. Only one request for a block is pending at a time, and all waiting callers
+ * share the outcome of that request. If the request fails, the next call sends a new request.
  */
 export class ProducerIdManager {
   readonly #allocate: AllocateBlock

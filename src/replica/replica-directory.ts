@@ -17,8 +17,9 @@ export function assignedDirectoryOf({ replicas, directories }: PartitionImage, b
 
 /**
  * Decides whether an empty log may be created for a replica that has no log in any online directory (KIP-858). Returns
- * undefined if it may, or else the reason against it. A replica that once had records must not become leader with an
- * empty log, because its followers would truncate their logs.
+ * undefined if the log may be created, or else the reason why the replica must stay without a log. The check exists
+ * because a replica that once had records must not become leader with an empty log: its followers would truncate their
+ * logs.
  *
  * @param isOld whether the replica may have existed on this broker before the broker last started
  */

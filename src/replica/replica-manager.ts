@@ -339,8 +339,8 @@ export class ReplicaManager {
     let { topic } = name
     if (name.topicId !== ZERO_UUID) {
       const known = this.#image.topics.byId.get(name.topicId)
-      // An unknown topic id gets UNKNOWN_TOPIC_ID only if no topic name comes with it. A fetch session still knows the
-      // name of a deleted topic, so in that case the lookup continues by name.
+      // An unknown topic id gets UNKNOWN_TOPIC_ID only if the caller gave no topic name. If the caller gave a name too,
+      // the lookup continues by name. That happens with a fetch session, which still knows the name of a deleted topic.
       if (known === undefined && topic === '') return ErrorCode.UNKNOWN_TOPIC_ID
       topic = known?.name ?? topic
     }
@@ -391,8 +391,8 @@ export class ReplicaManager {
   #written(partition: Partition, highWatermarkMoved: boolean): void {
     partition.future?.wake()
     if (highWatermarkMoved) this.produces.check(partition)
-    // Waiting fetches are checked even if the high watermark did not move, because followers may read all written
-    // records.
+    // Waiting fetches are checked even if the high watermark did not move, because followers may read beyond the high
+    // watermark, up to the last record written to the log's file.
     this.fetches.check(partition)
   }
 

@@ -33,8 +33,9 @@ export class MoveQuota {
 type Side = 'leader' | 'follower'
 
 /**
- * Limits the replication rate of the replicas that their topic's config lists as throttled (KIP-73). Nothing is read
- * while the rate is above the limit. Batches are never split, so replication always makes progress.
+ * Limits the replication rate of the replicas that are listed as throttled in their topic's config (KIP-73). No records
+ * are read for these replicas while the rate is above the limit. At other times whole batches are read, however large
+ * they are, so replication makes progress even with a very low limit.
  */
 class ReplicationQuota {
   readonly #side: Side

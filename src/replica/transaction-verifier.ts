@@ -29,15 +29,18 @@ export interface WrittenPartition extends PartitionName {
 export interface VerifiedPartition {
   readonly errorCode: ErrorCode
   /**
-   * The proof that the partition was verified, which the caller must pass to the append. See `ProducerChecks` in
-   * log/append.ts.
+   * The token of this verification. The caller must pass the token to the log when appending the records.
+   * `ProducerChecks` in log/append.ts explains the token, and what null and undefined mean.
    */
   readonly verification: Verification | null | undefined
 }
 
 export interface TransactionVerifierOptions {
   readonly config: ReplicaConfig
-  /** Sends requests to the transaction coordinators. It is undefined if this broker cannot reach them. */
+  /**
+   * Sends requests to the transaction coordinators. This property is undefined if the broker has no way to reach the
+   * coordinators.
+   */
   readonly coordinators: TransactionPartitions | undefined
   find(name: PartitionName): Partition | ErrorCode
 }
@@ -78,8 +81,9 @@ export class TransactionVerifier {
   }
 
   /**
-   * Returns whether a pending verification was cancelled by the marker that ended the producer's previous transaction.
-   * In that case a second verification can succeed.
+   * Returns whether `verification` was cancelled while the broker waited for the coordinator's answer. This happens
+   * when the marker that ends the producer's previous transaction is appended during the wait. A second verification
+   * can then succeed.
    */
   #hasEnded(verification: Verification, name: PartitionName): boolean {
     const partition = this.#options.find(name)

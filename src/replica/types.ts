@@ -35,8 +35,8 @@ export interface AppendRequest {
    */
   origin: 'client' | 'coordinator'
   /**
-   * The version of the Produce request. The broker's internal appends set it too. For those, it only decides whether an
-   * error result includes the current leader.
+   * The version of the Produce request. The broker's internal appends also give a version. In an internal append, the
+   * version decides only whether an error result includes the current leader.
    */
   apiVersion: number
   /** The producer's transactional id. It is set if a client sends batches of a transaction. */
@@ -45,8 +45,8 @@ export interface AppendRequest {
   transactionVersion?: number | undefined
   entries: readonly ProduceEntry[]
   /**
-   * Called with the time spent decompressing this request's batches, when that work is deferred to later turns of the
-   * event loop.
+   * The broker may defer decompressing this request's batches to later turns of the event loop. This function is then
+   * called with the time that the deferred work took.
    */
   onLaterWork?: ((durationMs: number) => void) | undefined
 }
@@ -101,7 +101,10 @@ export interface FetchRequest {
   replicaEpoch?: number
   maxWaitMs: number
   minBytes: number
-  /** The request's max_bytes, which is 2147483647 before v3. The broker's `fetch.max.bytes` is applied later. */
+  /**
+   * The request's max_bytes. Versions before v3 have no such field, and get 2147483647. The value is not yet capped at
+   * the broker's `fetch.max.bytes`.
+   */
   maxBytes: number
   /** The isolation level: 0 means read_uncommitted, and 1 means read_committed. */
   isolationLevel: number
@@ -218,7 +221,7 @@ export interface DeleteRecordsResult {
   lowWatermark: number
 }
 
-/** A requested move: the replica of a partition, and the absolute path of the target log directory. */
+/** A request to move this broker's replica of a partition to the log directory with the absolute path `dir`. */
 export interface WantedDirectory {
   topic: string
   partition: number

@@ -6,8 +6,9 @@ import type { MapIndex } from '../metadata/map-follower.ts'
 const { PATTERN_TYPE, OPERATION, PERMISSION, WILDCARD } = ACL_CODES
 
 /**
- * Maps an operation to the other operations whose permission includes it. For example, an ACL that allows READ also
- * allows DESCRIBE. Denying an operation denies no other operation (KIP-11, KIP-133).
+ * An ACL that allows one of the operations in a set also allows the operation that is the set's key. For example, an
+ * ACL that allows READ also allows DESCRIBE. An ACL that denies an operation denies no other operation (KIP-11,
+ * KIP-133).
  */
 const ALLOWED_BY: ReadonlyMap<number, ReadonlySet<number>> = new Map([
   [OPERATION.DESCRIBE, new Set<number>([OPERATION.READ, OPERATION.WRITE, OPERATION.DELETE, OPERATION.ALTER])],
@@ -66,8 +67,8 @@ class TypeIndex {
   }
 
   /**
-   * Removes an ACL. It leaves no empty map behind, because the resource would then still seem to have ACLs. That
-   * matters since a resource without ACLs may be open to everyone.
+   * Removes an ACL. If that was the last ACL of a resource, the resource's entry is removed too. An empty entry would
+   * make the resource seem to have ACLs, and `allow.everyone.if.no.acl.found` would then not apply to the resource.
    */
   remove(acl: Acl): void {
     const { resourceName: name, principal } = acl

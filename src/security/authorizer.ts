@@ -78,8 +78,9 @@ export class Authorizer {
   }
 
   /**
-   * Brings the ACL index up to date and returns it. It is called even for super users, although they need no ACLs. That
-   * way, ACLs that a super user creates are indexed a few at a time instead of all at once later.
+   * Brings the ACL index up to date and returns the index. This method is called even for super users, who need no
+   * ACLs. When a super user creates many ACLs, each request thus indexes the few ACLs created just before, and no later
+   * request has to index all of them at once.
    */
   #currentIndex(): AclIndex | undefined {
     const acls = this.#options.acls()

@@ -36,7 +36,7 @@ export interface JaasFile {
 interface Token {
   /** The text of the token if it is an unquoted word, or else undefined. */
   readonly name: string | undefined
-  /** The text of the token if it is a word, whether quoted or not, or else undefined. */
+  /** The text of the token if the token is a quoted or unquoted word. Undefined for any other token. */
   readonly word: string | undefined
   /** The token's character if it is punctuation such as `=` or `;`, or else undefined. */
   readonly sign: string | undefined

@@ -20,7 +20,10 @@ export interface Login {
 export const moduleOf = (mechanism: string): string =>
   isScram(mechanism) ? SCRAM_MODULE : mechanism === OAUTHBEARER ? OAUTHBEARER_MODULE : PLAIN_MODULE
 
-/** Returns the sections of a JAAS file that can apply to a listener. Only the first one that exists is used. */
+/**
+ * Returns the names of the JAAS file sections that can apply to a listener, in order of precedence. If the file has
+ * both sections, only the section with the first name is used.
+ */
 export const serverSections = (listener: string): string[] => [`${listener.toLowerCase()}.KafkaServer`, 'KafkaServer']
 
 /**

@@ -2,9 +2,9 @@ import { failed, OTHER_AUTHORIZATION_ID, type SaslExchange, type SaslStep } from
 import { isSameSecret } from './secrets.ts'
 
 /**
- * Creates the server side of SASL PLAIN (RFC 4616). The client sends one message with an optional authorization id, its
- * user name and its password, separated by NUL bytes. The check takes the same time for unknown users and wrong
- * passwords.
+ * Creates the server side of SASL PLAIN (RFC 4616). The client sends one message with three fields, separated by NUL
+ * bytes: an optional authorization id, the user name and the password. The server takes the same time to refuse an
+ * unknown user as to refuse a wrong password.
  */
 export const plainExchange = (passwords: ReadonlyMap<string, string>): SaslExchange<SaslStep> => ({
   step: (token) => check(token.toString('utf8').split('\0'), passwords),

@@ -41,7 +41,10 @@ export function saslClient(credentials: PasswordCredentials, random: Random): Sa
   return { mechanism, begin: () => ({ answer }) }
 }
 
-/** The client side of SCRAM (RFC 5802). It caches the salted password, which is the same for all nodes of a cluster. */
+/**
+ * The client side of SCRAM (RFC 5802). The salted password is slow to compute, so the client caches it. One cached
+ * value is enough, because all nodes of a cluster send the same salt and iteration count for a user.
+ */
 class ScramClient implements SaslClient {
   readonly mechanism: ScramMechanism
   readonly #user: string

@@ -43,12 +43,13 @@ export class SaslServerAuthenticator implements Authenticator {
   #exchange: SaslExchange | undefined
   #mechanism = ''
   /**
-   * True after SaslHandshake v0, when tokens have no request header. After v1 they come in SaslAuthenticate requests.
+   * True if the client has used SaslHandshake v0, and therefore sends its SASL tokens without a request header. A
+   * client that has used SaslHandshake v1 sends its tokens in SaslAuthenticate requests.
    */
   #bareTokens = false
   /**
-   * The error message that is set when a client re-authenticates with a different SASL mechanism. The client's next
-   * request then fails.
+   * Set if the client begins to re-authenticate with a different SASL mechanism than before. The authentication then
+   * fails at the client's next request, with this text as the reason.
    */
   #wrongMechanism: string | undefined
   /** The principal that the client had before it began to re-authenticate. */

@@ -18,7 +18,10 @@ export interface SaslServerOptions {
   readonly listeners: ReadonlyMap<string, SaslSettings>
   /** Returns a user's SCRAM credential from the current cluster metadata. */
   credential(mechanism: ScramMechanism, user: string): ScramCredential | undefined
-  /** Looks up the SCRAM login of a delegation token. This property is undefined if delegation tokens are disabled. */
+  /**
+   * Returns the SCRAM credential of a delegation token, and the identity of a client that logs in with the token. This
+   * property is undefined if delegation tokens are disabled.
+   */
   readonly tokenLogin?:
     | ((mechanism: ScramMechanism, tokenId: string, salt: Buffer) => ScramLogin | undefined)
     | undefined

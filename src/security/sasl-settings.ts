@@ -212,8 +212,9 @@ function requireSupported(mechanism: string, key: string, listener: string): voi
 }
 
 /**
- * Throws if a SASL callback handler class is configured, since Java classes cannot run here. Ignoring the setting would
- * be unsafe: the broker could admit users from sasl.jaas.config whom the handler would reject.
+ * Throws if a SASL callback handler class is configured, since Odradek cannot run Java classes. Ignoring the setting
+ * would be unsafe. The broker would check logins against sasl.jaas.config, and so could admit users whom the configured
+ * handler would have rejected.
  */
 function refuseCallbackHandler({ given }: SaslSource, listener: string, mechanism: string): void {
   const key = settingKey(CALLBACK_HANDLER, listener, mechanism)

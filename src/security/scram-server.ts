@@ -52,7 +52,7 @@ export class ScramServer implements SaslExchange {
   /** State after the client's first message. */
   #started:
     | {
-        /** The identity that a successful exchange authenticates, or undefined for an unknown user. */
+        /** The identity that the client will have if the exchange succeeds. Undefined if the user is unknown. */
         readonly as: Authenticated | undefined
         readonly credential: ScramCredential
         readonly nonce: string
@@ -101,9 +101,10 @@ export class ScramServer implements SaslExchange {
     const { mechanism } = this.#options
     const { as, credential, nonce, messages } = this.#started!
     const [, withoutProof, echoed, proof] = CLIENT_FINAL.exec(message) ?? []
-    // Only the end of the nonce is checked, because librdkafka before 2.6.1 sends the client's part of the nonce twice.
-    // This is safe, since it is the server's part that prevents replays. Apache Kafka 4 is stricter, and rejects a
-    // nonce with a repeated client part.
+    // The nonce is a client part followed by a server part, and the client must send the nonce back. Extra text before
+    // the nonce is accepted, because librdkafka before 2.6.1 sends the client part twice. Accepting the extra text is
+    // safe, since the server part is what prevents replays. Apache Kafka 4 is stricter, and rejects a repeated client
+    // part.
     if (withoutProof === undefined || !echoed!.endsWith(nonce)) return failed()
     const bytes = Buffer.from(proof!, 'base64')
     if (bytes.length !== digestBytes(mechanism)) return failed()

@@ -6,8 +6,8 @@ import type { ScramLogin } from './scram-server.ts'
 
 /**
  * Returns a function that looks up the SCRAM login for a delegation token (KIP-48). The password is the token's HMAC in
- * Base64, and the client is authenticated as the token's owner. Credentials are cached, because deriving them is slow
- * by design.
+ * Base64, and the client is authenticated as the token's owner. Each login is cached, because deriving a SCRAM
+ * credential from the password is slow by design.
  */
 export function tokenLogins(secret: string, tokenWith: (id: string) => DelegationToken | undefined) {
   const known = new WeakMap<DelegationToken, Partial<Record<ScramMechanism, ScramLogin>>>()

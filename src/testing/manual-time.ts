@@ -11,9 +11,10 @@ interface Scheduled extends Timer {
 }
 
 /**
- * A clock that moves only when a test advances it. Timers run in the order of their due times, and in the order in
- * which they were set if those are equal. While a timer runs, the clock shows that timer's due time. `advance` is
- * synchronous, so no promise callbacks run between its tasks. `run` and `settle` let them run.
+ * A clock that moves only when a test advances it. Timers run in the order of their due times. Timers with equal due
+ * times run in the order in which they were set. While a timer runs, the clock shows that timer's due time. `advance`
+ * is synchronous, so no promise callback runs during a call of `advance`. Use `run` or `settle` to let promise
+ * callbacks run.
  */
 export class ManualTime implements Clock, Timers {
   #elapsedMs = 0

@@ -38,8 +38,8 @@ interface JournalEntry {
   readonly change: number
   readonly entries: Map<string, Node>
   /**
-   * True if the disk change that followed this journal entry altered no file name, so that the next entry can share
-   * this entry's map of names.
+   * True if the disk change with the sequence number `change` leaves all file names as they are. The next journal entry
+   * then reuses the map `entries` instead of making a new copy.
    */
   readonly keepsNames?: boolean
 }
@@ -62,17 +62,20 @@ const LOCAL_HOST = 'localhost'
  * crash would lose, invalidates open file handles, and releases locks.
  */
 export class MemoryDisk implements Disk {
-  /** The disk calls this function before every operation that changes it. Its result can make the operation fail. */
+  /**
+   * Called before every operation that changes the disk. The hook can make the operation fail by returning an error.
+   */
   hook: DiskHook | undefined
   /**
-   * The disk calls this function before every operation that changes it, and before it calls `hook`. Unlike `hook`, it
+   * Called before every operation that changes the disk, and before `hook` is called. Unlike `hook`, the observer
    * cannot make the operation fail.
    */
   observer: ((operation: DiskOperation) => void) | undefined
   /** The current files and directories by path, including those that have not been synced yet. */
   #entries = new Map<string, Node>()
   /**
-   * The files and directories that would survive a power failure. Their `Node` objects are shared with the live files.
+   * The files and directories that would survive a power failure. A file that is both in this map and in `#entries` has
+   * the same `Node` object in both maps.
    */
   #durable = new Map<string, Node>()
   /** Maps the new path of a renamed directory to its old path, until the parent directory is synced. */
@@ -290,7 +293,10 @@ export class MemoryDisk implements Disk {
     if (options?.sync) this.syncDir(parentOf(this.#name(path)))
   }
 
-  /** Makes the directory entries durable; the content of a file needs its own sync. */
+  /**
+   * Makes the names in the directory `path` survive a power failure. This does not sync the content of the files in the
+   * directory; each file must be synced separately.
+   */
   syncDir(path: string): void {
     const name = this.#name(path)
     if (this.#entries.get(name) !== DIRECTORY) throw missing('sync directory', path)
@@ -371,8 +377,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Returns the normalized path under which a file is stored. If the disk ignores case, it may differ in case from
-   * `path`.
+   * Returns the normalized path under which a file is stored. If `ignoresCase` is true, the returned path may differ
+   * from `path` in upper and lower case.
    */
   #name(path: string): string {
     const name = normal(path)

@@ -28,7 +28,10 @@ export interface MemoryNetworkOptions {
    * default all available bytes are delivered.
    */
   chunkBytes?: (available: number) => number
-  /** Decides which records are sent as a range of their file, as with sendfile. By default none are. */
+  /**
+   * Decides, from a size in bytes, whether a socket accepts data as a range of a file (as with sendfile) instead of as
+   * a buffer. By default no file range is accepted.
+   */
   acceptsRange?: AcceptsRange
 }
 
@@ -155,7 +158,8 @@ export class MemoryNetwork {
   }
 
   /**
-   * All addresses of a host share its ports, except that 127.0.0.1 and ::1 may use the same port, as in a real system.
+   * A port of a host can have only one listener, whichever address of the host the listener uses. The exception is ::1:
+   * as in a real system, one listener on ::1 and another on 127.0.0.1 may use the same port.
    */
   async #listen(host: string, address: HostPort, onSocket: (socket: Socket) => void): Promise<Listening> {
     const port = address.port === 0 ? this.#freePort(host) : address.port
@@ -244,7 +248,7 @@ interface MemoryConnection {
   readonly pipes: readonly [Pipe, Pipe]
 }
 
-/** Returns whether a listener's address, given as `host:port`, belongs to this host. */
+/** Returns whether `key`, which is a listener's address in the form `host:port`, belongs to the host named `host`. */
 function isOf(host: string, key: string): boolean {
   return key.startsWith(`${host}:`) || key.startsWith(`[${host}]:`)
 }
@@ -308,8 +312,8 @@ class Pipe {
   }
 
   /**
-   * Queues chunks for sending. As in a real system, their bytes are read only when the TCP window has room, and not at
-   * the time of this call.
+   * Queues chunks for sending, without copying them. As in a real system, the bytes are taken from the chunks only when
+   * the TCP window has room, which may be after this call has returned.
    */
   write(chunks: readonly Chunk[], onTaken?: () => void): void {
     const write = new QueuedWrite(chunks, onTaken)
@@ -356,8 +360,8 @@ class Pipe {
     const hadQueued = this.queuedBytes > 0
     while (this.#queued.length > 0 && this.#unreadBytes < WINDOW_BYTES) {
       const first = this.#queued[0]!
-      // File ranges cannot be sent after the sending socket has closed, because their files have been released. The
-      // queued bytes are discarded.
+      // File ranges cannot be sent after the sending socket has closed, because the sender no longer keeps their files
+      // open. All queued bytes are therefore discarded.
       if (first.hasRanges && this.#source.isClosed) {
         this.abandon()
         return
@@ -519,8 +523,8 @@ class MemorySocket implements Socket {
     if (space === undefined) {
       const copy = Buffer.from(chunk)
       this.#handlers.onData(copy)
-      // A receiver may use this buffer only during `onData`. It is overwritten afterwards, so that tests fail if a
-      // receiver has kept it.
+      // A receiver may use the buffer `copy` only during its `onData` call. The buffer is overwritten afterwards, so
+      // that tests fail if a receiver reads the buffer later.
       copy.fill(STALE)
     } else {
       chunk.copy(space)

@@ -5,8 +5,8 @@ import type { DecodedRequest } from '../respond.ts'
 import type { SeenRequest } from './seen-request.ts'
 
 /**
- * An observer that is called with each request before it is handled. It is called again with the response, after all
- * injected faults have been applied.
+ * An observer of requests and their responses. `requested` is called before a request is handled. `answered` is called
+ * with the response, after all injected faults have been applied.
  */
 export interface Witness {
   requested(decoded: DecodedRequest): void
@@ -84,7 +84,8 @@ const shown = ({ atMs, header, bytes, tookMs, failure }: Entry): SeenRequest => 
 export function errorIn(response: unknown): number {
   if (typeof response !== 'object' || response === null || ArrayBuffer.isView(response)) return 0
   let code = 0
-  // Arrays are searched directly, because Object.values is slow for the thousands of elements of a large response.
+  // The loop iterates over the array itself, because Object.values is slow for the thousands of elements of a large
+  // response.
   if (Array.isArray(response)) {
     for (const element of response) code ||= errorIn(element)
     return code

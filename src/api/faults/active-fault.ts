@@ -80,8 +80,9 @@ export class ActiveFault implements Fault {
   }
 
   /**
-   * Returns whether the fault affects individual partitions rather than the whole request. This matters for an
-   * incremental Fetch, which may omit the affected partitions.
+   * Returns whether the fault affects individual partitions rather than the whole request. Such a fault needs a request
+   * that lists all its partitions, so the caller must end the fetch session of an incremental Fetch, which may omit
+   * partitions.
    */
   isForPartitions(handler: Handler): boolean {
     return this.isForTopic || (this.effect.kind === 'error' && isFetchPartitionError(handler, this.effect.code))

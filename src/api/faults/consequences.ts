@@ -31,9 +31,10 @@ export function errorInVersion({ key }: Handler, code: ErrorCode, context: Reque
 }
 
 /**
- * Changes the broker's state to match an injected error: removes the group member, or aborts the transaction. Otherwise
- * a group would wait for a member that has rejoined under a new id, and read_committed consumers would wait for a
- * transaction that its producer has given up.
+ * Changes the broker's state to match an injected error. For UNKNOWN_MEMBER_ID, the requesting member is removed from
+ * its group, because the group would otherwise wait for the old member id after the client has rejoined under a new id.
+ * For an error that makes a producer give up its transaction, the transaction is aborted, because read_committed
+ * consumers would otherwise wait for that transaction to end.
  */
 export async function bringAbout({ key }: Handler, request: unknown, code: ErrorCode, call: Call): Promise<void> {
   const { groupId, memberId, transactionalId, v3AndBelowTransactionalId } = request as Partial<Record<string, string>>

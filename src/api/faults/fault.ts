@@ -18,7 +18,7 @@ export interface FaultOptions {
   readonly partition?: number
   /** Restricts the fault to the requests of clients with this id. */
   readonly clientId?: string
-  /** The number of requests after which the fault ends. By default it does not end by itself. */
+  /** The fault ends after it has affected this many requests. By default the fault does not end by itself. */
   readonly times?: number
   /** The probability, from 0 to 1, that the fault affects a matching request. The default is 1. */
   readonly probability?: number

@@ -91,8 +91,8 @@ export class InjectedFaults implements Faults {
 
   /** Returns whether a fault with this error code was added since the last `clear`, even if that fault has ended. */
   hasInjected(code: number): boolean {
-    // PRODUCER_FENCED and INVALID_PRODUCER_EPOCH are treated as the same error. Injecting one really fences the
-    // producer, so its later requests may get either code.
+    // PRODUCER_FENCED and INVALID_PRODUCER_EPOCH are treated as the same error. When a test injects either error, the
+    // broker also fences the producer, so the producer's later requests may get either code.
     return (FENCING.includes(code) ? FENCING : [code]).some((one) => this.#codes.has(one))
   }
 

@@ -20,8 +20,8 @@ import { type AnyMessage, CloseConnection, type Handler, type RequestContext } f
 interface PartialErrors {
   readonly isPartial: (code: ErrorCode, apiVersion: number) => boolean
   /**
-   * Returns a response that has the error at each partition or member. `refused` is the response that would fail the
-   * request as a whole.
+   * Returns a response in which the entry of each partition or member has the error `code`. `refused` is the response
+   * that would fail the request as a whole.
    */
   readonly refuse: (request: unknown, code: ErrorCode, refused: unknown) => unknown
 }

@@ -91,8 +91,9 @@ export function mergeResponses(refused: unknown, rest: unknown): unknown {
 export const FETCH_SESSION_ENDED = { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] }
 
 /**
- * Returns the same Fetch request without its fetch session, or undefined if the request does not name all its
- * partitions. A session remembers partitions that later requests leave out (KIP-227).
+ * Returns a copy of a Fetch request that uses no fetch session. Returns undefined for an incremental Fetch, because
+ * such a request may omit partitions that only its session remembers (KIP-227). Requests of other APIs are returned
+ * unchanged.
  */
 export function withoutFetchSession({ key }: Handler, request: unknown): unknown {
   if (key !== FetchRequest.key) return request

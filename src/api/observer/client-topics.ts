@@ -13,7 +13,8 @@ const MAX_TOPICS = 100
 const SINGLE_USE = { requests: 20, withinMs: 60_000 }
 /**
  * The lower bound for detecting record timestamps that are mistakenly in seconds instead of milliseconds. A timestamp
- * is suspect if it is at least this value and fits in 32 bits. As Unix time in seconds, the value is in September 2001.
+ * is suspect if it is at least LEAST_SECONDS and fits in 32 bits. As Unix time in seconds, LEAST_SECONDS is a date in
+ * September 2001.
  */
 const LEAST_SECONDS = 1e9
 
@@ -27,8 +28,8 @@ interface Use {
 }
 
 /**
- * Records that the client has written to or read from a topic. This runs for each Produce and Fetch, so a topic that is
- * already tracked costs only one look-up.
+ * Marks a topic as used by the client at `nowMs`. This function runs for each Produce and Fetch, so it does only one
+ * map look-up for a topic that is already tracked.
  */
 function use(uses: Map<string, Use>, topic: string, nowMs: number): Use | undefined {
   const known = uses.get(topic)
@@ -72,7 +73,10 @@ export class ClientTopics {
       this.#singleUse = { connections: times.length, withinMs, atMs: nowMs }
   }
 
-  /** Notes records that the broker has accepted. Only the header of the first batch is looked at. */
+  /**
+   * Tracks a write that the broker has accepted, and checks whether its timestamp seems to be in seconds instead of
+   * milliseconds. The check reads only the header of the first batch.
+   */
   wrote(topic: string, records: Buffer | null | undefined, nowMs: number): void {
     const known = use(this.#writes, topic, nowMs)
     if (known === undefined || !records || records.length < BatchField.PRODUCER_ID) return

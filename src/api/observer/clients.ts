@@ -18,8 +18,9 @@ const MAX_CLIENTS = 1000
 const MAX_FAILURES = 20
 const MAX_UNKNOWN_TOPICS = 10
 /**
- * A client is suspected of being unable to connect to a leader or coordinator if it looks up the address `requests`
- * times within `withinMs`. Health checks stay below this rate.
+ * The threshold for suspecting that a client cannot connect to a leader or coordinator: the client looks up a leader or
+ * coordinator `requests` times within `withinMs`. Health checks make such look-ups less often, so they do not trigger
+ * the suspicion.
  */
 const SEARCH = { requests: 4, withinMs: 5000 }
 

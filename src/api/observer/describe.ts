@@ -6,8 +6,8 @@ import type { Services } from '../services.ts'
 
 /**
  * Returns this broker's observations as config entries, without the groups and topics that the client may not describe.
- * Returns undefined unless `keys` is exactly one key of protocol/observations.ts, so a request for all configs does not
- * get them.
+ * Returns undefined unless `keys` consists of exactly one of the keys that protocol/observations.ts defines. A request
+ * for all configs therefore gets no observations.
  */
 export function describeObservations(
   services: Services,

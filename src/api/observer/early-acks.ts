@@ -25,8 +25,9 @@ const MAX_ENTRIES = 32
 
 /**
  * Returns the number of records that a Produce request has sent to a partition. `at` is the partition's position in the
- * response, which is normally also its position in the request. Returns 1 if the positions differ because a topic was
- * refused, or if an old client has sent a legacy message set.
+ * response, and is used to find the partition in the request. The function cannot count the records, and returns 1, in
+ * two cases: a refused topic has made the positions in request and response differ, or an old client has sent a legacy
+ * message set.
  */
 function recordsSent(sent: ProduceRequest['topicData'][number] | undefined, at: number, partition: Partition): number {
   const data =
@@ -67,8 +68,9 @@ export class EarlyAcks {
     const last = acks.at(-1)
     const isSameEpoch = last?.leaderEpoch === leaderEpoch
     if (!isSameEpoch || last.to !== from || last.clientId !== clientId) {
-      // Drops the ranges of the current leader epoch that are replicated by now. Ranges of earlier epochs are kept,
-      // because the replica that holds those records may come back much later.
+      // Drops the ranges of the current leader epoch that are replicated by now. Ranges of earlier epochs are kept: the
+      // replica that holds their records may come back much later, and the ranges are needed if that replica then
+      // truncates its log.
       const first = acks.findIndex((ack) => ack.leaderEpoch === leaderEpoch)
       while (acks[first]?.leaderEpoch === leaderEpoch && acks[first].to <= highWatermark) acks.splice(first, 1)
       if (acks.length === MAX_ENTRIES && acks[0]!.leaderEpoch !== leaderEpoch) acks.shift()

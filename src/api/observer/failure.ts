@@ -31,7 +31,8 @@ const NORMAL_STEPS: ReadonlySet<number> = new Set([
  */
 export const isNormalStep = (apiKey: number, code: number): boolean =>
   NORMAL_STEPS.has(code) ||
-  // The first FindCoordinator of a new cluster gets this code while the coordinator's topic is created.
+  // In a new cluster, the first FindCoordinator request gets COORDINATOR_NOT_AVAILABLE, because the coordinator's
+  // internal topic is still being created.
   (apiKey === API_KEY.FIND_COORDINATOR && code === ErrorCode.COORDINATOR_NOT_AVAILABLE)
 
 type Fields = { readonly [name: string]: unknown }
@@ -45,8 +46,8 @@ const textOf = (value: unknown): string | undefined =>
   typeof value === 'string' && value ? shortened(value) : undefined
 
 /**
- * Finds the first error with this code in a response. Returns the topic, group id and transactional id that the error
- * concerns, and its error message.
+ * Finds the first place in a response that has the error code `code`. Returns the error message, and the topic, group
+ * id and transactional id that the error concerns.
  */
 export function subjectOf(request: unknown, response: unknown, code: number, nameOf: NameOf) {
   const path = pathTo(response, code) ?? []
@@ -70,7 +71,10 @@ export function hasTopic(response: unknown, wanted: string, nameOf: NameOf): boo
   return (topics ?? responses ?? []).some((fields) => topicOf(fields, nameOf) === wanted)
 }
 
-/** Returns the first object in a response that has this error code, followed by the objects that contain it. */
+/**
+ * Searches a response for the first object whose `errorCode` is `code`. Returns a list of that object and the objects
+ * that contain it, from the innermost to the outermost.
+ */
 function pathTo(value: unknown, code: number): Fields[] | undefined {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return undefined
   if ((value as Fields).errorCode === code) return [value as Fields]

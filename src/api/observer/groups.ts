@@ -27,8 +27,8 @@ interface GroupHistory {
   /** The time at which a member last left the group. The next join resets it to undefined. */
   leftMs?: number | undefined
   /**
-   * The number of joins that came within a minute after a member had left. The count is reset when a member joins after
-   * the group has been inactive for more than a minute.
+   * Counts how often a member has left the group and a join has followed within a minute. A high count indicates a
+   * crash loop. The count is reset when a member joins after the group has been inactive for more than a minute.
    */
   returns: number
   readonly events: ObservedGroupEvent[]
@@ -69,8 +69,8 @@ export class GroupHistories {
     const group = this.active(groupId, nowMs)
     if (group === undefined) return
     this.#groups.set(groupId, group)
-    // The time since the group's previous activity matters only for a join, because the group may have been empty
-    // before the join. Any other event proves that the group has had a member until now.
+    // Only a join can end a period in which the group was empty, so `pauseMs` is checked only for a join. Any other
+    // event proves that the group has had a member until now.
     if (event === 'join') noteJoin(group, pauseMs, nowMs)
     group.changedMs = nowMs
     pushBounded(group.events, { atMs: nowMs, event, reason: shortened(reason) }, MAX_EVENTS)
@@ -88,8 +88,8 @@ export class GroupHistories {
   }
 
   /**
-   * Records that a member had dropped out of a group, if its client has left the group and now rejoins it over the same
-   * connection. A consumer does this when it has exceeded max.poll.interval.ms and then polls again.
+   * Records a dropout if the joining client has earlier left the same group over the same connection. A consumer leaves
+   * and rejoins in this way when it exceeds max.poll.interval.ms and then polls again.
    */
   joined(groupId: string, connection: ClientConnection, clientId: string, nowMs: number): void {
     const group = this.#left.get(connection)
@@ -144,9 +144,10 @@ export class GroupHistories {
 }
 
 /**
- * Updates a group's history when a member joins. After more than a minute of inactivity, the group counts as newly
- * active and `activeSinceMs` is reset. If the group's members have been crashing and rejoining repeatedly, the first
- * such pause does not reset it, because the pause may be a restart back-off or a jump of the test clock.
+ * Updates a group's history when a member joins. `pauseMs` is how long the group has been inactive. After a pause of
+ * more than a minute, the group counts as newly active, so `activeSinceMs` is reset. The exception is the first such
+ * pause of a group in a crash loop: `activeSinceMs` is kept, because the pause may be only a restart back-off or a jump
+ * of the test clock.
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {

@@ -106,8 +106,8 @@ export class Observer {
   }
 
   /**
-   * Describes the error of a response. Returns undefined if clients get this error code in normal operation, unless a
-   * test has injected it.
+   * Describes the error of a response. Returns undefined for an error code that clients get in normal operation. An
+   * error that a test may have injected is always described.
    */
   #failure(apiKey: number, request: unknown, response: unknown, code: number): Failure | undefined {
     const isInjected = this.#options.isInjected(code)
@@ -245,8 +245,8 @@ export class Observer {
     const { clock, timers } = this.#options
     const dueMs = clock.wallMs() + SAMPLE_MS
     this.#sampler = timers.after(SAMPLE_MS, () => {
-      // If a test has advanced the clock, the offsets are recorded with the time for which this sampling was scheduled.
-      // They cannot have changed during the skipped time.
+      // If a test has advanced the clock past `dueMs`, the sample is still recorded with the time `dueMs`. That is
+      // accurate, because the offsets cannot have changed during the skipped time.
       const atMs = Math.min(dueMs, clock.wallMs())
       const age = (timestampMs: number) => ageMs(clock, timestampMs)
       for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)

@@ -12,8 +12,8 @@ const MAX_CLIENTS = 8
 
 class PartitionHistory {
   /**
-   * The end offset that each client id was given when it queried this partition before any consumer had fetched from
-   * it.
+   * Maps a client id to the end offset that the broker has reported to that client. Offsets are recorded only until the
+   * first consumer fetches from this partition.
    */
   ends: Map<string, number> | undefined = undefined
   isFetched = false
@@ -152,8 +152,8 @@ const sizeBetween = ({ segments }: Log, from: number, to: number): number =>
 const dirtyBytes = (log: Log): number => sizeBetween(log, compactedTo(log), log.segments.at(-1)!.baseOffset)
 
 /**
- * Returns the offset up to which the topic's configuration demands compaction now, even if something prevents the
- * compaction.
+ * Returns the offset up to which the log is due for compaction according to the topic's configuration, or undefined if
+ * no compaction is due. Obstacles to the compaction, such as an open transaction, are ignored.
  */
 function dueEnd(log: Log, ageMs: (timestampMs: number) => number): number | undefined {
   const { segments, config } = log

@@ -46,8 +46,8 @@ function led({ broker }: Exchange, topic: string | undefined, index: number): Pa
 function sentTo(addresses: readonly HostPort[], { histories, broker, connection, nowMs }: Exchange): void {
   if (histories.client.hasArrived || addresses.length === 0) return
   const isHere = ({ host, port }: HostPort) => isLoopback(host) && broker.isListeningOn(port)
-  // A local client can always reach a local address. So if such a client looks up a leader or coordinator repeatedly,
-  // the reason is not a failure to connect.
+  // Repeated lookups of a leader or coordinator can mean that the client cannot connect to the address that it was
+  // given. A local client can always reach a local address, so such a lookup is not recorded.
   if (isLoopback(connection.remote.host) && addresses.some(isHere)) return
   const texts = addresses.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
   histories.client.searched(texts.slice(0, MAX_ADDRESSES), nowMs)
@@ -116,8 +116,8 @@ export const READERS = new Map<number, (request: never, response: never, exchang
     for (const { errorCode, name } of topics)
       if (errorCode === UNKNOWN_TOPIC_OR_PARTITION && name)
         exchange.histories.client.askedForUnknown(name, exchange.nowMs)
-    // Admin clients do not allow automatic topic creation. They are ignored here, because they may request metadata
-    // repeatedly without needing a leader.
+    // Requests of admin clients are ignored here, because these clients may request metadata repeatedly without needing
+    // a leader. An admin client is recognized by not allowing automatic topic creation.
     if (request.allowAutoTopicCreation && exchange.error === NONE) sentTo(brokers, exchange)
   }),
 

@@ -4,8 +4,8 @@ import type { Failure } from './failure.ts'
 
 const MAX_REFUSALS = 20
 /**
- * Matches the names of the fencing errors. A successful request does not reset the count of these errors, because it
- * may come from the competing producer, which may use the same client id.
+ * Matches the names of the fencing errors. A successful request does not reset the count of these errors. Two producers
+ * that fence each other may use the same client id, so the successful request may come from the other producer.
  */
 const FENCING = /FENCED$|^INVALID_PRODUCER_EPOCH$/
 

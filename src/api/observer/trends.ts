@@ -18,7 +18,10 @@ export interface TrendOptions {
   readonly time: { readonly clock: Clock; readonly timers: Timers }
   /** Returns the high watermarks of the broker's replicas, and the committed offsets of the groups that it coordinates. */
   offsets(): Iterable<CurrentOffset>
-  /** Returns false while the broker starts or is fenced, when its offsets are incomplete or outdated. */
+  /**
+   * Returns false while the broker is starting or is fenced. In these states, the broker's offsets are incomplete or
+   * outdated.
+   */
   isServing(): boolean
 }
 
@@ -82,8 +85,8 @@ export class OffsetTrends {
   }
 
   /**
-   * Records the offsets that have changed since the previous sample, and drops the changes that were superseded by the
-   * time of the oldest retained sample (`first`).
+   * Records the offsets that have changed since the previous sample. `first` is the number of the oldest retained
+   * sample. Of an offset's changes up to that sample, only the newest is kept.
    */
   #note(offsets: ReadonlyMap<string, number>, { first, last }: { first: number; last: number }): void {
     for (const [key, { changes }] of this.#trends) {

@@ -11,7 +11,7 @@ export class Truncations {
 
   /**
    * Records that a follower is about to truncate its log to `offset`. `acks` tracks the writes that were acknowledged
-   * with acks=1, and `remembersRestarts` says whether it also covers writes from before this broker started.
+   * with acks=1. `remembersRestarts` is true if `acks` also knows the writes from before this broker started.
    */
   add(follower: Partition, offset: number, acks: EarlyAcks, remembersRestarts: boolean, atMs: number): void {
     const { topic, index: partition, highWatermark, loadedEnd, log } = follower

@@ -49,8 +49,9 @@ interface Client {
   /** Time of the last request that was not throttled. */
   acceptedMs: number
   /**
-   * The request that the client is expected to send next: `get` for GetTelemetrySubscriptions, or `push` for
-   * PushTelemetry. The expected request is not throttled, even if the push interval has not passed.
+   * The kind of request that the client is expected to send next: `get` for GetTelemetrySubscriptions, or `push` for
+   * PushTelemetry. A request of this kind is accepted at any time. Any other request is throttled if it arrives before
+   * the push interval has passed.
    */
   expected: 'get' | 'push' | undefined
   isTerminating: boolean

@@ -2,8 +2,8 @@ import type { DataPoint } from '../../../protocol/otlp-metrics.ts'
 import type { Metric, Sample } from '../../base/metrics.ts'
 
 /**
- * A metric may have at most this many different labels, counted over all clients. The limit bounds the time that it
- * takes to format the metric for Prometheus.
+ * The maximum number of different label names of one metric, counted over all clients. The limit bounds the time that
+ * it takes to format the metric for Prometheus.
  */
 const MAX_LABELS = 32
 /** The estimated memory use of one Prometheus time series in bytes, not counting its strings. */

@@ -1,8 +1,8 @@
 import { type Json, type JsonNumber, objectOf, SpelledNumber } from './value.ts'
 
 /**
- * A JSON number may have at most this many characters, and its exponent may be at most this large. The time for exact
- * arithmetic grows quadratically with the length and with the exponent.
+ * The limit both for the length of a JSON number in characters and for the absolute value of its exponent. The limit is
+ * needed because the time for exact arithmetic grows quadratically with the length and with the exponent.
  */
 const MAX_NUMBER_SIZE = 1000
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
@@ -15,7 +15,10 @@ const LINE_COMMENT = /\/\/[^\r\n]*/y
 const WORDS = [true, false, null]
 
 export interface JsonOptions {
-  /** Creates the error to throw. `problem` is a sentence without its subject, such as "is not JSON: ...". */
+  /**
+   * Creates the error that the parser throws. `problem` is a sentence without a subject, such as "is not JSON: ...", so
+   * this function should put a name for the input in front of it.
+   */
   fail(problem: string): Error
   /** The maximum nesting depth of arrays and objects. */
   readonly maxDepth: number

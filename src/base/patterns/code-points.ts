@@ -60,8 +60,8 @@ function allCharacters(): string {
 }
 
 /**
- * Returns `set` plus the upper-case and lower-case forms of its characters. Only the characters that are also in
- * `letters` are expanded in this way.
+ * Returns a copy of `set` with more characters added: the upper-case and lower-case forms of each character that is in
+ * both `set` and `letters`.
  */
 export function withBothCases(set: CodePoints, letters: CodePoints): CodePoints {
   const added: [number, number][] = []

@@ -33,7 +33,10 @@ const TOKEN_IN_CLASS = new RegExp(String.raw`\[:\^?[a-z]+:\]|\[(?=:)|${ESCAPE}|.
  */
 interface OpenGroup {
   cost: number
-  /** The cost of the most recently read element of the pattern. If a quantifier follows, it repeats this element. */
+  /**
+   * The cost of the most recently read element of the pattern. This cost is kept because a quantifier such as `{3}` may
+   * follow and repeat the element.
+   */
   last: number
   /** True as long as no element of the current alternative consumes a character. Anchors, for example, consume none. */
   isEmpty: boolean
@@ -117,8 +120,8 @@ class CostScanner {
   }
 
   /**
-   * Reads a character class up to its closing bracket. Returns the cost of its compiled form, which is incurred again
-   * for each repetition.
+   * Reads a character class up to its closing bracket. Returns the cost of one compiled copy of the class. A repetition
+   * such as `{3}` creates several copies.
    */
   #classCost(): number {
     let cost = 1
@@ -137,8 +140,9 @@ class CostScanner {
   }
 
   /**
-   * Adds the one-time cost of parsing a character or a named class such as `\W` to the total. Returns the cost of its
-   * compiled form, which is incurred again for each repetition.
+   * Returns the cost of one compiled copy of `token`, which is a character or a named class such as `\W`. A repetition
+   * such as `{3}` creates several copies. The token is parsed only once, so the cost of parsing it is added to
+   * `#parseCost` instead.
    */
   #copyCost(token: string): number {
     if (/^(?:\\[DSW]|\[)/.test(token)) this.#parseCost += NAMED_CLASS

@@ -145,8 +145,9 @@ class Translator {
   }
 
   /**
-   * Translates an anchor or `\R`. Unlike in Java, `$` and `\Z` do not match before a line end that is the last
-   * character of the text.
+   * Translates an anchor or `\R`. There is one difference from Java: if the text ends with a line break, Java's `$` and
+   * `\Z` also match just before that line break. The translated `\Z` does not match there, and the translated `$` does
+   * so only with the flag `m`.
    */
   #anchor(token: string): string {
     if (token === '\\R') return `(?:\\r\\n|${classOf(escapedClass('v')!)})`
@@ -180,7 +181,8 @@ class Translator {
     if (all === undefined) return undefined
     let number = digit === undefined ? this.#groupNumbers.get(name) : Number(digit)
     if (number === undefined) throw new SyntaxError(`no group has the name ${name}`)
-    // As in Java, the next digit is part of the back reference's number only if a group with that number exists.
+    // As in Java, a further digit is appended to the back reference's number only if a group with the resulting number
+    // exists. For example, `\12` means group 1 followed by "2" if there is no group 12 so far.
     while (digit !== undefined && 10 * number + Number.parseInt(this.#pattern[this.#at]!, 10) <= this.#groupCount) {
       number = 10 * number + Number(this.#pattern[this.#at++])
     }

@@ -25,9 +25,9 @@ export function re2(): typeof Re2 {
 }
 
 /**
- * A cache of compiled regular expressions with a memory limit. Callers keep only the text of a pattern, so the limit
- * covers all compiled patterns. The least recently used pattern is dropped first, and is compiled again when it is
- * needed.
+ * A cache of compiled regular expressions with a memory limit. Callers keep only the text of a pattern, so no compiled
+ * pattern uses memory outside this cache. When the cache is full, the least recently used pattern is dropped. A dropped
+ * pattern is compiled again when it is needed.
  */
 export class Programs {
   /** The compiled programs, with the least recently used first. */

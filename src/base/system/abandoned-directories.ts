@@ -6,8 +6,8 @@ import { type Lock, takeLock } from './lock.ts'
 
 export const TEMPORARY_PREFIX = 'odradek-'
 /**
- * The name of the file with which Odradek 0.2.0 marks a directory as temporary. That release deletes any temporary
- * directory in which it finds this file.
+ * The name of the file with which Odradek 0.2.0 marks a directory as temporary. `keepDirectory` removes this file too,
+ * because Odradek 0.2.0 deletes any temporary directory in which it finds the file.
  */
 const OLD_MARKER = '.odradek-temporary'
 const WRITABLE_BY_OTHERS = 0o022
@@ -47,8 +47,8 @@ async function removeIfAbandoned(dir: string): Promise<void> {
 
 /**
  * Protects a user's data directory from automatic removal. The data directory may be, or lie inside, a temporary
- * directory that a killed process has left behind. In that case, this function deletes the file that marks that
- * directory as temporary.
+ * directory that a killed process has left behind. In that case, this function deletes the temporary directory's marker
+ * file (see `markerOf`), so that the directory no longer counts as temporary.
  */
 export function keepDirectory(dataDir: string): void {
   for (let dir = fs.realpathSync(dataDir); dir !== dirname(dir); dir = dirname(dir)) {
@@ -73,8 +73,8 @@ function isPrivate(dir: string): boolean {
 }
 
 /**
- * Locks the marker file of a temporary directory, unless a running process holds the lock. Symbolic and hard links are
- * skipped, since locking writes to the file.
+ * Locks the marker file of a temporary directory. Returns undefined if a running process holds the lock. Also returns
+ * undefined if the marker is a symbolic or hard link, because locking would overwrite the linked file.
  */
 function lockIfAbandoned(marker: string): Lock | undefined {
   try {

@@ -7,8 +7,8 @@ const MUNMAP: Signature = ['munmap', 'int', 'long', 'long']
 const [PROT_READ, MAP_SHARED] = [1, 1]
 
 /**
- * The number of bytes for which one call of mincore(2) checks whether they are in the page cache. The size is enough
- * for four Fetch responses of 1 MiB and their batch headers.
+ * The size of the file range that one call of mincore(2) looks up in the page cache. The size is enough for four Fetch
+ * responses of 1 MiB and their batch headers.
  */
 const CHECKED_BYTES = 4352 * 1024
 /**
@@ -17,8 +17,9 @@ const CHECKED_BYTES = 4352 * 1024
  */
 const VALID_MS = 50
 /**
- * Once a page was found missing from the page cache, the whole file is treated as uncached for this long. Even pages
- * that the kernel has just read ahead are unsafe: reading them starts the next read-ahead, which can block.
+ * After a page was found missing from the page cache, the whole file is treated as uncached for this long. Even a read
+ * of cached pages can block in that situation: if the kernel has just read those pages ahead, reading them starts the
+ * next read-ahead.
  */
 const COLD_MS = 1000
 
@@ -34,8 +35,8 @@ export class CachedPages {
   #missedMs = Number.NEGATIVE_INFINITY
 
   /**
-   * `fd` must be open for writing. If a process neither owns a file nor may write to it, Linux reports all pages of the
-   * file as cached.
+   * `fd` must be open for writing, which shows that this process may write to the file. That permission matters because
+   * mincore(2) reports all pages as cached to a process that neither owns the file nor may write to it.
    */
   constructor(fd: number) {
     this.#fd = fd

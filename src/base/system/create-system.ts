@@ -17,8 +17,9 @@ const COORDINATOR_PARTITION = /^__(consumer_offsets|transaction_state|share_grou
 const mayDefer = (dir: string): boolean => isTemporary(dir) && COORDINATOR_PARTITION.test(basename(dir))
 
 /**
- * Returns the disk of this machine. Inside a temporary directory, this disk delays creating the directory of a
- * partition if the partition is empty and belongs to a coordinator's internal topic (ADR 20).
+ * Returns the disk of this machine, with one optimization for temporary directories (ADR 20). There, the directory of a
+ * new partition of a coordinator's internal topic is at first kept only in memory. The directory is created on disk
+ * when the partition gets records, or after `DEFER_MS` at the latest.
  */
 const deferringDisk = (): Disk =>
   new DeferringDisk(createSystemDisk(), { clock: systemClock, timers: systemTimers, mayDefer })

@@ -8,8 +8,8 @@ import fs from 'node:fs'
 const SHARES = { connections: 5 / 8, segmentFiles: 1 / 8 }
 
 /**
- * The limit of open files that is assumed if the real limit is unknown. The value is the limit of the C runtime on
- * Windows, which does not count sockets.
+ * The limit of open files that is assumed if the real limit is unknown. The C runtime on Windows allows this many open
+ * files. Sockets do not count towards that Windows limit.
  */
 const ASSUMED_FILES = 8192
 

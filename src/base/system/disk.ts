@@ -59,8 +59,9 @@ class SystemDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    // A failed rename of a directory is not retried. The cause may be this process's own pending reads of files in the
-    // directory, and those cannot finish while a synchronous retry blocks the event loop.
+    // On Windows a failed rename is retried for a file, but not for a directory. Renaming a directory may fail because
+    // this process is still reading files in it. Those reads cannot finish while a synchronous retry blocks the event
+    // loop.
     attempt('rename', from, () =>
       retryWhileShared(
         () => fs.renameSync(from, to),

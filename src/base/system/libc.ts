@@ -65,11 +65,12 @@ export const usesMusl = (): boolean =>
 
 /**
  * Loads the native addon of ffi-rs directly, bypassing the package's loader. That loader calls `process.report`, which
- * blocks while it looks up the host name of each socket's peer. Loading it directly relies on the package's internals,
+ * blocks while it looks up the host name of each socket's peer. Bypassing the loader relies on the package's internals,
  * so package.json pins exact versions.
  */
 function loadBinding(): Binding | null {
-  // Worker threads must not load ffi-rs, because all threads would share its table of libraries without a lock.
+  // Worker threads must not load ffi-rs. The addon has one table of opened libraries for the whole process, and that
+  // table is not thread-safe.
   if (process.platform !== 'linux' || !isMainThread) return null
   if ('deno' in process.versions || 'bun' in process.versions) return null
   try {

@@ -38,8 +38,8 @@ export function thisProcess(): Holder {
 }
 
 /**
- * Parses a lock file. Returns undefined if the content is invalid or empty. Apache Kafka and a clean shutdown both
- * leave an empty file.
+ * Parses a lock file. Returns undefined if the content is invalid or empty. An empty file is normal: Apache Kafka
+ * writes nothing into its lock file, and Odradek empties the file at a clean shutdown.
  */
 export function parseHolder(content: string): Holder | undefined {
   try {
@@ -64,9 +64,9 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   if (isHere && lockIsFree && holder.kernel) return 'gone'
   if (isHere && (holder.pids ?? self.pids) === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
-    // A live pid proves that the lock's holder is running only if the holder's start time is known too, because another
-    // program may have reused the pid. If the lock file has no `id` field, no other check is possible, so the pid alone
-    // is trusted.
+    // A process with the holder's pid is alive, but it may be another program that has reused the pid. If the holder's
+    // start time is known, the comparison above has ruled that out. If the lock file has no `id` field, no other check
+    // is possible, so the pid alone is trusted.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
   // A lock file without an id was written by Odradek 0.1.0, which never updates the file's modification time. Waiting

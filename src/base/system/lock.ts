@@ -7,10 +7,10 @@ import { describeHolder, fcntlHolder, parseHolder, stateOf, thisProcess } from '
 /**
  * An exclusive lock on a data directory, taken on the same file that Apache Kafka locks. It uses two mechanisms. The
  * first is a kernel lock, which excludes other processes, containers and Apache Kafka on the same machine, and also
- * other machines if the file system shares locks. The second is a fallback for volumes and platforms without such
+ * other machines if the file system shares locks. The second is a fallback for volumes and platforms without kernel
  * locks: the owning process writes its identity into the file, and keeps refreshing the file's modification time.
- * Releasing the lock empties the file but does not remove it, because a process that had already opened a removed file
- * could lock it too.
+ * Releasing the lock empties the file but does not remove it. If the file were removed, a process that had already
+ * opened it could lock the removed file while another process locks a new file of the same name.
  */
 export interface Lock {
   release(): void
@@ -25,8 +25,9 @@ const REFRESH_MS = 2000
 export const HOLDER_GONE_AFTER_MS = 10_000
 
 /**
- * The largest assumed difference between the clocks of machines that share a volume. If a lock file was last modified
- * longer ago than this, the process that held the lock has ended.
+ * The clocks of machines that share a volume are assumed to differ by at most this much. If a lock file's modification
+ * time is further in the past, a clock difference cannot explain its age, so the lock's holder is assumed to have
+ * ended.
  */
 const MAX_CLOCK_DIFFERENCE_MS = 5 * 60_000
 
@@ -49,9 +50,9 @@ export function takeLock(file: string, kernelLock = tryKernelLock): Lock {
 }
 
 /**
- * Waits until `takeLock` can tell whether the process named in the lock file is alive, which takes up to
- * HOLDER_GONE_AFTER_MS. The file still names a dead process after a crash on another machine, or after a reboot of this
- * machine. Calls `onWait` once if it has to wait.
+ * Waits until `takeLock` can tell whether the process named in the lock file is alive. A wait is needed if that process
+ * cannot be checked directly, as after a crash on another machine or a reboot of this machine. The wait takes up to
+ * HOLDER_GONE_AFTER_MS. `onWait` is called once if a wait is needed.
  */
 export async function awaitLockState(
   file: string,
@@ -194,7 +195,8 @@ function link(from: string, to: string): boolean {
 }
 
 /**
- * Refreshes the modification time of the lock file until the lock is released.
+ * Returns the `Lock` for a lock file that this process has just taken. Until the lock is released, a timer keeps
+ * refreshing the file's modification time, which shows other processes that this process is alive.
  *
  * @param fd the open file with the kernel lock
  */

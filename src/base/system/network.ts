@@ -19,8 +19,8 @@ let connections = 0
 /** The last time at which a connection was refused because file descriptors were running out. */
 let refusedMs = Number.NEGATIVE_INFINITY
 /**
- * A connection that is refused for lack of file descriptors is reported only if the previous refusal is at least this
- * long ago. This limits the error reports during a shortage.
+ * When connections are refused for lack of file descriptors, only the first refusal of each shortage is reported as an
+ * error. A refusal belongs to the same shortage if it follows the previous refusal within this time.
  */
 const SAME_SHORTAGE_MS = 60_000
 

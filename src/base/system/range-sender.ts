@@ -34,8 +34,8 @@ export async function sendRange(
     position += bytes
     onSent(bytes)
   }
-  // `hasMore` must be checked before each use of the socket's or the file's descriptor, because closing the socket also
-  // releases the file.
+  // `hasMore` must be checked before each use of the socket's or the file's descriptor. Once the socket is closed, the
+  // file is no longer kept open for this response, so both descriptors may be invalid.
   const hasMore = () => position < end && !socket.destroyed
   if (socket.writableLength > 0) await write(socket, NOTHING)
   try {
@@ -44,9 +44,9 @@ export async function sendRange(
       const sent = await sendDirectly(fd, range, position, length)
       advance(sent)
       if (sent === length || !hasMore()) continue
-      // sendfile has stopped early, because the socket is full or because of an error. So a small part is copied the
-      // ordinary way. The read throws if the file has failed. The write reports a socket error, or waits until the
-      // socket has room.
+      // sendfile has sent fewer bytes than requested, because the socket's send buffer is full or because of an error.
+      // Copying a small part through memory handles both cases. `read` throws if the file cannot be read. `write`
+      // reports a socket error, or waits until the send buffer has room.
       const piece = await read(range, position, Math.min(COPIED_BYTES, end - position))
       advance(piece.length)
       await write(socket, piece)
@@ -59,9 +59,9 @@ export async function sendRange(
 }
 
 /**
- * Sends a part of a file with sendfile(2), and returns the number of bytes sent. Bytes in the page cache are sent
- * synchronously, because using the thread pool costs extra CPU time. While other clients are active, the synchronous
- * call is used only if the range has `isUrgent` set.
+ * Sends a part of a file with sendfile(2), and returns the number of bytes sent. The thread pool costs extra CPU time,
+ * so the call is synchronous if two conditions hold. First, the bytes must be in the page cache. Second, either no
+ * other client is active or the range has `isUrgent` set.
  */
 async function sendDirectly(fd: number | undefined, { file, isUrgent }: FileRange, position: number, length: number) {
   const { underlying } = file

@@ -51,8 +51,8 @@ async function withinTime<T>(timeoutMs: number, read: (signal: AbortSignal) => P
     return await read(aborting.signal)
   } catch (cause) {
     if (aborting.signal.aborted) throw new Error(`no complete answer within ${timeoutMs} ms`, { cause })
-    // If the error has no message, its code is used as the message. Connecting to a host with several addresses fails
-    // with an AggregateError, which has a code but no message.
+    // If the error has no message, its code is used as the message. For example, a failure to connect to a host with
+    // several addresses gives an AggregateError, which has a code but no message.
     throw new Error((cause as Error).message || (cause as NodeJS.ErrnoException).code, { cause })
   } finally {
     timer.cancel()

@@ -1,7 +1,7 @@
 /**
  * This file exports the real timers and clocks, even if a test runner installs fake timers before or after this package
- * is imported. When the library is bundled, these exports replace the globals of the same names, in its dependencies
- * too (see `inject` in scripts/bundle.js).
+ * is imported. In the bundled library, these exports replace the globals of the same names, both in Odradek's code and
+ * in the bundled dependencies (see `inject` in scripts/bundle.js).
  */
 import { Socket } from 'node:net'
 import { performance as realPerformance } from 'node:perf_hooks'
@@ -107,7 +107,10 @@ const monotonicMs: () => number = (Object.getPrototypeOf(realPerformance).now ??
   realPerformance,
 )
 
-/** The real `process.nextTick`. Jest runs a test in a context with a copy of `process`, and fakes only the copy. */
+/**
+ * The real `process.nextTick`, taken from the `process` object of Node's main context. Jest runs each test in a
+ * separate context with a copy of `process`, and fakes only the copy.
+ */
 const { nextTick } = (runInThisContext('globalThis.process') ?? process) as NodeJS.Process
 
 export const queueMicrotask = (task: () => void): void => void Promise.resolve().then(task)

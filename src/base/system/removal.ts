@@ -9,8 +9,8 @@ import { retryWhileShared } from './sharing.ts'
  */
 const LARGE_BYTES = 16 * 1024 * 1024
 /**
- * The maximum number of removed files that may wait to be closed in the background. Beyond that number, a file's space
- * is freed synchronously when the file is removed.
+ * `removeFile` keeps a large file open while removing it, and closes it later in the background. This is the maximum
+ * number of files that may wait for that close. Beyond that number, a file's space is freed synchronously.
  */
 const maxWaiting = (): number => Math.min(1000, maxSegmentFiles() / 2)
 
@@ -49,8 +49,8 @@ export function removeDirectory(dir: string): void {
 let movedAside = 0
 
 /**
- * Renames a file before its removal, and returns the new name. On Windows the name of a removed file stays taken until
- * the file is closed.
+ * Renames a file before its removal, so that the old name can be reused at once. Without the rename, Windows would keep
+ * the old name taken until the removed file is closed. Returns the new name.
  */
 function moveAside(file: string): string {
   const aside = path.join(path.dirname(file), `${process.pid}-${movedAside++}.deleted`)

@@ -6,10 +6,10 @@ const PAUSES_MS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512]
 const SHARING_CODES = new Set(['EPERM', 'EBUSY', 'EACCES'])
 
 /**
- * Runs a rename or a removal. On Windows such an operation fails while another program has the file open, so it is
- * retried there.
+ * Runs a rename or a removal, and retries it on Windows, where it fails while another program has the file open. The
+ * pause before each retry blocks the event loop.
  *
- * @param mayWait is called after a failure, and returns whether to retry. The wait blocks the event loop.
+ * @param mayWait is called after a failure, and returns whether to pause and retry
  */
 export function retryWhileShared(action: () => void, mayWait = () => true, platform = process.platform): void {
   for (const pauseMs of platform === 'win32' ? PAUSES_MS : []) {

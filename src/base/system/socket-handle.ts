@@ -9,9 +9,9 @@ interface HandleHolder {
 }
 
 /**
- * The self-test `provesHandleAccess` gives up after this many timer ticks. It counts ticks because a single timeout
- * would also expire while the event loop is blocked, for example by a test runner that loads files. The self-test would
- * then fail wrongly, and the process would never use sendfile.
+ * The self-test `provesHandleAccess` gives up after an interval timer has fired this many times. A single timeout would
+ * also count the time in which the event loop is blocked, for example by a test runner that loads files. The self-test
+ * could then fail wrongly, and the process would never use sendfile.
  */
 const PROOF_TICKS = 20
 const TICK_MS = 50
@@ -25,8 +25,8 @@ export function withOnread(accepted: net.Socket, onread: net.OnReadOpts): net.So
   const options = { handle: holder._handle, pauseOnCreate: true, readable: true, writable: true, onread }
   const socket = new net.Socket(options as unknown as net.SocketConstructorOpts)
   if ((socket as HandleHolder)._handle !== holder._handle) throw new Error('net.Socket ignores the option handle')
-  // The handle is detached from the old socket first. Destroying that socket then updates the server's connection count
-  // without closing the connection.
+  // Detach the handle from `accepted`, so that destroying `accepted` does not close the connection. Destroying
+  // `accepted` is still needed to update the server's connection count.
   holder._handle = null
   accepted.destroy()
   return socket

@@ -6,8 +6,8 @@ import { hasSendfile } from './sendfile.ts'
 import { MIN_STEP_BYTES } from './steps.ts'
 
 /**
- * Data up to this size is sent in a single write. Splitting it into two writes would not shorten the wait of other
- * connections.
+ * Data up to this size is sent in a single write. Larger data may be split so that other connections wait less for the
+ * event loop, but splitting into only two writes would not shorten their wait.
  */
 const WHOLE_BYTES = 2 * MIN_STEP_BYTES
 
@@ -35,7 +35,10 @@ export class SocketWriter {
    */
   readonly #backlog: Part[] = []
   #backlogBytes = 0
-  /** True if `end` was called while a file range was queued. The socket is closed when the backlog is empty. */
+  /**
+   * True if `end` was called while `#backlog` held a range of a file to send. The socket is then closed as soon as
+   * `#backlog` is empty.
+   */
   #isEnding = false
   /** True if the most recent write was large, which means that it had more than WHOLE_BYTES bytes. */
   isBulk = false
@@ -125,13 +128,16 @@ export class SocketWriter {
     )
   }
 
-  /** Sends the first item of the backlog, a file range. The range stays queued meanwhile, so later writes wait for it. */
+  /**
+   * Sends the file range that is at the front of `#backlog`. The range stays in `#backlog` until it has been sent
+   * completely, so that later writes are queued behind the range.
+   */
   async #sendRange(range: FileRange): Promise<void> {
     await sendRange(this.#socket, this.#fd, range, (bytes) => {
       this.#backlogBytes -= bytes
     })
-    // Replace the file range in the queue by an empty callback, so that the queue is processed once more even if it
-    // holds nothing else.
+    // Replace the sent range by an empty callback instead of removing the range. `#step` does nothing if the queue is
+    // empty, but `#step` must run once more to call `onDrain` or to close the socket.
     this.#backlog[0] = () => {}
     this.#step(MIN_STEP_BYTES)
   }

@@ -26,8 +26,8 @@ export class ReadTarget {
 
   readonly callback = (bytes: number, into: Uint8Array): boolean => {
     this.handlers!.onData((into as Buffer).subarray(0, bytes))
-    // Returning false tells Node to stop reading. Pausing the socket is not always enough: if an earlier `resume` was
-    // still pending at the time of the pause, it makes Node start reading again.
+    // Returning false tells Node to stop reading. Pausing the socket is not always enough: a `resume` call that was
+    // still pending at the time of the pause makes Node start reading again.
     return !this.paused
   }
 }
@@ -49,8 +49,8 @@ export class SystemSocket implements Socket {
    */
   constructor(socket: net.Socket, readTarget?: ReadTarget, fd?: number) {
     this.#socket = socket
-    // Node encrypts a whole write before it sends any of it. Smaller writes let the peer decrypt while this side
-    // encrypts.
+    // On a TLS socket, large writes are always split, because Node encrypts a whole write before it sends the first
+    // byte. With smaller writes, the peer can decrypt one part while this side encrypts the next part.
     this.#writer = new SocketWriter(socket, 'encrypted' in socket ? stepBytesAlways : stepBytes, fd)
     this.#readTarget = readTarget
     const { remote, local } = addressesOf(socket)

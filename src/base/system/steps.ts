@@ -6,8 +6,9 @@
 
 export const MIN_STEP_BYTES = 64 * 1024
 /**
- * A large read or write is split into steps, and each step may copy this many bytes for each millisecond since the
- * previous step. The rate is below the speed of a memory copy, so a step takes less time than the wait before it.
+ * A large read or write is split into steps. A step may copy this many bytes for each millisecond that has passed since
+ * the previous step. Memory is copied faster than this rate, so a step takes less time than has passed since the
+ * previous step.
  */
 const BYTES_PER_MS = 512 * 1024
 /**
@@ -32,8 +33,8 @@ export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
 /**
  * Notes that a connection has received data. `connection` is a number that identifies it.
  *
- * @param isBulk true if the last write to this connection was large. Such a client waits for large copies anyway, so
- *   copies are not split for its sake.
+ * @param isBulk true if the last write to this connection was large. A client that receives large responses has to
+ *   wait for its own large copies anyway, so the copies for other clients are not split for its sake.
  */
 export function noteReceived(connection: number, isBulk: boolean): void {
   if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
@@ -58,8 +59,8 @@ export const stepBytes = (waitedMs: number): number =>
 
 /**
  * Calls `next` after a read from a file, with a short pause first if the read was large and other clients are active.
- * Without the pause, one consumer would keep the event loop, a thread and the disk driver busy. That can exhaust the
- * CPU quota of a container or virtual machine, which suspends the whole process until the next quota period.
+ * Without the pause, one consumer would keep the event loop, a thread and the disk driver busy. This load can exhaust
+ * the CPU quota of a container or virtual machine. The whole process is then suspended until the next quota period.
  */
 export function afterRead(bytes: number, next: () => void): void {
   if (bytes >= LONG_READ_BYTES && isShared()) setTimeout(next, REST_MS)

@@ -11,8 +11,8 @@ import { type Lock, takeLock } from './lock.ts'
  */
 const REMOVAL_DELAY_MS = 1000
 /**
- * The removal of a directory is retried. Once the lock on the file that marks the directory as temporary is released,
- * another process may create that file again.
+ * The options for removing a temporary directory. Retries are needed because a file can appear during the removal: the
+ * lock on the directory's marker file is released first, and another process may then create the marker file again.
  */
 const REMOVAL = { recursive: true, force: true, maxRetries: 5 }
 
@@ -32,8 +32,8 @@ export function makeTemporaryDirectory(): string {
 }
 
 /**
- * Returns whether a path is in a temporary directory of this process. Files in such a directory are never read after a
- * crash.
+ * Returns whether a path is in a temporary directory of this process. Files in such a directory need not survive a
+ * crash, because they are never read after one.
  */
 export function isTemporary(path: string): boolean {
   for (const dir of locks.keys()) if (path === dir || path.startsWith(dir + sep)) return true

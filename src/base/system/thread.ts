@@ -66,7 +66,7 @@ export class Thread<Request, Response> {
     })
   }
 
-  /** Ends the thread, which closes its sockets. Unanswered calls reject with `reason`. */
+  /** Ends the thread. Any sockets that the thread has opened are closed, and unanswered calls reject with `reason`. */
   async end(reason = new Error(`the ${this.#options.name} thread has ended`)): Promise<void> {
     const worker = this.#worker
     this.#worker = undefined
@@ -77,8 +77,8 @@ export class Thread<Request, Response> {
 
   #spawn(): Worker {
     const program = findProgram(this.#options)
-    // The worker gets neither this process's Node flags nor NODE_OPTIONS, because a test runner could use them to load
-    // its hooks into the worker.
+    // The worker inherits neither this process's Node flags nor NODE_OPTIONS. Otherwise the hooks that a test runner
+    // loads through these settings would also be loaded into the worker.
     const worker = new Worker(program, { workerData: this.#options.data, execArgv: yarnLoaderFlags(program), env: {} })
     const isCurrent = () => this.#worker === worker
     worker.on('message', (message: Numbered<Response> | Question | 'idle') => {

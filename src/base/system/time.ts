@@ -35,8 +35,9 @@ class SystemTimer implements Timer {
 }
 
 /**
- * The real timers. All tasks that are passed to `soon` in one iteration of the event loop share one setImmediate. Tasks
- * that they schedule run in the next iteration, after new input has been read.
+ * Implements `Timers` with Node's timers. All tasks that are passed to `soon` in one iteration of the event loop share
+ * one setImmediate. If one of these tasks calls `soon`, the new task runs in the next iteration, after new input has
+ * been read.
  */
 class SystemTimers implements Timers {
   #soon: (() => void)[] = []

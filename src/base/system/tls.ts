@@ -29,8 +29,9 @@ const ALERT = { certificateUnknown: 46, internalError: 80 } as const
 const HANDSHAKES_A_TURN = 2
 
 /**
- * The signature algorithms to configure when the key is an Ed448 key. Some builds of OpenSSL use such a key only if
- * `sigalgs` lists Ed448. The list replaces the defaults, so it also has the algorithms with which peers sign.
+ * The value of the `sigalgs` option when this side's private key is an Ed448 key. Some builds of OpenSSL use an Ed448
+ * key only if `sigalgs` lists Ed448. Setting `sigalgs` replaces OpenSSL's defaults, so the value must also list the
+ * algorithms with which peers sign.
  */
 const SIGNATURES_WITH_ED448 = ['ed448', 'ed25519'].concat(
   [256, 384, 512].flatMap((bits) =>
@@ -113,8 +114,8 @@ export function connectTls({ host, port }: HostPort, timeoutMs: number, client: 
       isConnected = true
     })
     socket.on('error', failed)
-    // This listener checks the peer before Node's own listener runs. Node's listener closes the connection if it
-    // refuses the certificate, and the peer's certificates can then no longer be read.
+    // Check the peer's certificate before Node's own handler of the 'secure' event runs. If Node's handler refuses the
+    // certificate, it closes the connection, and the peer's certificates can then no longer be read.
     socket.prependOnceListener('secure', () => {
       const problem = client.checkPeer?.(() => peerChain(socket), verificationProblem(socket))
       if (problem !== undefined) refusal = new NetworkError('ETLS', `its certificate is refused: ${problem}`)
@@ -218,8 +219,8 @@ class ServerHandshake {
   #verify(socket: tls.TLSSocket): void {
     const { clientAuth, checkPeer } = this.#server
     const reason = verificationProblem(socket)
-    // `peerChain` is called first. In some versions of Node, getPeerX509Certificate, which `sentByClient` calls,
-    // removes issuers from the peer's certificate chain.
+    // `peerChain` must be called before `sentByClient`. `sentByClient` calls getPeerX509Certificate, and in some
+    // versions of Node that method removes issuers from the chain that `peerChain` reads.
     const readChain = () => [...peerChain(socket), ...(reason === undefined ? sentByClient(socket) : [])]
     const problem = clientAuth === 'none' ? reason : (checkPeer?.(readChain, reason) ?? reason)
     const certificate = socket.getPeerX509Certificate()
@@ -255,9 +256,10 @@ class ServerHandshake {
 }
 
 /**
- * Returns why OpenSSL refuses the peer's certificate, or undefined if it is valid. This calls Node's private
- * `ssl.verifyError`, because the public `authorized` flag is set only by tls.Server, which is not used here (ADR 15).
- * If the runtime lacks that method, every certificate is refused.
+ * Returns why OpenSSL refuses the peer's certificate, or undefined if the certificate is valid. This function calls
+ * Node's private `ssl.verifyError`. The public `authorized` flag is no alternative: only tls.Server sets the flag for a
+ * server's sockets, and the broker does not use tls.Server (ADR 15). If the runtime lacks `ssl.verifyError`, every
+ * certificate is refused.
  */
 function verificationProblem(socket: tls.TLSSocket): string | undefined {
   const { ssl } = socket as { ssl?: { verifyError?(): Error | null } }

@@ -127,9 +127,9 @@ export class ConsumeWitness {
   }
 
   /**
-   * Returns the recorded data of a consumer group, so that the caller can store the group's read position in
-   * `partition`. If the group has no position there yet, the new position is counted towards MAX_OBJECTS, which limits
-   * the memory of the recorded data.
+   * Returns the recorded data of a consumer group, in which the caller will store the group's read position for
+   * `partition`. If the group has no position for `partition` yet, this method counts one more object towards
+   * MAX_OBJECTS. That limit bounds the memory of the recorded data.
    */
   #groupIn(partition: PartitionHistory, groupId: string) {
     const group = this.#history.group(groupId)

@@ -4,8 +4,8 @@ import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
 /**
- * A chaos run tracks a limited number of records. Records that were written before it began to observe the clients may
- * use at most this fraction of that limit.
+ * A chaos run tracks a limited number of records. At most this fraction of that number may be records that were
+ * produced before the run began to observe the clients.
  */
 const MAX_SHARE = 0.5
 

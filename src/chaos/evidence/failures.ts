@@ -65,9 +65,10 @@ export class Failures {
   }
 
   /**
-   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. If no failure explains a
-   * problem at that time, returns the first failure that began within AFTERMATH_MS afterwards. On a slow machine, the
-   * batch may still have been unanswered or unreplicated when that failure began.
+   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. If `causeOf` finds no
+   * failure for `sentMs`, returns the first failure that began within AFTERMATH_MS after `sentMs`. Such a later failure
+   * can be the cause because, on a slow machine, the batch may still have been unanswered or unreplicated when the
+   * failure began.
    */
   causeOfSend(sentMs: number, partition: PartitionHistory): Failure | undefined {
     return (

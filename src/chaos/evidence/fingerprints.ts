@@ -35,8 +35,8 @@ export class Fingerprints {
   readonly #content = new Hasher()
   readonly #header = new Hasher()
   /**
-   * The number of bytes of the current record's value that have not arrived yet. The bytes after them are the record's
-   * headers.
+   * `#sink` receives a record's value and then the record's headers, as one stream of bytes. This field is the number
+   * of value bytes that `#sink` has yet to receive for the current record.
    */
   #valueBytesLeft = 0
 

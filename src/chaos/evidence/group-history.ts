@@ -66,9 +66,9 @@ export class GroupHistory {
   }
 
   /**
-   * Records that a member has left the group. Its commits for partitions that it has never fetched then count as an
-   * administrator's offset reset. The reason is that the admin client of kafkajs resets offsets by joining the group,
-   * committing, and leaving again.
+   * Notes that a member has left the group. If the member has committed offsets for a partition without fetching from
+   * it, those commits now count as an administrator's offset reset, and not as skipped records. This is because the
+   * admin client of kafkajs resets offsets by joining the group, committing, and leaving again.
    */
   left(memberId: string): void {
     const joinedMs = this.#joinedMs.get(memberId)
@@ -99,8 +99,8 @@ export class GroupHistory {
     const readers = partition.readersFor(this.groupId)
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
-      // If no known member of the group has fetched from the partition, the clients that did fetch may be unrelated to
-      // the group. The group is then assumed to start at the highest offset at which any of those clients began to
+      // If no known member of the group has fetched from the partition, `readers` may hold clients that are unrelated
+      // to the group. The group is then assumed to start at the highest offset at which any of the `readers` began to
       // read, so that no record is wrongly reported as skipped.
       if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
       return Math.max(...own.map(({ start }) => start))

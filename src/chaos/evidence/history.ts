@@ -10,9 +10,9 @@ import { PartitionHistory } from './partition-history.ts'
 import { Sends, type Source } from './sends.ts'
 
 /**
- * The maximum number of objects in the recorded data of a chaos run. Each of these counts as one object: a client, a
- * group, a client's reads of one partition, a group's position in one partition, and a combination of connection,
- * producer and partition.
+ * The maximum number of objects in the recorded data of a chaos run. A client, a group, a client's reads of one
+ * partition, and a group's position in one partition each count as one object. One more object is counted for each
+ * partition that a producer writes to over each connection.
  */
 export const MAX_OBJECTS = 100_000
 /**
@@ -154,8 +154,9 @@ export class History {
   }
 
   /**
-   * Returns the index of a source (the producer, partition and acks setting of a batch) in `sends.sources`, and adds
-   * the source if it is new. `known` caches these indexes for one connection.
+   * A `Source` describes where a produced batch came from: its connection, producer, partition and acks setting.
+   * Returns the index of `source` in the list `this.sends.sources`, and appends `source` to the list if it is new.
+   * `known` holds the indexes of the sources already seen on the same connection.
    */
   sourceIndex(source: Source, known: Map<string, number> = this.#brokerSources): number {
     const { partition, acks, producerId, isTransactional } = source

@@ -14,7 +14,10 @@ export interface Reader {
    */
   readonly delivered: Ranges
   readonly firstOffset: number
-  /** The first offset that the client was expected to read. The client is not blamed for skipping earlier records. */
+  /**
+   * The first offset that `client` was expected to read. The report does not blame `client` for skipping the records
+   * below this offset.
+   */
   readonly start: number
   lastFetchMs: number
   lastDeliveryMs: number
@@ -109,8 +112,9 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns whether the batch that was appended at an offset in a leader epoch has survived all changes of the leader.
-   * An offset and a leader epoch identify a batch (KIP-101), so the answer does not depend on compaction or retention.
+   * Returns whether a batch has escaped truncation in all leader changes. An offset and a leader epoch identify a batch
+   * (KIP-101), so this method looks only at the leader's list of epochs. Compaction and retention therefore do not
+   * affect the answer.
    */
   hasKept(offset: number, leaderEpoch: number): boolean {
     const inForce = this.#epochs.findLast(({ startOffset }) => startOffset <= offset)
@@ -124,16 +128,16 @@ export class PartitionHistory {
 
   /**
    * Returns the offset from which a consumer without a committed offset is expected to read. `position` is the offset
-   * at which the consumer has actually started. If a ListOffsets response has contained that offset, as it does for
-   * auto.offset.reset=latest, the result is `position`. Otherwise the result is 0.
+   * at which the consumer actually started. If a recent ListOffsets response contained that offset, as happens with
+   * auto.offset.reset=latest, the start counts as deliberate and the result is `position`. Otherwise the result is 0.
    */
   startFor(position: number): number {
     return this.#listedOffsets.includes(position) ? position : 0
   }
 
   /**
-   * Returns the recorded fetches of each client that may belong to a group. Such a client is either a known member of
-   * the group, or is not known to be in any group.
+   * Returns the recorded fetches of the clients that could be members of the group `groupId`. These are the known
+   * members of that group, and the clients that are not known to be in any group.
    */
   readersFor(groupId: string): Reader[] {
     return [...this.readers.values()].filter(({ client }) => client.groupIds.size === 0 || client.groupIds.has(groupId))

@@ -24,8 +24,9 @@ const MAX_APPENDS_SEARCHED = 10_000
 export class ProduceWitness {
   readonly #history: History
   /**
-   * Maps the buffer of each batch in an unanswered Produce request to its number in `History.sends`. The leader appends
-   * the same buffer object, so an append can be matched to its request.
+   * For each batch in an unanswered Produce request, maps the batch's buffer to the batch's index in `History.sends`.
+   * The leader appends the same buffer object that the request holds, so the buffer shows which request an append
+   * belongs to.
    */
   readonly #sendOfBytes = new WeakMap<Buffer, number>()
   readonly #sendsOfRequest = new WeakMap<ProduceRequest, Map<PartitionHistory, number>>()
@@ -95,8 +96,8 @@ export class ProduceWitness {
   }
 
   /**
-   * Returns whether a batch that the leader has discarded as a duplicate actually differs from the original batch. Only
-   * their first records are compared.
+   * Takes a batch that the leader has discarded as a duplicate of an earlier batch, and returns whether the two batches
+   * in fact have different content. Only the first record of each batch is compared.
    */
   #differsFromOriginal(send: number, { appends }: PartitionHistory): boolean {
     const { sends, records } = this.#history

@@ -7,8 +7,8 @@ export interface Range {
 }
 
 /**
- * The maximum number of separate ranges in a `Ranges` object. Beyond it the first two ranges are merged, so the object
- * may then contain offsets that were never added.
+ * The maximum number of separate ranges in a `Ranges` object. When this limit is exceeded, the two lowest ranges are
+ * merged. The object then also contains the offsets between those two ranges, although these offsets were never added.
  */
 const MAX_RANGES = 1000
 

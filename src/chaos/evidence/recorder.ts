@@ -24,8 +24,8 @@ export interface RecorderOptions {
    */
   readonly expect?: Rules['expect'] | undefined
   /**
-   * If true, an input record may lead to only one output record, and the application may report only one side effect,
-   * such as a database write, for it.
+   * If true, each input record must lead to at most one output record, and to at most one side effect that the
+   * application reports, such as a database write.
    */
   readonly exactlyOnce?: boolean | undefined
   /** The maximum number of produced records that are tracked. A record that is sent again counts again. */
@@ -148,8 +148,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Records that an injected failure begins. Call `end` on the result when the failure is over, optionally with a
-   * fuller description of the failure.
+   * Records that an injected failure begins. When the failure is over, call the `end` method of the returned object.
+   * Text that is passed to `end` replaces the description of the failure.
    */
   failure(notice: FailureNotice): { end(text?: string): void } {
     const history = this.#history
@@ -247,8 +247,9 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Updates the recorded data of each partition from its current leader's log. It first starts to track the topics that
-   * are named in the `expect` option, or in a side effect that the application has reported.
+   * Updates the recorded data of each tracked partition from the log of the partition's current leader. Before the
+   * update, this method adds to the tracked topics every topic that is named in the `expect` option or in a side effect
+   * that the application has reported.
    */
   #followLeaders(): void {
     const history = this.#history
@@ -292,8 +293,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Awaits a read from a node, and returns undefined if it fails or times out, as it may when the node is stopped. The
-   * read is repeated the next time the cluster's state is sampled.
+   * Awaits a read from a node. Returns undefined if the read fails or times out, which can happen when the node is
+   * stopped. The next call of `#sample` repeats the read.
    */
   #whileNodesRun<Result>(read: Promise<Result>): Promise<Result | undefined> {
     return new Promise((resolve) => {

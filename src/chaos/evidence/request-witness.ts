@@ -17,8 +17,8 @@ const on = <Key extends ApiKey>(
 ): [number, Listener] => [key, listen as Listener]
 
 /**
- * The version of the ApiVersions request that kafkajs sends. This version has no field for the client library's name.
- * Few other clients use it, so it suggests that the client is kafkajs.
+ * The version of the ApiVersions request that kafkajs sends. A request of this version does not name the client
+ * library. Few other libraries send this version, so a client that sends it is probably kafkajs.
  */
 const KAFKAJS_API_VERSIONS = 2
 
@@ -57,7 +57,7 @@ export class RequestWitness implements Witness {
     const hasResponse = response !== null && !(response instanceof CloseConnection)
     const isSent = hasResponse && connection.isOpen !== false
     // The response to a Produce request is recorded even if the recorded data has reached its size limit, because the
-    // request may have been recorded before that.
+    // request may have been recorded before the limit was reached.
     if (header.apiKey === API_KEY.PRODUCE)
       this.produces.answered(decoded.request as never, (isSent ? response : undefined) as never)
     const link = this.#linkOf(decoded)

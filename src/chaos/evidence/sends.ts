@@ -24,7 +24,10 @@ export const Flag = {
   DUPLICATE: 1,
   COMMIT_MARKER: 2,
   ABORT_MARKER: 4,
-  /** The response had an error for another partition. Some clients then send the whole request again. */
+  /**
+   * The Produce request that carried the batch got an error for another partition. Some clients then send the whole
+   * request again, including this batch.
+   */
   PARTLY_REFUSED: 8,
   /**
    * The leader mistook the batch for a duplicate, because the client had already used the same sequence number for
@@ -60,8 +63,8 @@ export class Sends {
   }
 
   /**
-   * Records one attempt to write a batch, and returns the index of that attempt. All recorded records are numbered
-   * consecutively, and `recordEnd` is the number that follows that of the batch's last record.
+   * Records one attempt to write a batch, and returns the index of that attempt. The records of all attempts are
+   * numbered consecutively. `recordEnd` is the number of this batch's last record, plus one.
    */
   add(sourceIndex: number, recordEnd: number, atMs: number, producerEpoch = -1, sequence = -1): number {
     this.#sourceIndexes.push(sourceIndex)

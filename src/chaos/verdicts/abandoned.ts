@@ -29,9 +29,10 @@ const FINAL_ERRORS: readonly number[] = [
 ]
 
 /**
- * The lower and upper bound for how long the chaos run waits for a producer to retry a failed record. The wait begins
- * with the producer's next successful write to the partition. Within these bounds, the wait grows with the time that
- * the producer has already spent on the record, as a retry backoff does.
+ * The shortest and the longest time that a chaos run allows a producer for retrying a failed record. This time is
+ * counted from the producer's first successful write to the same partition after the failed attempt. Within these
+ * bounds, the allowed time grows like a retry backoff: the longer the producer has already been trying to write the
+ * record, the more time it gets.
  */
 const PATIENCE_MS = [10_000, 35_000] as const
 const BACKOFF_GROWTH = 3
@@ -57,7 +58,8 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
     if (FINAL_ERRORS.includes(fates.answerTo(send))) return 'invalid'
     if ((firstStored.get(keyInTopic(history, send, record)) ?? -1) > send && records.hasKey(record)) return 'replaced'
     const sentMs = sends.sentMs.get(send)
-    // A request that the application wrote just before it was killed can arrive just after the kill.
+    // A request that the application sent just before it was killed can reach the broker just after the kill. The
+    // search therefore includes kills up to one second before the request arrived.
     const killedMs = killsMs.find((atMs) => atMs >= sentMs - 1000)
     if (killedMs === undefined && exit?.code === 0 && exit.atMs >= sentMs && !history.isFull) return 'given up'
     const endMs = Math.min(killedMs ?? Number.POSITIVE_INFINITY, observedUntilMs(history))
@@ -112,8 +114,8 @@ export function findGivenUp(producers: ProducerCase, rules: Rules, report: Repor
 }
 
 /**
- * For each given batch, returns the time at which the same client next sent an acknowledged batch to the same
- * partition.
+ * For each batch in `wanted`, finds the next batch that the same client sent to the same partition and that was
+ * acknowledged. Returns the times at which those acknowledged batches were sent.
  */
 function nextSuccesses(
   { history: { sends }, fates }: ProducerCase,

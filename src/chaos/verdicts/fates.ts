@@ -41,8 +41,8 @@ export class Fates {
       return leader !== undefined
     })
     const judged = new Set(this.partitions)
-    // The connections on which a response was lost. Responses are sent in order, so all later requests on such a
-    // connection also count as unanswered.
+    // The connections on which a response was lost. A client receives the responses on a connection in order. Once one
+    // response is lost, all later requests on that connection therefore count as unanswered too.
     const broken = new Set<Link | undefined>()
     for (let send = 0; send < sends.length; send++) {
       const { link, partition, acks } = sends.sourceOf(send)

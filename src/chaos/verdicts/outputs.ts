@@ -47,8 +47,8 @@ export class Outputs {
     const onMissing: OnMissing = (partition, record, offset, send, output) => {
       const { client, groupId } = this.#consumerOf(partition)
       const sentMs = sends.sentMs.get(send)
-      // The report gives the first kill of the application after the record was sent as the time of the loss. An
-      // application that commits an offset before it processes the record loses that record if it is killed in between.
+      // An application that commits an offset before it processes the record loses the record if a kill comes between
+      // the two steps. The loss is therefore dated to the first kill that followed the sending of the record.
       const atMs = killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs
       const outcome =
         output === undefined ? 'that were never reported as processed' : `whose keys never reached ${output}`
@@ -136,8 +136,9 @@ export class Outputs {
   }
 
   /**
-   * Returns the range of records that were written before the injected failures ended, and that some group has not
-   * committed yet. These records would be delivered again, so their outputs do not count as missing.
+   * Returns the offsets of the records that were written before the injected failures ended, and whose offsets at least
+   * one consumer group has not committed yet. That group would receive these records again after a restart, so their
+   * outputs do not count as missing.
    */
   #unfinishedIn(partition: PartitionHistory): Range {
     const history = this.#history
@@ -157,9 +158,9 @@ export class Outputs {
   }
 
   /**
-   * Returns whether a topic has no consumers left: the cluster has recovered, and yet no client has fetched from the
-   * topic for `stallMs`. Returns false if a group stopped reading after the injected failures began, because that group
-   * is reported as `stalled` instead.
+   * Returns whether a topic has no consumers left, which means that the cluster has recovered and yet no client has
+   * fetched from the topic for `stallMs`. There is one exception: the result is false if a group stopped reading after
+   * the injected failures began. The report lists such a group as `stalled` instead.
    */
   #isUnread(topic: string): boolean {
     const { failures, healedMs, hasShareConsumers } = this.#history

@@ -28,7 +28,8 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
   for (let send = 0; send < sends.length; send++) {
     const { link, partition, acks, isTransactional } = sends.sourceOf(send)
     if (link === undefined || isTransactional || !fates.isAcknowledged(send) || fates.of(send) !== Fate.ABSENT) continue
-    // A batch sent with acks=0 counts as acknowledged at once, but the broker may not have appended it yet.
+    // A batch sent with acks=0 counts as acknowledged at once. If the broker is still handling the request and has not
+    // appended the batch yet, the batch must not be reported as lost.
     if (acks === 0 && sends.offsets.get(send) < 0 && sends.answeredMs.get(send) === Number.POSITIVE_INFINITY) continue
     const charge = lossCharge(history, send)
     for (let record = sends.firstRecord(send); record < sends.recordEnd(send); record++)
@@ -37,8 +38,9 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
 }
 
 /**
- * Takes all attempts to write one record, and returns those that must not be reported as lost. These are the attempts
- * that the producer retried, or all attempts if an earlier attempt is stored in the log.
+ * Takes all attempts to write one record, and returns the attempts that must not be reported as lost. Normally these
+ * are all attempts but the last, because the producer retried them. The last attempt is included if one of the other
+ * attempts is stored in the log and was certainly retried.
  */
 function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
   const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)

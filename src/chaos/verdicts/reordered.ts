@@ -51,9 +51,9 @@ function isOvertaken(
 }
 
 /**
- * Returns whether the record `other` was created after the record of `attempts`, by the same producer. The sequence
- * numbers or the timestamps must show this. The order of arrival is no proof, since an earlier attempt may never have
- * reached a broker.
+ * Returns whether one producer first created the record that `attempts` tried to write, and later created the record of
+ * `other`. The order of creation is taken from the sequence numbers or the timestamps. The order of arrival does not
+ * prove the order of creation, because a record's very first attempt may never have reached a broker.
  */
 function isLater({ sends, records }: History, other: Attempt, attempts: readonly Attempt[]): boolean {
   const first = attempts[0]!

@@ -57,8 +57,8 @@ export class Report {
   }
 
   /**
-   * Returns the report's entry for the problem that `charge` describes by its kind, text, remedy and cause. Creates an
-   * entry without records if there is none yet.
+   * Returns the report's entry for the problem that `charge` describes. Charges with the same kind, text, remedy and
+   * cause share one entry. If the entry does not exist yet, this method creates it with an empty list of records.
    */
   charge(charge: Charge): Entry {
     const key = [charge.kind, charge.what, charge.remedy, charge.cause?.atMs].join('\n')

@@ -41,11 +41,13 @@ const KEEP_TIMESTAMPS: readonly (string | null)[] = ['Java', 'librdkafka']
 /**
  * Finds the records that a producer had reason to send again. Returns the attempts to write each record, oldest first.
  *
- * Retries must be inferred, because a request does not say that it is a retry. A record with the same content as an
- * earlier one counts as a retry only if the producer could not know that the earlier record was stored. If the
- * application also sends that content on purpose, only an equal sequence number or a unique timestamp makes a retry
- * certain. Some libraries keep the timestamp in a retry. If such a library sends the same content with another
- * timestamp, the application itself has sent the record again, for an unknown reason.
+ * Retries must be inferred, because a request does not say that it is a retry. These rules apply:
+ * - A record with the same content as an earlier record counts as a retry only if the producer could not know that the
+ *   earlier record was stored.
+ * - An application may also send the same content several times on purpose. A retry is then certain only if both
+ *   attempts have the same sequence number, or share a timestamp that no other record with that content has.
+ * - Some client libraries keep a record's timestamp when they retry. With such a library, the same content with a new
+ *   timestamp means that the application itself has sent the record again, for an unknown reason.
  */
 export const findRetries = (history: History, fates: Fates): Attempt[][] => new RetryFinder(history, fates).find()
 
@@ -170,8 +172,9 @@ class RetryFinder {
   }
 
   /**
-   * Links each attempt to the oldest earlier attempt of which it may be a retry. Two attempts are linked only if
-   * `signOf` returns the same string for both. Returns the attempts that were found to be retries.
+   * For each attempt, finds the earlier attempts that it could be repeating, and links it to the oldest of those. Two
+   * attempts are linked only if `signOf` returns the same string for both. Returns the attempts that were found to be
+   * retries.
    */
   #pair(
     attempts: readonly Attempt[],
@@ -200,8 +203,9 @@ class RetryFinder {
   }
 
   /**
-   * Returns whether the later attempt to write a record can be a retry of the earlier attempt. A retry must have
-   * arrived on another connection, or after the earlier attempt had failed.
+   * Returns whether the later attempt to write a record can be a retry of the earlier attempt. A retry is possible if
+   * the two attempts arrived on different connections, or if the later attempt arrived after the earlier attempt had
+   * failed.
    */
   #canFollow({ send: earlier }: Attempt, { send: later }: Attempt): boolean {
     const { sends } = this.#history

@@ -1,5 +1,5 @@
-// This file finds the records that the report of a chaos run lists as `skipped`: a group has committed an offset beyond
-// them, although none of its consumers has received them.
+// This file finds the records that the report of a chaos run lists as `skipped`. A record is skipped if a group has
+// committed an offset beyond the record, although no consumer of that group has received the record.
 import type { GroupHistory, Position } from '../evidence/group-history.ts'
 import type { History } from '../evidence/history.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'

@@ -12,8 +12,8 @@ import { nameOf, type Report } from './report.ts'
 import type { Rules } from './verdict.ts'
 
 /**
- * The range of records in one partition that were written before the injected failures ended, and that a group has not
- * committed yet.
+ * A range of records in one partition that a group has yet to consume and commit an offset for. The range includes only
+ * records that were appended to the log before the injected failures ended.
  */
 export interface Backlog extends Range {
   readonly groupId: string
@@ -49,7 +49,8 @@ function backlogIn(
   if (!readers.some(({ client }) => history.failures.hadBegunBy(client.lastFetchMs))) return undefined
   const { client } = readers.reduce((one, other) => (other.lastFetchMs > one.lastFetchMs ? other : one))
   const commit = group.committed.get(partition)
-  // A client id that is in several groups may have fetched this partition for another group.
+  // A client id that is in several groups may have fetched this partition for another group. Without a committed
+  // offset, nothing then shows that this group consumes the partition, so no backlog is reported.
   if (commit === undefined && client.groupIds.size > 1) return undefined
   const deliveredTo = Math.max(...readers.map(({ delivered, firstOffset }) => Math.max(delivered.end, firstOffset)))
   const { log, lastStableOffset } = history.leaderOf(partition)!

@@ -3,9 +3,9 @@ export interface JudgedRecord {
   readonly topic: string
   readonly partition: number
   /**
-   * The offset that the record has, or that a lost record had. It is null for a record that was never stored. For the
-   * problem kinds `doubled` and `twice`, this is the offset of an extra copy. For the kind `missing`, it is the offset
-   * of the input record.
+   * The record's offset, or the offset that a lost record had. It is null for a record that was never stored. If
+   * `Verdict.kind` is `doubled` or `twice`, the offset is that of an extra copy of the record. If `Verdict.kind` is
+   * `missing`, the offset is that of the application's input record for which the output is missing.
    */
   readonly offset: number | null
   /** The first 64 bytes of the key as text, or null if the record has no key. */
@@ -39,13 +39,13 @@ export interface Verdict {
 export interface Judgement {
   readonly verdicts: readonly Verdict[]
   /**
-   * True if the application had no traffic during any injected failure. If no problem was found, that result then
-   * proves nothing.
+   * True if the application had no traffic during any injected failure. In that case, an empty `verdicts` list does not
+   * prove that the application copes with failures.
    */
   readonly provedNothing: boolean
   /**
-   * Additional sentences for the user. They say what was not checked, what cannot be determined from the brokers' side,
-   * and which behavior was no fault but is worth knowing about.
+   * Additional sentences for the user. A note describes a check that was not made, a question that the brokers cannot
+   * answer from what they see, or a behavior of the application that is not a fault but is worth knowing about.
    */
   readonly notes: readonly string[]
   readonly failures: readonly {
@@ -56,8 +56,8 @@ export interface Judgement {
     readonly metTraffic: boolean
   }[]
   /**
-   * The record counts of the chaos run. `sent` includes every retry, and `stored` counts the application's committed
-   * records.
+   * The record counts of the chaos run. `sent` includes every retry. `stored` counts the application's records in the
+   * logs, except those of aborted or open transactions.
    */
   readonly counts: {
     readonly sent: number

@@ -94,8 +94,9 @@ export class Conversion {
   }
 
   /**
-   * Replaces --zookeeper by --bootstrap-server in a service's calls of kafka-topics and kafka-configs. Does nothing
-   * unless the broker advertises an address that other containers can reach.
+   * Replaces --zookeeper by --bootstrap-server in a service's calls of kafka-topics and kafka-configs. The value of
+   * --bootstrap-server is an address that `broker` advertises and that other containers can reach. If `broker` has no
+   * such address, the service is left unchanged.
    */
   #askBroker({ name, definition }: Service, broker: Service): void {
     const advertised = (broker.setting('advertised.listeners') ?? '')
@@ -117,7 +118,8 @@ export class Conversion {
 
   /**
    * Makes the brokers take over the work of their cluster's schema registry and web UI services, since Odradek has both
-   * built in. Registries are handled first, so that they keep the ports to which clients connect.
+   * built in. Registries are handled before web UIs, so that a web UI cannot take the port on which clients expect a
+   * registry.
    */
   #takeOver(clusters: readonly (readonly Service[])[]): void {
     const serving = clusters.filter((brokers) => brokers.length > 0)
@@ -181,8 +183,8 @@ const usesZooKeeper = (broker: Service): boolean =>
   broker.setting('zookeeper.connect') !== undefined && !broker.setting('process.roles')
 
 /**
- * Returns a key that is equal for the brokers of one cluster: those that name the same ZooKeeper servers or the same
- * controllers, in any order.
+ * Returns a key that identifies the cluster of `broker`. Two brokers get the same key if they name the same ZooKeeper
+ * servers or the same controllers, in any order.
  */
 function clusterKeyOf(broker: Service): string {
   const key = usesZooKeeper(broker) ? 'zookeeper.connect' : 'controller.quorum.voters'

@@ -30,7 +30,10 @@ export function formQuorum(brokers: readonly Service[]): void {
   }
 }
 
-/** Returns the lowest port number, starting at `wanted`, that is not taken and appears in no setting of the brokers. */
+/**
+ * Returns the lowest free port number, starting at `wanted`. A port is free if it is not in `taken`, and no broker has
+ * it in its listeners or in controller.quorum.voters.
+ */
 export function freePort(wanted: number, brokers: readonly Service[], taken: readonly string[] = []): string {
   const texts = brokers.flatMap((broker) => [listenersOf(broker), broker.setting('controller.quorum.voters') ?? ''])
   const used = new Set([...texts.join().split(/\D+/), ...taken])
@@ -50,8 +53,8 @@ function nodeIds(brokers: readonly Service[]): string[] {
 }
 
 /**
- * Returns a broker's `listeners` setting. If it has none, returns the value that its Docker image would derive from the
- * advertised listeners.
+ * Returns a broker's `listeners` setting. If that setting is missing, returns the value that the broker's Docker image
+ * would derive from the advertised listeners.
  */
 const listenersOf = (broker: Service): string =>
   broker.setting('listeners') ??

@@ -12,8 +12,8 @@ export function followSuccessors(
   successors: Successors,
   brokers: ReadonlySet<string>,
 ): void {
-  // If this service is itself a broker, its dependency on a removed service is dropped. Redirecting the dependency to
-  // the broker that replaced the service could create a dependency cycle.
+  // If the service being updated is a broker, its dependencies on removed services are dropped instead of redirected.
+  // Redirecting them would make a broker depend on a broker, which could create a dependency cycle.
   const successorOf = (old: string) =>
     !successors.has(old) ? old : brokers.has(name) ? undefined : successors.get(old)
   const { depends_on: dependencies, links } = definition

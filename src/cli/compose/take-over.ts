@@ -38,8 +38,8 @@ export function reasonToKeep(service: Service, part: Part, brokers: readonly Ser
     )
     return isRestricted ? 'it has a login or is read-only, which you must set up yourself for --console' : undefined
   }
-  // Odradek refuses to start its built-in schema registry without authentication if the broker requires a login or has
-  // ACLs.
+  // If a broker requires a login or has ACLs, Odradek starts its built-in schema registry only if the registry also
+  // requires a login.
   if (!brokers.every(isOpen))
     return 'the brokers require a login or have ACLs, so --schema-registry needs TLS and a login, which you must set up yourself'
   const isSecured = [...service.variables].some(([name, value]) => /AUTHENTICATION/.test(name) || /^https:/.test(value))
@@ -81,8 +81,8 @@ export class TakeOver {
     const port = /^\d+$/.test(wanted) ? freePort(Number(wanted), this.#brokers, [...this.#ports.values()]) : wanted
     const { flag, key } = PARTS[part]
     for (const broker of this.#brokers) {
-      // If the service runs `start` directly, pass the port as a flag. If a script starts the broker, pass the port as
-      // an environment variable, because the script would not accept the flag.
+      // If the broker's Compose command is `start`, pass the port of the registry or console as a flag. If a script
+      // starts the broker, pass that port as an environment variable, because the script would not accept the flag.
       const { command = 'start', entrypoint } = broker.definition
       const takesFlags = entrypoint === undefined && typeof command === 'string' && /^start\b/.test(command)
       if (takesFlags) broker.definition.command = `${command.replace(new RegExp(` ${flag} \\d+`), '')} ${flag} ${port}`

@@ -115,8 +115,9 @@ class Fetcher {
         // batches are written to disk.
         writing = this.#writeSoon(answers).catch((error) => this.#failForGood(error))
         for (const { copy, errorCode } of answers) await this.#checkError(copy, leaderId, errorCode)
-        // An empty response means that the leader's high watermark is still below the offset to copy up to. This
-        // happens with a new leader until its followers have fetched, so it is treated as a temporary error.
+        // An empty response means that the leader's high watermark is still below the offset to copy up to. A new
+        // leader's high watermark can lag until its followers have fetched, so an empty response is treated as a
+        // temporary error.
         const isEmpty = partitions.every(({ errorCode, next }) => errorCode === ErrorCode.NONE && next === undefined)
         if (isEmpty && throttleTimeMs === 0) check(ErrorCode.OFFSET_NOT_AVAILABLE, partitionText(active[0]!))
         await this.#pause(partitions, sentMs, throttleTimeMs)
@@ -127,8 +128,8 @@ class Fetcher {
   }
 
   /**
-   * Stores the error of a failed file write, which makes `odradek dump` fail. It replaces any earlier error, because
-   * the earlier error might be retriable, and the copying must not be retried after a failed write.
+   * Stores the error of a failed file write, so that `odradek dump` fails. The write error replaces any earlier error,
+   * because the earlier error might be retriable, and the copying must not be retried after a failed write.
    */
   #failForGood(error: Error): void {
     this.failure = error
@@ -164,8 +165,8 @@ class Fetcher {
   }
 
   /**
-   * Checks whether the source cluster has deleted the records that were to be fetched next. If so, it skips ahead to
-   * the log start offset and returns true.
+   * Checks whether the source cluster has deleted the records that were to be fetched next. If so, this method advances
+   * `copy` to the partition's log start offset and returns true.
    */
   async #skipDeleted(copy: PartitionCopy, leaderId: number): Promise<boolean> {
     const { topic, partition } = copy

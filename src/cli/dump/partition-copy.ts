@@ -53,9 +53,9 @@ export class PartitionCopy {
   }
 
   /**
-   * Returns the batch without the records that lie outside the offset range to be copied. Those records must not be
-   * copied, since they may have been deleted on purpose. A message set from before Kafka 0.11 is converted to a batch
-   * of the current format.
+   * Returns a batch with only those records of `batch` that lie within the offset range to be copied. The other records
+   * must not be copied, since they may have been deleted on purpose. The result always has the current batch format,
+   * even if `batch` is a message set from before Kafka 0.11.
    */
   #withinRange(batch: BatchView): BatchView | undefined {
     const from = this.#written ?? this.#start

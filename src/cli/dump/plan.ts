@@ -18,8 +18,8 @@ import { CommandError } from '../command-error.ts'
 import { startPositions } from '../consume-range.ts'
 
 /**
- * The topic configs that `odradek dump` copies even if the topic only inherits them from the brokers. They decide which
- * records a topic accepts and keeps.
+ * The topic configs that `odradek dump` copies even if the topic only inherits them from the brokers. These configs are
+ * needed because they decide which records a topic accepts and keeps.
  */
 const INHERITED = ['cleanup.policy', 'max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms']
 
@@ -110,8 +110,8 @@ async function readGroups(client: Client, named: readonly string[]): Promise<Dum
 }
 
 /**
- * Returns a warning if a partition of `__consumer_offsets` has no leader. The groups stored in that partition would
- * otherwise be missed silently, because no broker lists them or reports an error.
+ * Returns a warning if a partition of `__consumer_offsets` has no leader. No broker lists the groups stored in such a
+ * partition or reports an error for them. Without the warning, the user would not learn that groups may be missing.
  */
 async function groupsOffline(client: Client): Promise<string[]> {
   // Requests the metadata of all topics instead of naming `__consumer_offsets`. Older releases of Kafka would create
@@ -142,8 +142,8 @@ async function chooseTopics(client: Client, selection: Selection, groups: readon
 }
 
 /**
- * Returns the groups that have committed offsets for the given topics, without their offsets for other topics. Throws
- * if a group listed in `named` has no such offsets.
+ * Returns each group with only its committed offsets for `topics`. A group that has no committed offset for any of
+ * `topics` is left out. If the user listed that group in `named`, this function throws instead.
  */
 function groupsIn(topics: ReadonlySet<string>, groups: readonly DumpedGroup[], named: readonly string[]) {
   return groups.flatMap((group): DumpedGroup[] => {

@@ -10,9 +10,9 @@ import { type RegistryClient, subjectPath } from '../../registry/records/registr
 import { warn } from '../progress.ts'
 
 /**
- * If records refer to more schemas than this, `odradek dump` copies the whole registry, which is cheaper than
- * requesting each schema. Binary keys that begin with a zero byte look like schema ids, so records can seem to refer to
- * millions of schemas.
+ * The largest number of schemas that `odradek dump` requests individually. If records refer to more schemas, the
+ * command copies the whole registry, which is cheaper. Even a small registry needs this limit: binary keys that begin
+ * with a zero byte look like schema ids, so records can seem to refer to millions of schemas.
  */
 const MAX_NAMED = 1000
 const REQUESTS_AT_ONCE = 8
@@ -24,8 +24,8 @@ const MAX_SHOWN = 5
  */
 export class NamedSchemas {
   /**
-   * The ids and GUIDs of the schemas that the records refer to. The field becomes undefined if the needed schemas
-   * cannot be determined, and `odradek dump` then copies all schemas.
+   * The ids and GUIDs of the schemas that the scanned records refer to. The field becomes undefined if a batch cannot
+   * be decoded, or if the set grows beyond MAX_NAMED entries. `odradek dump` then copies all schemas.
    */
   names: Set<number | string> | undefined = new Set()
 
@@ -37,8 +37,8 @@ export class NamedSchemas {
         if (record.value !== null) this.#add(() => unframe(record.value!, record.headers, 'value')?.name)
       }
     } catch (error) {
-      // A batch that cannot be decoded is still copied, since it may be what the user is investigating. Its schemas are
-      // unknown, so all schemas are copied.
+      // A batch that cannot be decoded does not stop the dump, because the user may be taking the dump to investigate
+      // that batch. There is no way to tell which schemas the batch uses, so all schemas are copied.
       if (!(error instanceof ProtocolError)) throw error
       this.names = undefined
     }
@@ -132,8 +132,8 @@ async function versionsNamed(registry: RegistryClient, names: ReadonlySet<number
 async function readVersion(registry: RegistryClient, { subject, version }: VersionName): Promise<ImportedVersion[]> {
   const found = (await registry.byVersion(subject, version)) as Partial<ImportedVersion> | undefined
   if (found === undefined) return []
-  // Older registries omit the `deleted` field. There, a version is known to be soft-deleted if a request without
-  // `deleted=true` does not find it.
+  // Older registries omit the `deleted` field. If the field is missing, request the version again without
+  // `deleted=true`. The version is soft-deleted if this second request finds nothing.
   const deleted = found.deleted ?? (await registry.get(`${subjectPath(subject)}/versions/${version}`)) === undefined
   const { id, guid, schemaType, schema, references, metadata, ruleSet } = found
   const optional = { ...(guid && { guid }), ...(metadata && { metadata }), ...(ruleSet && { ruleSet }) }

@@ -55,7 +55,8 @@ export class Source {
 
   /**
    * Calls `step` with a connected client. If a connection fails or a leader moves, `step` is called again with a new
-   * client. Throws a CommandError once the failures have prevented progress for as long as the client's timeout.
+   * client. The client's timeout limits these retries. It is counted from the first failure since the copying last made
+   * progress, and a failure after the timeout throws a CommandError.
    */
   async run<T>(step: (client: Client) => Promise<T>): Promise<T> {
     for (this.progressed(); ; await sleep(RETRY_MS)) {

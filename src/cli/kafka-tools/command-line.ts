@@ -4,8 +4,9 @@ import { CommandError } from '../command-error.ts'
 
 export interface Syntax {
   /**
-   * The help text of each option, keyed by its usage. In a key, `list` means an option without a value, `topic NAME`
-   * one with a required value, and `state [STATE]` one with an optional value.
+   * Maps the syntax of each option to the option's help text. For example, the key `list` declares an option without a
+   * value, `topic NAME` declares an option with a required value, and `state [STATE]` declares an option with an
+   * optional value.
    */
   readonly options: Readonly<Record<string, string>>
   /** Maps each alternative spelling of an option (a short form, or its name in older releases) to the option's name. */

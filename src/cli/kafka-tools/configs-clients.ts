@@ -26,9 +26,9 @@ const quotaEntity = (entities: readonly Entity[]): QuotaEntity =>
   )
 
 /**
- * Returns the user entity whose SCRAM passwords the command reads or changes. That entity stands for one named user or
- * for all users. Returns undefined if the command also selects another entity type, selects no user, or selects the
- * default user, which has no passwords.
+ * Returns the entity whose SCRAM passwords the command reads or changes. The command must select only the entity type
+ * `users`, and either one named user or all users. For any other selection, the result is undefined. It is undefined
+ * for the default user too, because the default user has no passwords.
  */
 const scramUser = ([first, ...more]: readonly Entity[]): Entity | undefined =>
   first?.type === 'users' && first.name !== '' && more.length === 0 ? first : undefined

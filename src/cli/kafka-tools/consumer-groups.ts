@@ -59,8 +59,8 @@ export const tool: Tool = {
       if (!(error instanceof ClientError)) throw error
       print('', `Error: Executing consumer group command failed due to ${javaText(error)}`)
       printError(javaText(error))
-      // Like Apache Kafka's tool, report success even after an error response from a broker. Fail only for other
-      // errors, so that a health check notices when no broker answers.
+      // If a broker answered with an error code, report success, as Apache Kafka's tool does. If the error has no code,
+      // report failure, so that a health check notices when no broker answers.
       return error.errorCode !== undefined
     }
     return true
@@ -91,7 +91,8 @@ function checkedAction(line: CommandLine): string {
 }
 
 /**
- * Lists the consumer groups, without share groups, streams groups and groups of other protocols such as Kafka Connect.
+ * Lists the consumer groups. The list leaves out share groups, streams groups and groups that use another protocol,
+ * such as those of Kafka Connect.
  */
 async function consumerGroups(client: Client): Promise<ListedGroup[]> {
   const groups = (await listGroups(client)).filter(

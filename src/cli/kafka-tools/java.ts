@@ -6,8 +6,9 @@ import { ClientError } from '../../client/client-error.ts'
 import { CommandError } from '../command-error.ts'
 
 /**
- * Overrides for the Java exception that is shown for an error code. `name` is set if the exception's name cannot be
- * derived from the error's name. `message` is set if scripts depend on the exact text.
+ * Maps an error code to the name and message of its Java exception, where these differ from the defaults. An entry has
+ * `name` if the exception's name cannot be derived from the name of the error code. An entry has `message` if scripts
+ * depend on the exact text.
  */
 const EXCEPTIONS: Readonly<Record<number, { readonly name?: string; readonly message?: string }>> = {
   [ErrorCode.TOPIC_ALREADY_EXISTS]: { name: 'TopicExists' },
@@ -38,8 +39,8 @@ export function exceptionText(errorCode: number, fromBroker?: string | null): st
 }
 
 /**
- * Formats a broker's error as the Java client would, using `exceptionText` or `exceptionMessage`. For any other error,
- * returns its own message.
+ * Formats an error that has a broker's error code as the Java client would. `word` does the formatting, and is either
+ * `exceptionText` or `exceptionMessage`. For an error without such a code, the result is `error.message`.
  */
 export const javaText = (error: Error, word = exceptionText): string =>
   error instanceof ClientError && error.errorCode !== undefined
@@ -50,8 +51,8 @@ export const pascalCase = (name: string): string =>
   name.toLowerCase().replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase())
 
 /**
- * Returns the items in the iteration order of a Java HashMap with the given initial capacity, into which they were
- * inserted one by one.
+ * Returns the items in the order in which a Java HashMap would iterate over them. This assumes that the map was created
+ * with the initial capacity `capacity`, and that the items were inserted one by one.
  */
 export function inHashOrder<T>(items: readonly T[], hashOf: (item: T) => number, capacity = 16): T[] {
   let size = 1

@@ -24,8 +24,9 @@ export function printError(line: string): void {
 }
 
 /**
- * Runs a tool with the given arguments, and resolves to true if it succeeded. For errors on which Apache Kafka's tool
- * prints a stack trace, only the message is printed.
+ * Runs a tool with the given arguments, and resolves to true if the tool succeeded. If the tool throws an
+ * ExpectedError, this function prints the error's message without a stack trace, even where Apache Kafka's tool would
+ * print one.
  */
 export async function runTool(name: string, tool: Tool, args: readonly string[]): Promise<boolean> {
   const options = { ...tool.options, help: 'print this text', version: 'print the version of Apache Kafka' }

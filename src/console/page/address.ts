@@ -1,4 +1,5 @@
-// The state of a page is kept in the URL after the #, so that a link can be shared and works behind any proxy.
+// The state of a page is kept in the URL, so that users can share links to it. The state comes after the #. Browsers do
+// not send that part of a URL to the server, so the links work behind any proxy.
 import { useEffect, useState } from 'preact/hooks'
 
 export type Query = Readonly<Record<string, string | number | null | undefined>>

@@ -42,8 +42,8 @@ const entries = (cluster: Cluster): string[] =>
 const shellWord = (text: string): string => (/^[\w.,:=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
 
 /**
- * Maps each kind of client to a function that returns the lines of its connection settings. The caller must drop the
- * empty lines.
+ * Maps each kind of client to a function that returns the lines of that client's connection settings. A setting that
+ * does not apply to the cluster may be returned as an empty line, which the caller must drop.
  */
 export const CLIENT_SETTINGS: Readonly<Record<string, (cluster: Cluster) => string[]>> = {
   'Java (properties)': (cluster) => java(cluster).map((pair) => pair.join('=')),

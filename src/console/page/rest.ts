@@ -1,7 +1,7 @@
 const POLL_MS = 1500
 /**
- * A page waits this many times the duration of its last request before it reloads, so that it does not keep a large
- * cluster busy.
+ * The wait before a page reloads its data is the duration of a recent request multiplied by this factor. A page
+ * therefore does not keep a large cluster busy with slow requests.
  */
 const REST_FACTOR = 20
 const MAX_POLL_MS = 20_000

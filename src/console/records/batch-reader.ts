@@ -10,14 +10,14 @@ import type { Pace } from './pace.ts'
 const LARGE_BYTES = 4 * 1024 * 1024
 
 /**
- * The end of the queue of HTTP requests that need to process large batches. It resolves when all requests now in the
- * queue have ended.
+ * HTTP requests take turns to process large batches. This promise resolves when the request whose turn it is and all
+ * requests now waiting for a turn have ended.
  */
 let largeBatchesDone: Promise<unknown> = Promise.resolve()
 
 /**
- * Decompresses record batches for one HTTP request. It works in small steps, because a batch of a few kilobytes can
- * expand to a hundred megabytes.
+ * Decompresses record batches for one HTTP request. A batch of a few kilobytes can expand to a hundred megabytes, so
+ * the reader decompresses in small steps and lets the event loop run between them.
  */
 export class BatchReader {
   readonly pace: Pace

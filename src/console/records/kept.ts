@@ -43,9 +43,10 @@ export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers
 }
 
 /**
- * Returns whether bytes that failed to decode are probably a plain binary integer, which often begins with the same
- * zero byte as data with a schema id. Any 4 bytes count as an integer, and so does a key of 8 bytes. A value of 8 bytes
- * counts only if it would name schema id 0, which never exists.
+ * Returns whether a key or value that could not be decoded with a schema is probably a plain binary integer. Such an
+ * integer often begins with a zero byte, as data with a schema id does. A key counts as an integer if it has 4 or 8
+ * bytes. A value counts as an integer if it has 4 bytes, or if it has 8 bytes and its apparent schema id is 0, which no
+ * schema has.
  */
 export const isPlainInteger = (bytes: Buffer, part: RecordPart): boolean =>
   bytes.length === 4 || (bytes.length === 8 && (part === 'key' || bytes.readInt32BE(1) === 0))

@@ -11,8 +11,8 @@ import type { BatchReader } from './batch-reader.ts'
 import { RECORDS_PER_STEP } from './pace.ts'
 
 /**
- * The size limits for a record that is downloaded or written again. Such a record must be decoded in memory all at
- * once.
+ * The size limits for a record that the user downloads or produces again. The limits are needed because the console
+ * must decode the whole record in memory at once.
  */
 const WHOLE_RECORD = { bytes: 16 * 1024 * 1024, headers: 50_000 }
 
@@ -43,10 +43,7 @@ export async function* recordsAt(
   }
 }
 
-/**
- * Fetches the batch that contains the given offset of a partition, and returns those of its records that the caller has
- * requested.
- */
+/** Fetches the batch that contains `place.offset`, and returns the batch's records whose offsets are in `wanted`. */
 async function wantedInBatch(
   client: Client,
   reader: BatchReader,

@@ -130,8 +130,8 @@ export class PartitionScan {
       for (const each of read.filter(({ batch }) => batch.baseOffset < this.high)) {
         found.push(...(await this.#matches(each, limit)))
         found.splice(0, found.length - limit)
-        // The first batch may begin before the offset that was fetched. The whole batch has been searched, so the start
-        // of the searched range moves back to its base offset.
+        // The first batch of a Fetch response may begin before the requested offset. That batch has been searched in
+        // full, so `start`, the first offset searched in this step, moves back to the batch's base offset.
         start = Math.max(this.low, Math.min(start, each.batch.baseOffset))
         bytes += each.batch.bytes.length
       }
@@ -146,7 +146,10 @@ export class PartitionScan {
     return readBatches(this.#options.client, this.from, offset, this.#options.fetchBytes)
   }
 
-  /** Returns copies of up to `most` matches in a batch: the last ones for a backward scan, otherwise the first ones. */
+  /**
+   * Returns copies of the matching records in a batch. If the number of matches exceeds `most`, a backward scan gets
+   * the last matches and a forward scan gets the first matches.
+   */
   async #matches({ batch, transaction }: ReadBatch, most: number): Promise<KeptRecord[]> {
     const { reader } = this.#options
     if (batch.isControl || batch.baseOffset >= this.high) return []

@@ -26,9 +26,9 @@ const FILTERED_MS = 250
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * The `after` parameter of a search request lists an end offset for each partition, and may include partitions that are
- * not being searched. The console reads one entry per searched partition plus this many extra entries, and ignores the
- * rest.
+ * The `after` parameter of a search request lists end offsets by partition, and may include partitions that are not
+ * being searched. This constant is the allowance for those other partitions. The console reads as many entries as there
+ * are searched partitions plus this allowance, and ignores the rest.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
@@ -109,7 +109,8 @@ async function searchWith(
   }
   await Promise.all(Array.from({ length: readers }, read))
   const records = page.finish()
-  // Partitions that this request did not get to are searched first by the next request.
+  // The partitions that this request has not started to read come first in the cursor, so that the next request
+  // searches them first.
   const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)
   return {
     records: await Promise.all(records.map((record) => shown(record, registry, VIEWS.line, wanted.headers))),
@@ -158,8 +159,8 @@ const shortened = (problems: readonly string[]): readonly string[] =>
 
 /**
  * Decodes a cursor, the text with which a client continues a search, into the offset ranges that remain to be searched.
- * It decodes at most one range more than there are partitions. That is enough to detect a cursor that has too many
- * ranges, and so belongs to another search.
+ * A cursor with more ranges than there are partitions belongs to another search. One surplus range is enough to detect
+ * such a cursor, so any further ranges are not decoded.
  */
 const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => ({
   ranges: unpacked('cursor', cursor, 3, partitions.length + 1),
@@ -184,9 +185,9 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
     }
     const last = seen.get(partition.partition) ?? 0
     seen.set(partition.partition, end)
-    // Computes the first offset to search. `last` is the end offset that the previous request saw, and is ignored if it
-    // is above the current end, since the topic was then recreated. A `start` of -1 means that the requested time is
-    // after all records.
+    // `low` is the first offset to search. A `start` of -1 means that the requested time is after all records, so the
+    // search starts at `end`. The search also skips the offsets below `last`, the end offset that the previous request
+    // saw. But if `last` is above `end`, the topic has been recreated, and `last` is ignored.
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })

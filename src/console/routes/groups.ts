@@ -206,8 +206,9 @@ export const GROUPS = [
         partition === undefined
           ? ledPartitions((await client.topics(null)).filter(({ name }) => topics.has(name)))
           : await namedPartitions(client, [`${topic}:${partition}`])
-      // Partitions without a committed offset are reset too, so that auto.offset.reset does not apply to them. The
-      // exception is a relative shift, which needs an offset to start from.
+      // The offset reset also covers partitions without a committed offset, so that the group's consumers do not fall
+      // back to auto.offset.reset there. A relative shift skips these partitions, because it needs a committed offset
+      // to start from.
       const hasOffset = new Set(committed.map(partitionKey))
       const partitions = all.filter((partition) => target.kind !== 'shift' || hasOffset.has(partitionKey(partition)))
       const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: [] })

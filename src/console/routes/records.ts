@@ -30,11 +30,11 @@ const MAX_LIMIT = 200
 const MAX_HEADER_COLUMNS = 10
 const MAX_DOWNLOAD_RECORDS = 1000
 /**
- * The size limit of one download response. The record that exceeds the limit is the last one included, and the client
- * requests the rest separately.
+ * The size limit of one download response. The response ends with the record that takes the total size over this limit.
+ * The HTTP client then requests the remaining records separately.
  */
 const MAX_DOWNLOAD_BYTES = 4 * 1024 * 1024
-/** The fixed overhead in bytes that each record header counts toward the size limit of a download. */
+/** When the size of a download is computed, this many bytes of overhead are added for each record header. */
 const HEADER_BYTES = 100
 const MAX_RECORD_BODY_BYTES = 16 * 1024 * 1024
 
@@ -46,7 +46,10 @@ function partitionOf(topic: TopicMetadata, index: number): LedPartition {
   throw new HttpError(404, `Topic ${topic.name} has no partition ${index}; it has ${topic.partitions.length}.`)
 }
 
-/** Passes the records at the given partitions and offsets to `use`, which must not keep them. */
+/**
+ * Reads the records at the given partitions and offsets, and passes the records to the callback `use`. The callback
+ * must not keep any record after its promise has settled.
+ */
 async function withRecords<T>(
   call: Call,
   places: readonly (readonly number[])[],
@@ -104,7 +107,8 @@ async function write(
   if (to.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(to))
   await ownLoopTurn()
   const batch = { ...to, records: buildBatch({ records: [{ timestamp, key, value, headers }] }) }
-  // The broker gets half of the client's timeout, so that its timeout error arrives before the client gives up.
+  // The Produce request's timeout is half of the Kafka client's timeout. If the request times out on the broker, the
+  // broker's error therefore arrives before the client stops waiting.
   const timeoutMs = Math.ceil(client.timeoutMs / 2)
   const outcome = await produceBatch(await client.broker(to.leaderId), batch, { acks, timeoutMs })
   checkAll([outcome])

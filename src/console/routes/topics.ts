@@ -188,7 +188,8 @@ export const TOPICS = [
     fields: { name: required('string', 'The key.'), value: optional('string', 'Default: the value of the broker.') },
     returns: Done,
     run: async ({ client, topic }, { name, value = null }) => {
-      // The console changes no config of an internal topic, not even a config that the command line may change.
+      // The console refuses every config change to an internal topic. The command-line tool is less strict, and allows
+      // changes to some of these configs.
       guardInternalTopics('configure', [topic])
       checkAll(await alterConfigs(client, [{ ...topicResource(topic), configs: [{ name, value }] }]))
       return {}

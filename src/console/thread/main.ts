@@ -38,7 +38,8 @@ const tlsClient: TlsClient = {
   get checksHostName() {
     return last.tls!.checksHostName
   },
-  // The certificate check is rebuilt here, since the node's check is a function and cannot be sent to a thread.
+  // The main thread's certificate check is a function, and a function cannot be sent to a worker thread. So this thread
+  // builds the same check from the trusted certificates.
   checkPeer: (...peer) => {
     const trusted = last.tls!.context.trusted?.map((pem) => new X509Certificate(pem))
     return peerCheck(trusted, 'server')(...peer)
@@ -48,8 +49,9 @@ const tlsClient: TlsClient = {
 const { listener, hasTls, hasRegistry } = workerData as ThreadData
 const target = ownTarget(listener, hasTls ? tlsClient : undefined)
 const ownServers = new Set(target.servers.map(formatHostPort))
-// `metadataVersion` lets the Kafka clients cache metadata, and is known only for the nodes of this process. It is
-// undefined if a client has fallen back to another broker, because that broker's metadata may be older or newer.
+// A Kafka client can cache a server's metadata if `metadataVersion` returns a version for that server. The version is
+// known only for the nodes in this process. If a client has fallen back to a broker outside this process, the function
+// returns undefined, because that broker's metadata may be older or newer than this process's metadata.
 const sessions = new Sessions({
   ...target,
   metadataVersion: (server) => (ownServers.has(formatHostPort(server)) ? last.metadataVersion : undefined),

@@ -12,7 +12,10 @@ export function evenLeaders(layout: Layout): void {
   while (exchange(layout)) rotate(layout)
 }
 
-/** Makes sure that drained brokers are not preferred leaders of partitions that could not be moved away from them. */
+/**
+ * A drained broker keeps a replica if the plan could not move that replica. If such a replica is the preferred leader,
+ * this function makes a replica on a `member` broker the preferred leader instead, where possible.
+ */
 function demoteDrained(layout: Layout): void {
   for (const partition of layout.partitions) {
     const first = partition.replicas[0]
@@ -66,8 +69,9 @@ function rotationCost({ original, replicas }: PlannedPartition, to: PlannedBroke
 }
 
 /**
- * Makes a broker that leads many partitions swap replicas with a broker that leads few. The first broker gives away a
- * leader replica, and receives a follower replica. Returns false if no such swap is possible.
+ * Swaps two replicas between a broker that leads many partitions and a broker that leads few. A leader replica moves to
+ * the broker that leads few, and a follower replica of another partition moves in the opposite direction. Returns false
+ * if no such swap is possible.
  */
 function exchange(layout: Layout): boolean {
   const members = layout.members.toSorted((one, other) => other.leads.size - one.leads.size)

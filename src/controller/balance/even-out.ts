@@ -12,8 +12,8 @@ export interface EvenOutOptions {
   /** Returns whether one unit of load can move from one broker to the other. */
   canMove(from: PlannedBroker, to: PlannedBroker): boolean
   /**
-   * Moves one unit of load between the two brokers that `step` names. Returns false if earlier moves have made that
-   * impossible.
+   * Moves one unit of load, such as a replica, from broker `step.from` to broker `step.to`. Returns false if earlier
+   * moves have made this move impossible.
    */
   take(step: Step): boolean
   undo(): void

@@ -12,7 +12,10 @@ interface Seen {
   sinceMs: number
 }
 
-/** Tracks which brokers are present or gone, and since when. A new controller starts without history. */
+/**
+ * Tracks whether each broker is present or gone, and since when. This state is kept only in memory, so a new controller
+ * does not know when brokers joined or left before it became active.
+ */
 export class Presence {
   readonly #delayMs: number
   readonly #seen = new Map<number, Seen>()

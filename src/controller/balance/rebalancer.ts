@@ -47,8 +47,9 @@ export interface RebalancerOptions {
 /**
  * Reassigns partitions after a broker has joined, or has been gone for longer than the configured delay. The active
  * controller creates one rebalancer for each of its terms. The rebalancer uses the same requests as clients, so
- * ListPartitionReassignments shows its reassignments and clients can cancel them. It leaves manual assignments alone
- * until brokers join or leave again. It starts no reassignment while it waits for an absent broker to return.
+ * ListPartitionReassignments shows its reassignments and clients can cancel them. If a user reassigns partitions by
+ * hand, the rebalancer does not change the result until the next time a broker joins or leaves. The rebalancer starts
+ * no reassignment while it waits for an absent broker to return.
  */
 export class Rebalancer {
   readonly #options: RebalancerOptions
@@ -159,7 +160,10 @@ export class Rebalancer {
     }
   }
 
-  /** Makes a new plan if the queue of moves is empty, or if a partition in the queue has changed. */
+  /**
+   * Replaces the queue of moves with a new plan if the queue is empty, or if the replicas of a queued partition have
+   * changed since its move was planned.
+   */
   async #updateQueue(): Promise<void> {
     const { target, logger } = this.#options
     const holds = this.#queue.every((move) => move.from.join() === currentTarget(target.image, move))

@@ -63,9 +63,9 @@ export function unthrottleOf(brokers: readonly number[], topics: readonly string
 }
 
 /**
- * Returns the config changes that remove replication throttles, including those that an earlier controller has set.
- * They remove the rates from the brokers whose rates equal `bytesPerSecond`, and the lists of throttled replicas from
- * all topics. If no broker has that rate, nothing is changed.
+ * Returns the config changes that remove replication throttles, including throttles that an earlier controller has set.
+ * The changes remove the throttle rates from each broker whose leader and follower rates both equal `bytesPerSecond`.
+ * They also remove the lists of throttled replicas from all topics. Returns no changes if there is no such broker.
  */
 export function unthrottle(image: MetadataImage, bytesPerSecond: number): ConfigChange[] {
   const rate = String(bytesPerSecond)

@@ -25,8 +25,8 @@ export interface PlanPartition {
   /** The size of one replica in bytes, or 0 if it is unknown. */
   readonly bytes: number
   /**
-   * Whether the partition is already being reassigned. If so, its replicas count towards the brokers' loads, but the
-   * plan does not move them.
+   * Whether the partition is already being reassigned. The plan does not move the replicas of such a partition, but
+   * those replicas still count towards the loads of their brokers.
    */
   readonly frozen: boolean
 }

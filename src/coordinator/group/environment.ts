@@ -8,8 +8,8 @@ import type { GroupEvent, TopicDirectory } from './ports.ts'
 import type { GroupRecord } from './records.ts'
 
 /**
- * The result of a group operation that has records to write but returns no response. Timers return it, and so do
- * requests that are answered through a `reply` callback.
+ * The result of a group operation that may write records but returns no response. Such operations are timer callbacks,
+ * and request handlers that send their response through a `reply` callback.
  */
 export type Decision = Outcome<GroupRecord, void>
 

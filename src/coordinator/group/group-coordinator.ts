@@ -139,7 +139,10 @@ export class GroupCoordinator {
     this.#counters.topicCreations++
   }
 
-  /** Deletes the offsets of deleted topics in all groups. A topic without an id is matched by name only. */
+  /**
+   * Deletes the offsets that any group has for the topics in `deleted`. If an entry of `deleted` has no topic id, the
+   * offsets to delete are identified by the topic name alone.
+   */
   async onTopicsDeleted(deleted: readonly { name: string; topicId?: string }[]): Promise<void> {
     const topics = new Map(deleted.map(({ name, topicId }) => [name, topicId ?? ZERO_UUID]))
     const writes = [...this.#runtime.shards()].map(({ partition }) =>

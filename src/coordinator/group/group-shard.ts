@@ -181,7 +181,10 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     for (const member of group.members.values()) prolongSession(this.env, group, member)
   }
 
-  /** Returns the ids of all groups, of any type. Some of them may have been deleted. */
+  /**
+   * Returns the ids of all groups, of any type. The result may include ids of deleted groups, so the caller must check
+   * that each group exists.
+   */
   groupIds(): Iterable<string> {
     return new Set([...this.#live.keys(), ...this.#modern.keys(), ...this.offsets.groupIds()])
   }
@@ -204,7 +207,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     if (value !== null) {
       this.#stored.set(groupId, value)
       // Drop any leftover consumer group with this id. An Odradek release that does not support consumer groups may
-      // have replaced it with a classic group, without deleting the records of its regular expressions.
+      // have replaced the consumer group with a classic group. Such a release does not delete the records of the
+      // consumer group's regular expressions.
       if (this.consumer(groupId)) this.#modern.delete(groupId)
       return
     }
@@ -216,8 +220,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   }
 
   /**
-   * Replays a record of a consumer, share or streams group. A record with a value creates the group if no group of the
-   * record's type has this id yet. A tombstone is ignored in that case.
+   * Replays a record of a consumer, share or streams group. If no group has both the record's type and the record's
+   * group id, a record with a value creates that group, and a tombstone is ignored.
    */
   #replayModern(record: ModernRecord): void {
     const { type, groupId, part, value } = record

@@ -18,7 +18,9 @@ export interface Group {
   listed(): { readonly protocolType: string; readonly groupState: string }
   /** Checks that the client may commit offsets. */
   checkCommit(command: CommitCommand): ErrorCode
-  /** Checks the member id and epoch of an OffsetFetch request. Group types without member epochs do not check them. */
+  /**
+   * Checks the member id and epoch of an OffsetFetch request. Group types that have no member epochs omit this method.
+   */
   checkFetch?(command: FetchCommand): ErrorCode
   /**
    * Checks that the group accepts OffsetDelete requests at all. The caller must also check that no member subscribes to

@@ -1,6 +1,9 @@
 import type { Random } from '../../base/random.ts'
 
-/** Returns a random UUID in Java's format, lower-case hex with dashes. Member ids end with one. */
+/**
+ * Returns a random UUID in Java's format, which is lower-case hex with dashes. Such a UUID is the last part of a member
+ * id.
+ */
 export function javaUuid(random: Random): string {
   const bytes = random.bytes(16)
   bytes[6] = (bytes[6]! & 0x0f) | 0x40

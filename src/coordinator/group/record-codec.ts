@@ -13,8 +13,8 @@ import { streamsFromWire, streamsToWire } from './streams/record-codec.ts'
 const GROUP_VALUE_VERSION = 3
 const OFFSET_VALUE_VERSION = 4
 /**
- * The only version of the OffsetCommit value that has an expire timestamp. It is written when a request specifies a
- * retention time.
+ * The only version of the OffsetCommit record value that has an expire timestamp. An offset is stored in this version
+ * if its request specifies a retention time.
  */
 const EXPIRING_OFFSET_VALUE_VERSION = 1
 
@@ -73,7 +73,8 @@ function decode(key: Buffer, value: Buffer | null): GroupRecord | undefined {
 }
 
 /**
- * Returns the group with copies of its members' byte fields, so that it does not keep the whole record batch in memory.
+ * Returns the group with a copy of each member's subscription and assignment. The decoded buffers are views of the
+ * record batch, so they would keep the whole batch in memory.
  */
 function ownBytes(value: StoredGroup): StoredGroup {
   const members = value.members.map((member) => ({

@@ -35,7 +35,9 @@ export interface StoredOffset {
   readonly commitTimestamp: number
   /** When the offset expires, in milliseconds since 1970, or -1 if offsets.retention.minutes applies. */
   readonly expireTimestamp: number
-  /** The topic id. It is ZERO_UUID if an earlier release stored the offset with the topic name only. */
+  /**
+   * The topic id. It is ZERO_UUID if the offset was stored in an older record version, which has only the topic name.
+   */
   readonly topicId: string
 }
 

@@ -43,8 +43,8 @@ export class MemoryBudget {
   }
 
   /**
-   * Returns whether the coordinator's state may grow by this many bytes. If it may not, the reason is logged, because
-   * most responses have no field for an error message.
+   * Returns whether the coordinator's state may grow by `bytes`. The reason for a refusal goes to the broker's log as a
+   * rate-limited warning, because most Kafka responses have no field for an error message.
    */
   admits(bytes: number, mayUseReserve = bytes <= LARGE_GROWTH_BYTES): boolean {
     if (bytes <= 0) return true

@@ -6,16 +6,20 @@ export interface CoordinatorLog {
    * Appends one v2 batch as leader, with the semantics of acks=all. The batch is in the log when this method returns, so
    * the next one can follow at once. Resolves when the high watermark has passed the batch.
    *
-   * The promise has no time limit, because the coordinator runtime times out its responses itself. It rejects with a
-   * ProtocolError. After REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND or an error without a code, the batch may
-   * or may not have been written, so the coordinator reloads the partition. Any other code means that this node no
-   * longer leads the partition, and that all its uncommitted batches are lost.
+   * The promise has no time limit, because the coordinator runtime times out its responses itself. If the batch cannot
+   * be committed, the promise rejects with a ProtocolError. After REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND
+   * or an error without a code, it is unknown whether the batch remains in the log, so the coordinator reloads the
+   * partition. A rejection with any other code means that this node no longer leads the partition, and that all the
+   * uncommitted batches of the partition are lost.
    *
    * @param proof required for batches of clients' transactions
    * @throws ProtocolError if the log refuses the batch, which is then not in the log
    */
   append(partition: number, batch: Buffer, proof?: TransactionProof): Promise<void>
-  /** Returns the error with which `append` would refuse a batch because of its producer, or NONE. */
+  /**
+   * Checks the producer of a batch as `append` would, without appending the batch. Returns NONE if the log accepts the
+   * producer, and otherwise the error code.
+   */
   refusalOf(partition: number, batch: Buffer, proof: TransactionProof): ErrorCode
   /**
    * Checks with the transaction coordinator that the partition is part of a client's transaction (KIP-890). It is
@@ -61,8 +65,8 @@ interface Verified {
 /** The extra data that the log needs to validate a transactional batch before it appends it. */
 export interface TransactionProof {
   /**
-   * Proves that the partition was added to the transaction. It is set for data batches but not for end markers. Only
-   * the log interprets it.
+   * The proof that the partition was added to the transaction. Data batches have such a proof, and end markers do not.
+   * Only the `CoordinatorLog` interprets the value.
    */
   readonly verification?: unknown
   /** The transaction version (KIP-1228). It is set if the batch is an end marker. */
@@ -113,7 +117,8 @@ export interface RecordOrigin {
 /** The result of a coordinator operation: the records to write, and the response to send. */
 export interface Outcome<Record, Response> {
   /**
-   * The records to write, in one batch unless `isDivisible` is set. They are applied to the state before they commit.
+   * The records to write. They go into a single batch unless `isDivisible` is set. The runtime applies the records to
+   * the in-memory state at once, without waiting until they are committed.
    */
   readonly records: readonly Record[]
   /**
@@ -124,8 +129,8 @@ export interface Outcome<Record, Response> {
   /** Whether the records may be written in several batches. */
   readonly isDivisible?: boolean
   /**
-   * The producer, if the records belong to a client's transaction. They then get a batch of their own, which is never
-   * split.
+   * The transactional producer, which is set if the records belong to a client's transaction. Such records get a batch
+   * of their own, and that batch is never split.
    */
   readonly producer?: TransactionalProducer & { readonly proof: TransactionProof }
   /**
@@ -137,10 +142,10 @@ export interface Outcome<Record, Response> {
 }
 
 /**
- * The in-memory state that a coordinator keeps for one partition of its internal topic. State that is stored in records
- * may change only in `replay` and `endTransaction`. It must be kept in maps that use the partition's Timeline (an undo
- * log), so that it can be rolled back. Other state, such as waiting requests, exists only on the leader, and operations
- * change it directly.
+ * The in-memory state that a coordinator keeps for one partition of its internal topic. The state has two parts. The
+ * durable part is stored in records, and may change only in `replay` and `endTransaction`. The durable part must be
+ * kept in maps that use the partition's Timeline (an undo log), so that changes can be rolled back. The transient part,
+ * such as waiting requests, exists only on the leader. Operations change the transient part directly.
  */
 export interface CoordinatorState<Record> {
   replay(record: Record, origin: RecordOrigin): void
@@ -162,8 +167,9 @@ export interface CoordinatorState<Record> {
    */
   elected?(): void
   /**
-   * Called after the newest uncommitted records were rolled back or refused. The implementation must remove any other
-   * state that depended on them.
+   * Called after the newest uncommitted records were rolled back or refused. A rollback restores only the state that is
+   * stored in records. The implementation must itself remove any transient state, such as waiting requests, that
+   * depended on the failed records.
    */
   reverted(code: ErrorCode): void
   /** Called each time that records are committed, before their responses are sent. */

@@ -40,7 +40,10 @@ export interface ShardContext<Record> {
   readonly partition: number
   readonly timeline: Timeline
   readonly timers: ShardTimers<Record>
-  /** Returns the partition's current leader epoch, which increases each time that this node is re-elected. */
+  /**
+   * Returns the partition's current leader epoch. The epoch increases each time that this node is re-elected as the
+   * partition's leader, even if the in-memory state is kept.
+   */
   readonly leaderEpoch: () => number
   /**
    * Runs an operation that the coordinator starts itself, without a request. It does nothing once the state is
@@ -116,9 +119,9 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Loads the partition's records into memory when this node becomes the partition's leader. If the node is re-elected,
-   * the existing state is kept, since no records were lost. Resolves when loading has ended, whether or not it has
-   * succeeded.
+   * Loads the partition's records into memory when this node becomes the partition's leader. If this node is re-elected
+   * while it is still the leader, its log has lost no records, so the in-memory state is kept. Resolves when loading
+   * has either succeeded or failed.
    */
   async elect(leaderEpoch: number): Promise<void> {
     if (leaderEpoch < this.#leaderEpoch) return
@@ -171,9 +174,9 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Writes a transactional batch. Before it applies the batch to the in-memory state, it checks that the log will
-   * accept the batch's producer. If the log refused the batch only afterwards, other clients' writes would be rolled
-   * back with it.
+   * Writes a transactional batch. The method first checks that the log will accept the batch's producer, and only then
+   * applies the batch to the in-memory state. Without this check, the log could refuse a batch that was already
+   * applied, and the rollback would also undo later writes of other clients.
    */
   #writeAlone(
     life: Life<State, Record>,

@@ -175,8 +175,8 @@ export class TimelineMaps<Key, K, V extends NonNullable<unknown>> {
   }
 
   /**
-   * Removes the empty inner maps, except those that a rollback of uncommitted changes could fill again, and those for
-   * which `isNeeded` is true.
+   * Removes the empty inner maps. An empty map is kept if it has uncommitted changes, because a rollback could restore
+   * its entries. An empty map is also kept if `isNeeded` returns true for its key.
    */
   prune(isNeeded: (key: Key) => boolean = () => false): void {
     for (const [key, map] of this.#maps) if (map.size === 0 && !map.isChanging && !isNeeded(key)) this.#maps.delete(key)

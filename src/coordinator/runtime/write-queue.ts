@@ -42,8 +42,8 @@ interface Batch {
   bytes: number
   waiting: Settle[]
   /**
-   * The timer for the batch's write timeout. It runs while the batch waits to be appended, and after that for as long
-   * as any response waits for the batch to be committed.
+   * The timer for the batch's write timeout. The timer runs while the batch is queued. After the batch has been
+   * appended, the timer runs only while a response is waiting for the batch to be committed.
    */
   timeout: Timer | undefined
 }
@@ -61,7 +61,10 @@ const UNKNOWN_OUTCOME: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.UNKNOWN_SERVER_ERROR,
 ])
 
-/** Append errors that are caused by the batch's transactional producer, and so say nothing about other batches. */
+/**
+ * Append errors that are caused by the transactional producer of one batch. Such an error does not mean that the log
+ * would refuse other batches.
+ */
 const OF_PRODUCER: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.INVALID_TXN_STATE,
@@ -161,8 +164,8 @@ export class WriteQueue {
   #startTimeout(batch: Batch): Timer {
     return this.#options.timers.after(this.#options.writeTimeoutMs, () => {
       if (!this.#queued.includes(batch)) settleAll(batch, ErrorCode.REQUEST_TIMED_OUT)
-      // Restart the timeout if nothing blocks the batch and it was only waiting for more records. Such a batch can time
-      // out if the clock has jumped, or if the linger time is very long.
+      // If the batch could be appended now, it was only waiting for more records, so restart the timer instead of
+      // failing the batch. This case occurs if the clock has jumped, or if the linger time is very long.
       else if (this.#canAppend) batch.timeout = this.#startTimeout(batch)
       else this.#revert(this.#takeQueued(), ErrorCode.REQUEST_TIMED_OUT)
     })
@@ -237,8 +240,9 @@ export class WriteQueue {
   }
 
   /**
-   * Handles a failed append. `takeLost` removes and returns the batches that were not written; it is called only if the
-   * error makes it certain that they are not in the log.
+   * Handles a failed append. If the error proves that the batch is not in the log, the method calls `takeLost`, which
+   * removes the affected batches from this queue and returns them to be reverted. If the outcome is unknown, the method
+   * calls `onUnknown` instead.
    */
   #failed(error: unknown, takeLost: () => Batch[]): void {
     const code = error instanceof ProtocolError ? error.code : ErrorCode.UNKNOWN_SERVER_ERROR
@@ -247,8 +251,8 @@ export class WriteQueue {
   }
 
   /**
-   * Undoes the state changes of these batches, and fails their responses. They must be the newest batches, and `code`
-   * is the error with which the first of them has failed.
+   * Undoes the changes that `batches` made to the in-memory state, and fails the responses that wait for these batches.
+   * `batches` must be the newest uncommitted batches. `code` is the error with which `batches[0]` has failed.
    */
   #revert(batches: readonly Batch[], code: ErrorCode): void {
     this.#timeline.revert(batches.length)

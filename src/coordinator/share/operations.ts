@@ -33,9 +33,9 @@ const uninitialized = (operation: string): StateOutcome =>
   refused(invalid(`${operation} operation on uninitialized share partition not allowed.`))
 
 /**
- * Implements the five share state APIs for one share partition. The leader epoch fences former leaders of the
- * partition. The state epoch fences leaders that have not seen a reset of the offsets. The error messages match those
- * of Apache Kafka.
+ * Implements the five share state APIs for one share partition. Two epochs protect the stored state. The leader epoch
+ * fences brokers that no longer lead the topic partition. The state epoch fences a partition leader that has not seen a
+ * reset of the share group's offsets. The error messages match those of Apache Kafka.
  */
 export const OPERATIONS: Operations = {
   initialize(shard, key, { stateEpoch, startOffset }) {
@@ -128,8 +128,9 @@ function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress)
 }
 
 /**
- * Returns an update record, or a snapshot record if there have been enough updates since the last snapshot. A write
- * that arrives late does not move the start offset back.
+ * Returns the record that stores `change`. This is an update record, or a snapshot record if there have been enough
+ * updates since the last snapshot. The record gets the higher of the stored start offset and the start offset in
+ * `change`, so that a write that arrives late cannot move the start offset back.
  */
 function updateRecord({ env }: ShareShard, old: StoredState, change: Progress, leaderEpoch: number): ShareRecord {
   const { key, value } = old

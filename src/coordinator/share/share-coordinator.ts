@@ -26,8 +26,9 @@ export interface ShareCoordinatorOptions extends Omit<ShareEnvironment, 'nowMs' 
 }
 
 /**
- * Stores which records share groups have finished, and how often each unfinished record was delivered (KIP-932). Its
- * clients are brokers: partition leaders read and write the state, and group coordinators create and delete it.
+ * Stores the delivery state of share groups (KIP-932). This state tells which records a group has finished with, and
+ * how often each remaining record was delivered. The clients of this coordinator are brokers: partition leaders read
+ * and write the state, and group coordinators create and delete the state.
  */
 export class ShareCoordinator {
   readonly #options: ShareCoordinatorOptions

@@ -83,7 +83,8 @@ export class ShareShard implements CoordinatorState<ShareRecord> {
     }
     const newestLeaderEpoch = Math.max(record.value.leaderEpoch, old?.newestLeaderEpoch ?? -1)
     if (record.type === 'ShareSnapshot') {
-      // Sort the batches, as `applyBatches` requires. A snapshot that another program has written may be unsorted.
+      // Sort the state batches, because `applyBatches` requires sorted input. The batches of a snapshot may be unsorted
+      // if a different broker implementation wrote the snapshot.
       const stateBatches = combineBatches(record.value.stateBatches, record.value.startOffset)
       this.#states.set(name, { key, value: { ...record.value, stateBatches }, newestLeaderEpoch, updates: 0 })
       return

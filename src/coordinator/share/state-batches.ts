@@ -25,8 +25,9 @@ export function combineBatches(batches: readonly StateBatch[], startOffset: numb
 }
 
 /**
- * Applies changed state batches to a list that `combineBatches` has returned. Only the stored batches next to the
- * changes are combined again, so that a series of small updates does not take quadratic time.
+ * Applies `changes` to the state batches in `stored`. `stored` must be sorted and free of overlaps, like a result of
+ * `combineBatches`. Only the stored batches next to the changes are combined again, so that a series of small updates
+ * does not take quadratic time.
  */
 export function applyBatches(stored: StateBatch[], changes: readonly StateBatch[], startOffset: number): StateBatch[] {
   const sorted = combineBatches(changes, startOffset)

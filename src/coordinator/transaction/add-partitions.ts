@@ -19,8 +19,8 @@ export function addPartitions(
   const isOngoing = state === 'Ongoing'
   if (isOngoing && request.partitions.every((partition) => before.has(partition))) return { response: ErrorCode.NONE }
   const partitions = before.with(request.partitions)
-  // Compute an upper bound for the size of the transaction's record. The bound also covers the larger records that
-  // later end the transaction, since writing those must not fail.
+  // Compute an upper bound for the size of the transaction's record. The records that later end the transaction are
+  // larger, and writing them must not fail, so the bound covers their size too.
   const bytes = partitions.encodedBytes + Buffer.byteLength(request.transactionalId) + OTHER_FIELDS_BYTES
   if (bytes > maxRecordBytes) return { response: ErrorCode.UNKNOWN_SERVER_ERROR }
   const next = changed(transaction!, {
@@ -37,9 +37,9 @@ export function addPartitions(
 }
 
 /**
- * Returns an error code for each partition, which is NONE if the partition is in the open transaction. It is safe to
- * pass the transaction's committed state and ignore uncommitted changes, since the partition leader checks the
- * producer's epoch again when it appends.
+ * Returns an error code for each partition. The code is NONE if the partition is in the open transaction. The caller
+ * may ignore state changes that are not yet committed in `__transaction_state`. Ignoring them is safe, because the
+ * partition leader checks the producer's epoch again when it appends.
  */
 export function verifyPartitions(transaction: Transaction | undefined, request: AddPartitionsRequest): ErrorCode[] {
   const refusal = refusalOf(transaction, request)
@@ -49,7 +49,10 @@ export function verifyPartitions(transaction: Transaction | undefined, request: 
   })
 }
 
-/** Returns NONE if the request comes from the current producer and its transaction is not ending. */
+/**
+ * Returns the error code with which to refuse the request. Returns NONE if the request comes from the current producer
+ * and the transaction is not being committed or aborted.
+ */
 function refusalOf(transaction: Transaction | undefined, request: AddPartitionsRequest): ErrorCode {
   if (transaction?.producerId !== request.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
   if (transaction.producerEpoch !== request.producerEpoch) return ErrorCode.PRODUCER_FENCED

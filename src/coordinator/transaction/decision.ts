@@ -20,7 +20,10 @@ export interface Situation {
    * handle InitProducerId. The version is derived from the level of the feature transaction.version.
    */
   readonly serverVersion: ClientTransactionVersion
-  /** A newly allocated producer id. It is set only when a function that returned PRODUCER_ID_NEEDED is called again. */
+  /**
+   * A newly allocated producer id. It is undefined on the first attempt to handle a request. If that attempt returns
+   * PRODUCER_ID_NEEDED, the coordinator makes a second attempt with this field set.
+   */
   readonly newProducerId: number | undefined
 }
 

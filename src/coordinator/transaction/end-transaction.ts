@@ -43,8 +43,8 @@ function endWithoutBump(situation: Situation, request: EndTransactionRequest): D
 
 /**
  * Ends a transaction by the rules of KIP-890, under which each EndTxn bumps the producer epoch. A request with the
- * previous epoch is therefore a retry of the last EndTxn. A request with the current epoch ends the next transaction,
- * which is empty unless the state is Ongoing.
+ * previous epoch is therefore a retry of the last EndTxn. A request with the current epoch is not a retry, and ends a
+ * new transaction. If the state is not Ongoing, that new transaction has no partitions.
  */
 function endWithBump(situation: Situation, request: EndTransactionRequest): EndDecision {
   const { transaction, isChanging } = situation
@@ -135,8 +135,8 @@ function retried(transaction: Transaction, request: EndTransactionRequest): Deci
 }
 
 /**
- * Returns the error code for an EndTxn request that arrives after the transaction was already committed or aborted, or
- * while that is under way.
+ * Returns the code for an EndTxn request whose transaction has already ended or is ending. The code is NONE only if the
+ * transaction has completed with the outcome (commit or abort) that the request asks for.
  */
 function retryCode({ state }: Transaction, { isCommit }: EndTransactionRequest): ErrorCode {
   if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return ErrorCode.NONE

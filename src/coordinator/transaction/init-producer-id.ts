@@ -63,8 +63,9 @@ function create(situation: Situation, { transactionalId, timeoutMs }: InitProduc
 }
 
 /**
- * Returns whether the request comes from the producer that was initialized last. Apache Kafka does not compare the
- * epoch while a transaction is open, which lets a fenced producer abort the transaction of its successor.
+ * Returns whether the request comes from the producer that was initialized last. Unlike Apache Kafka, this function
+ * compares the epoch even while a transaction is open. Without that comparison, a fenced producer could abort the
+ * transaction of its successor.
  */
 function isCurrentProducer(request: InitProducerIdRequest, transaction: Transaction): boolean {
   const { producerId, producerEpoch, lastProducerEpoch } = transaction

@@ -5,8 +5,8 @@ export function isListed(transaction: Transaction, filters: TransactionFilters, 
   const { states, producerIds, openForMs } = filters
   if (producerIds.length > 0 && !producerIds.includes(transaction.producerId)) return false
   if (states.length > 0 && !states.includes(transaction.state)) return false
-  // Apply the duration filter of ListTransactions. As in Apache Kafka, an id without an open transaction can pass it,
-  // since its `startMs` is -1 or the start of its last transaction.
+  // Apply the duration filter of ListTransactions. As in Apache Kafka, a transactional id can pass this filter even if
+  // it has no open transaction. For such an id, `startMs` is -1 or the start time of the last transaction.
   return openForMs < 0 || nowMs - transaction.startMs > openForMs
 }
 

@@ -15,7 +15,10 @@ export interface Ending {
    * transaction.
    */
   readonly coordinatorEpoch: () => number
-  /** Called once, when a marker has been written to each of the transaction's partitions that still exists. */
+  /**
+   * Called once, when a marker has been written to every partition of the transaction. Partitions that no longer exist
+   * need no marker.
+   */
   readonly onWritten: () => void
   /** Called once, if a leader has refused a marker for good. */
   readonly onRefused: () => void

@@ -96,8 +96,8 @@ export interface TransactionFilters {
   /** The producer ids to list. An empty list means all producers. */
   readonly producerIds: readonly number[]
   /**
-   * Restricts the list to transactional ids whose last transaction began more than this many milliseconds ago, and
-   * those that have no transaction. A negative value turns this filter off.
+   * A transactional id is listed only if its last transaction began more than this many milliseconds ago, or if its
+   * current producer has not begun any transaction. A negative value turns this filter off.
    */
   readonly openForMs: number
 }

@@ -98,12 +98,14 @@ function transactionOf(transactionalId: string, value: TransactionLogValue): Tra
 }
 
 /**
- * Derives the producer epoch before the last bump, or returns -1 if that is not possible. It is possible with
- * transaction version 2 (KIP-890), because the epoch is then bumped by one at the end of each transaction.
+ * Returns the epoch that the producer had before its last epoch bump, or -1 if that epoch cannot be derived. The epoch
+ * can be derived with transaction version 2 (KIP-890), because that version bumps the epoch by one at the end of each
+ * transaction.
  */
 function lastEpochOf(state: StoredState, producerEpoch: number, clientVersion: ClientTransactionVersion): number {
   if (clientVersion !== 2 || state === 'Ongoing') return NONE
-  // Epoch 0 means that the producer id was replaced. The former id then had the highest epoch that a client can get.
+  // Epoch 0 means that the producer id was replaced. An id is replaced when it has reached MAX_EPOCH - 1, the highest
+  // epoch that a client can get.
   return producerEpoch === 0 ? MAX_EPOCH - 1 : producerEpoch - 1
 }
 

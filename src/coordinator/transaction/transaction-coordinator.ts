@@ -203,8 +203,8 @@ export class TransactionCoordinator implements TransactionRequests {
     let decision = look()
     if (decision === PRODUCER_ID_NEEDED) {
       const producerId = await this.#newProducerId()
-      // If no producer id could be allocated, answer with an error code that producers retry. They might treat the
-      // controller's own error code as fatal.
+      // If the controller could not allocate a producer id, answer with an error code after which producers retry. Do
+      // not pass on the controller's error code, because producers might treat that code as fatal.
       if (producerId === undefined) return refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
       decision = look(producerId)
       assert(decision !== PRODUCER_ID_NEEDED, 'a decision asks for a producer id once')

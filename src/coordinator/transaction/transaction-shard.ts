@@ -24,7 +24,8 @@ const NOTHING: OwnOutcome = { records: [], response: undefined }
 /** A no-op record. It is a tombstone for the empty transactional id, which no client can have. */
 const EMPTY_RECORD: TransactionRecord = { transactionalId: '', transaction: null }
 /**
- * The delay before the coordinator retries a failed write that it started itself, rather than for a client's request.
+ * The delay before the coordinator retries a failed write. The delay applies only to writes that the coordinator starts
+ * on its own, without a client's request.
  */
 const RETRY_MS = 100
 
@@ -70,9 +71,9 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * The error code that requests for this partition of `__transaction_state` get. After reading the partition's log,
-   * the coordinator writes a no-op record to confirm that the records it has read are committed. The code is NONE while
-   * that write is in flight and after it has succeeded. Otherwise it is COORDINATOR_NOT_AVAILABLE.
+   * Returns NONE if this partition of `__transaction_state` can serve requests, and COORDINATOR_NOT_AVAILABLE if it
+   * cannot. After reading the partition's log, the coordinator writes a no-op record to confirm that the records it has
+   * read are committed. The partition serves requests while that write is in flight and after the write has succeeded.
    */
   get availability(): ErrorCode {
     return this.#isConfirmed || this.#isConfirming ? ErrorCode.NONE : ErrorCode.COORDINATOR_NOT_AVAILABLE
@@ -164,7 +165,10 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
     this.#endings.clear()
   }
 
-  /** Resends the transaction markers that a partition leader has refused, now with the new coordinator epoch. */
+  /**
+   * Called when this node is elected leader of the partition, which gives the coordinator a new epoch. Resends, with
+   * that epoch, the transaction markers that partition leaders have refused.
+   */
   elected(): void {
     const refused = [...this.#refused]
     this.#refused.clear()

@@ -20,8 +20,8 @@ export interface Transaction {
    */
   readonly lastProducerEpoch: number
   /**
-   * The producer id before the last change of state. It differs from `producerId` only right after the old id has run
-   * out of epochs and has been replaced.
+   * The value that `producerId` had before the last change to this transaction's state. The two fields differ only if
+   * that change replaced a producer id that had run out of epochs.
    */
   readonly previousProducerId: number
   /**

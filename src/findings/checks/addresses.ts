@@ -4,7 +4,9 @@ import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { duration, listed, sentence } from '../words.ts'
 
-/** The time that a client is given to connect to a broker after it has learned the broker's address. */
+/**
+ * A client is reported only if it has not connected to a broker within this time after learning the broker's address.
+ */
 const ARRIVAL_MS = 10_000
 
 const ADVICE =

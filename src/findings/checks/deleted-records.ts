@@ -4,7 +4,10 @@ import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { count } from '../words.ts'
 
-/** A gap of a single offset is not reported, since some clients never commit past the marker that ends a transaction. */
+/**
+ * The minimum number of deleted, unread offsets that the check reports. A single such offset may be just the marker
+ * that ends a transaction, since some clients never commit an offset past that marker.
+ */
 const MIN_OFFSETS = 2
 
 /** A range of offsets whose records were deleted before a group had read them. */
@@ -18,8 +21,8 @@ interface Gap extends TopicPartition {
 export async function deletedRecords(survey: Survey): Promise<Finding[]> {
   const ahead = (await survey.offsets()).map(({ groupId, topic, partition, offset }): Gap => {
     // Compare the committed offset with the log start offset only if the group is empty, or if the brokers have not
-    // recorded its fetches. A group with members may have read further than it has committed, so its fetches are better
-    // evidence.
+    // recorded the group's fetches. A group with members may have read further than it has committed, so for such a
+    // group `passedGaps` finds the unread records from the fetches instead.
     const isEmpty = survey.groups.get(groupId)?.members.length === 0 || !survey.hasAllHistory
     const start = survey.spans.get(partitionKey({ topic, partition }))?.start ?? 0
     return { groupId, topic, partition, from: offset, to: isEmpty && offset >= 0 ? start : offset }

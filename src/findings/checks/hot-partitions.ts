@@ -9,8 +9,8 @@ const MIN_RECORDS = 1000
 /** A hot partition has at least this many times the average number of records of the topic's other partitions. */
 const MIN_FACTOR = 5
 /**
- * `most` is the maximum number of records that the check samples from the end of a partition. A key is hot if it
- * appears in more than half of the sampled records. `least` is the minimum number of times that it must appear.
+ * The check samples up to `most` records from the end of a partition. A key is hot if it appears in more than half of
+ * the sampled records, and in at least `least` of them.
  */
 const SAMPLE = { most: 500, least: 20 }
 /** The maximum number of partitions from which this check reads records. */
@@ -20,9 +20,9 @@ const MAX_KEY_BYTES = 60
 const sizeOf = ({ start, end }: Span): number => end - start
 
 /**
- * Finds partitions that have far more records than the others of their topic because of a single key. Uneven sizes
- * alone prove nothing: they also result from a burst of records without keys, or from adding partitions. So the check
- * samples the records' keys too.
+ * Finds partitions in which a single key has caused far more records than the topic's other partitions have. Uneven
+ * partition sizes do not prove that one key is the cause: a burst of records without keys, or adding partitions, also
+ * makes the sizes uneven. So the check samples the records' keys too.
  */
 export async function hotPartitions(survey: Survey): Promise<Finding[]> {
   const uneven = [...groupBy([...survey.spans.values()], ({ topic }) => topic)].flatMap(([topic, spans]) => {

@@ -54,8 +54,8 @@ export const idleMembers = (survey: Survey): Finding[] =>
     const idle = members.filter(({ partitions }) => partitions.length === 0)
     if (idle.length === 0 || !isPlain || !survey.isSettled(group, SURPLUS_MS)) return []
     const topics = [...topicsOf(group)]
-    // Skip the group if the partition count of one of its topics is unknown. Either the ACLs hide that topic, or it
-    // does not exist, which another check reports.
+    // Skip the group if the partition count of one of its topics is unknown. The count is unknown if the ACLs hide the
+    // topic, or if the topic does not exist. Another check reports topics that do not exist.
     if (topics.length === 0 || topics.some((topic) => !survey.topics.has(topic))) return []
     const partitions = topics.reduce((sum, topic) => sum + survey.topics.get(topic)!.partitions.length, 0)
     if (members.length <= partitions) return []
@@ -74,9 +74,10 @@ export const idleMembers = (survey: Survey): Finding[] =>
   })
 
 /**
- * Finds groups whose members subscribe to different topics, and in which a partition has no reader. Some assignors,
- * such as the default assignor of kafkajs, consider only the topics to which the group's leader subscribes. They may
- * give those topics' partitions to members that do not subscribe to them.
+ * Finds groups whose members subscribe to different topics, and in which a partition has no reader. A partition can be
+ * left without a reader because some assignors, such as the default assignor of kafkajs, consider only the subscription
+ * of the group's leader. Such an assignor may give a partition to a member that does not subscribe to the partition's
+ * topic.
  */
 export const unreadPartitions = (survey: Survey): Finding[] =>
   [...survey.groups.values()].flatMap((group) => {

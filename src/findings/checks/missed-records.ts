@@ -25,7 +25,8 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
   )
   const skips = [...survey.partitionHistory].flatMap(([key, { topic, skip }]) => {
     const span = survey.spans.get(key)
-    // If several groups have this client id, it is unknown which group skipped the records.
+    // The broker records a skip with a client id, not a group id. If several new groups read the topic with that client
+    // id, it is unknown which group skipped the records.
     const [group, other] = newGroups.get(`${topic} ${skip?.clientId}`) ?? []
     return skip && span && group && !other && skip.offset > span.start ? { ...skip, span, groupId: group.groupId } : []
   })

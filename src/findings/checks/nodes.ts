@@ -110,8 +110,8 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
 }
 
 /**
- * The thresholds for a nearly full disk volume. A volume is reported if the fraction of its space that is free is below
- * `always`. It is also reported if that fraction is below `small` and its free space is below `bytes`.
+ * The thresholds for reporting a disk volume as nearly full. `always` and `small` are fractions of the volume's size. A
+ * volume is reported if its free space is below `always`, or if its free space is below both `small` and `bytes`.
  */
 const FREE = { always: 0.01, small: 0.1, bytes: 2 ** 30 }
 

@@ -3,7 +3,10 @@ import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { duration } from '../words.ts'
 
-/** This client id is not reported, since each run of `odradek produce` is a new process that needs a new connection. */
+/**
+ * The client id of the `odradek` command. `singleUseProducers` ignores this client id, since each run of `odradek
+ * produce` is a new process that needs a new connection.
+ */
 const COMMAND_LINE = 'odradek-cli'
 
 /** Finds clients that open a new connection for each Produce request. */

@@ -6,8 +6,8 @@ import { count, duration, listed, sentence } from '../words.ts'
 
 const MIN_REFUSALS = 3
 /**
- * A client is reported only when its logins or requests have been refused for this many milliseconds, since a setup
- * script may still be creating the user or the ACL.
+ * A client is reported only if the first refusal of its logins or requests is at least this many milliseconds old.
+ * Until then, a setup script may still be creating the user or the ACL that the client needs.
  */
 const SETUP_MS = 10_000
 

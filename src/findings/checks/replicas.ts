@@ -46,7 +46,10 @@ export const offlinePartitions = (topics: readonly TopicMetadata[], down: readon
     }
   })
 
-/** Returns min.insync.replicas by topic name. A topic whose configs the client may not describe is left out. */
+/**
+ * Returns min.insync.replicas by topic name. A topic is left out if the client lacks the permission to describe the
+ * topic's configs.
+ */
 async function minIsrsOf(client: Client, topics: readonly TopicMetadata[]): Promise<Map<string, number>> {
   const names = topics.map(({ name }) => name)
   const found = new Map<string, number>()
@@ -86,8 +89,9 @@ export async function tooFewInSync(
 }
 
 /**
- * Finds running brokers that have replicas which stay out of the ISR. `moves` fetches the running reassignments. It is
- * called only if some partition leader does not record how long its replicas have been out of sync.
+ * Finds brokers that are running, but whose replicas stay out of the ISR. The callback `moves` fetches the
+ * reassignments that are in progress. `moves` is called only if some partition leader does not record how long its
+ * replicas have been out of sync.
  */
 export async function replicasOutOfSync(
   topics: readonly TopicMetadata[],
@@ -104,7 +108,8 @@ export async function replicasOutOfSync(
   })
   const onRunning = lagging.filter(({ replica }) => !down.includes(replica))
   // Ignore replicas that a reassignment is adding, since they are expected to be out of the ISR. A leader that records
-  // its out-of-sync replicas already omits such replicas, so the reassignments are fetched only for other leaders.
+  // its out-of-sync replicas already omits such replicas. So fetch the reassignments only if some entry has a `forMs`
+  // of 0, which means that the partition's leader keeps no such record.
   const pending = onRunning.some(({ forMs }) => forMs === 0) ? await moves() : []
   const adding = new Map(pending.map((move) => [reassignmentKey(move), move.addingReplicas]))
   const unexpected = onRunning.filter(
@@ -164,8 +169,8 @@ function noSpareReplica(
   brokers: number,
 ): Finding[] {
   const factor = partitions.reduce((least, { replicaNodes }) => Math.min(least, replicaNodes.length), Infinity)
-  // Internal topics with two replicas are not reported: their default min.insync.replicas is 2, even in a cluster of
-  // two brokers.
+  // Internal topics with two replicas are not reported, because the user has made no mistake there: min.insync.replicas
+  // defaults to 2 for internal topics, even in a cluster of two brokers.
   if (factor === 1 || minIsr < factor || (isInternal && factor === 2)) return []
   const lower = `odradek topics alter ${shellWord(topic)} --config ${MIN_ISR}=${factor - 1}`
   return [

@@ -9,8 +9,8 @@ import { count, duration, shellWord } from '../words.ts'
 /** The maximum number of partitions from which this check reads the unconsumed records. */
 const MAX_READ = 200
 /**
- * How long a crashed consumer may take to rejoin. If its group stays empty for longer, the group counts as stopped
- * rather than stuck.
+ * How long a crashed consumer may take to rejoin its group. If a group stays empty for longer, this check assumes that
+ * the consumers have been stopped, and does not report the group as stuck.
  */
 const RESTART_MS = 60_000
 
@@ -39,8 +39,9 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
   if (stalls.length === 0) return []
   const current = new Set((await survey.offsets()).map(keyOf))
   const unchanged = [...new Map(stalls.map((stall) => [keyOf(stall), stall]))].filter(([key]) => current.has(key))
-  // Check the partitions with the largest lag first. A small lag is often only a final transaction marker, which some
-  // clients never commit past.
+  // Check the partitions with the largest lag first, because at most MAX_READ partitions are read. A small lag often
+  // means that only a transaction marker is left at the end of the partition. Some clients never commit past that
+  // marker.
   const longestFirst = unchanged
     .map(([, stall]) => stall)
     .sort((one, other) => other.end - other.offset - (one.end - one.offset))

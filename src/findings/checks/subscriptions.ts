@@ -14,8 +14,8 @@ export const CREATION_MS = 10_000
 export const MAX_COMPARED = 200
 
 /**
- * Returns a pair of group and topic for each subscription. Groups that became stable less than CREATION_MS milliseconds
- * ago, or are not stable, are left out.
+ * Returns one `{ group, topic }` entry for each topic to which a group subscribes. A group is left out if it is not
+ * stable, or if it became stable less than CREATION_MS milliseconds ago.
  */
 export const subscriptions = (survey: Survey) =>
   [...survey.groups.values()]

@@ -7,16 +7,16 @@ import type { Span, Survey } from '../survey.ts'
 import { count, duration, listed } from '../words.ts'
 
 /**
- * A transaction counts as long-running after this time. It is twice the default of transaction.timeout.ms, and twice
- * Kafka Connect's default commit interval.
+ * A transaction counts as long-running once it has been open for this long. The value is twice the default of
+ * transaction.timeout.ms, and also twice Kafka Connect's default commit interval.
  */
 const LONG_MS = 2 * 60_000
 /**
- * A transaction that is open for longer than this counts as hanging. It is the default of transaction.max.timeout.ms,
- * after which the coordinator should have aborted the transaction.
+ * A transaction that is open for longer than this counts as hanging. The value is the default of
+ * transaction.max.timeout.ms, so the coordinator should have aborted the transaction by then.
  */
 const HANGING_MS = 15 * 60_000
-/** The maximum number of transactions about which this check asks their coordinators for details. */
+/** This check asks the transaction coordinators for the details of at most this many transactions. */
 const MAX_ASKED = 200
 
 /** Finds transactions that have been open for a long time in a partition that has consumers. */

@@ -28,8 +28,8 @@ const written = ({ topics, spans }: Survey, topic: string): number =>
 
 /** Finds subscriptions to a topic that has never had a record, while a topic with nearly the same name has records. */
 function waitingAtTwin(survey: Survey): { finding: Finding; twin: string }[] {
-  // Two similar names are not a mistake if both topics were created on purpose. If the brokers have not recorded which
-  // topics were auto-created, any topic may be an accident.
+  // Two similar names are a likely mistake only if at least one of the two topics was auto-created. If the brokers have
+  // not recorded which topics were auto-created, assume that any topic may have been created by accident.
   const mayBeAccident = (topic: string) => !survey.hasAllHistory || survey.autoCreated.has(topic)
   const waiting = subscriptions(survey).filter(({ topic }) => written(survey, topic) === 0)
   const filled = waiting.length > 0 ? [...survey.topics.keys()].filter((topic) => written(survey, topic) > 0) : []

@@ -31,16 +31,16 @@ export interface LoadOptions {
   readonly system: System
   readonly dump: Dump
   /**
-   * The broker's data directory, in which a marker file records the progress of the import. It is undefined during a
-   * test's `reset()`, which always imports the data again and does not sync it to disk.
+   * The broker's data directory, in which a marker file records the progress of the import. A test's `reset()` leaves
+   * `dataDir` undefined. In that case the import always runs, and the imported records are not synced to disk.
    */
   readonly dataDir?: string | undefined
   readonly logger: Logger
 }
 
 /**
- * Imports a directory written by `odradek dump`, unless the broker's data directory shows that it has been imported
- * before. Throws a ConfigError if the import is not possible.
+ * Imports a dump (a directory written by `odradek dump`). The import is skipped if a marker file in the broker's data
+ * directory shows that the dump has already been imported. Throws a ConfigError if the import is not possible.
  */
 export async function loadDump(view: ClusterView, options: LoadOptions): Promise<void> {
   const { system, dump, dataDir, logger } = options
@@ -197,7 +197,7 @@ class Load {
     })
   }
 
-  /** Turns retention off for each topic in which it would delete the imported records right away. */
+  /** Turns off each retention limit of a topic that would cause imported records to be deleted right away. */
   async #liftRetention(): Promise<void> {
     const view = this.#view
     const { system, dump, logger } = this.#options

@@ -23,7 +23,10 @@ export interface UsedPartition extends LedPartition {
   readonly endOffset: number
 }
 
-/** Returns the partitions of the topics whose end offset is above 0. It waits until every partition has a leader. */
+/**
+ * Returns each partition of `topics` that has an end offset above 0. The function first waits until every partition has
+ * a leader.
+ */
 export function usedPartitions(view: ClusterView, client: Client, topics: readonly string[]): Promise<UsedPartition[]> {
   let problem = ''
   const look = async () => {

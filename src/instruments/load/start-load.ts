@@ -11,7 +11,10 @@ import { ConfigError } from '../../node/config/config-sources.ts'
  */
 export const unfinishedLoadFile = (dataDir: string): string => join(dataDir, 'unfinished-load.json')
 
-/** Opens the dump that the option `load` names, and verifies all its files. Throws a ConfigError if it is damaged. */
+/**
+ * If the option `load` is set, opens the directory that it names and verifies all files in that directory. The files
+ * must have been written by `odradek dump`. Throws a ConfigError if they are damaged.
+ */
 export async function maybeOpenDump(dir: string | undefined): Promise<Dump | undefined> {
   if (dir === undefined) return undefined
   if (typeof dir !== 'string' || dir === '')

@@ -19,7 +19,8 @@ const EXPIRES_SOON_MS = 10 * 60_000
 
 /**
  * Returns the settings with which to recreate a topic that `odradek dump` has exported. A config is left out with a
- * warning if Odradek does not know it, does not accept its value, or cannot use it outside the original cluster.
+ * warning if its name is unknown to Odradek, if its value is invalid, or if it makes sense only in the cluster from
+ * which the topic was exported.
  *
  * @param existing the settings of an empty topic of this name, which override those of the dump
  */

@@ -32,10 +32,11 @@ export interface FilterOptions {
 }
 
 /**
- * Returns the bytes that compaction keeps of a batch, or undefined if the whole batch is dropped. Tombstones and the
- * markers of emptied transactions are removed in two steps (KIP-534), so that slow consumers still see them. The first
- * compaction stores a delete horizon (an expiry time) in their batch, and a compaction after that time removes them.
- * Messages of an old format become a v2 batch (KIP-724), since only that format can store the delete horizon.
+ * Returns the bytes that compaction keeps of a batch, or undefined if the whole batch is dropped. A tombstone is
+ * removed in two steps (KIP-534), so that slow consumers still see the tombstone. First, a compaction stores a delete
+ * horizon (an expiry time) in the tombstone's batch. Then, a compaction after that time removes the tombstone. The same
+ * two steps apply to the marker of a transaction that has no records left. Messages in an old format are converted to a
+ * v2 batch (KIP-724), since only a v2 batch can store the delete horizon.
  */
 export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Buffer | undefined> {
   const canDiscard = options.transactions.canDiscard(batch)
@@ -83,8 +84,9 @@ function isNewest({ offset, keyBytes: bytes, keyStart: start, keyEnd: end }: Rec
 }
 
 /**
- * Returns the delete horizon: the time from which tombstones may be removed. Record timestamps are stored relative to
- * the horizon, so it must be an exactly representable number. Returns undefined if tombstones are never removed.
+ * Returns the delete horizon: the time from which tombstones may be removed. The horizon must be a safe integer,
+ * because record timestamps are stored relative to the horizon. If the horizon would be too large for a safe integer,
+ * this function returns undefined, and the tombstones are never removed.
  */
 function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefined {
   const horizonMs = nowMs + deleteRetentionMs
@@ -92,8 +94,9 @@ function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefi
 }
 
 /**
- * Returns whether a restart needs this batch to restore a producer's state. That is the producer's last batch of
- * records or, if no such batch is known, a transaction marker with the producer's current epoch.
+ * Returns whether the broker needs this batch to restore a producer's state after a restart. The broker needs the
+ * producer's last batch of records. If no such batch is known, the broker needs a transaction marker with the
+ * producer's current epoch instead.
  */
 function isLastOfProducer(batch: BatchView, producers: ReadonlyMap<number, ProducerEntry>): boolean {
   const producer = batch.hasProducerId ? producers.get(batch.producerId) : undefined

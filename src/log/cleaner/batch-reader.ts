@@ -15,7 +15,10 @@ export class CompactionCancelled extends Error {
 export interface Pace {
   readonly slices: Slices
   readonly maxBytesPerSecond: number
-  /** Returns the number of bytes that wait to be compacted. Without this function, the backlog counts as 0. */
+  /**
+   * Returns the cleaner's backlog: the number of bytes that still need to be compacted. If this optional method is
+   * omitted, the backlog is taken to be 0.
+   */
   backlogBytes?(): number
 }
 
@@ -80,8 +83,8 @@ export class BatchReader {
       } finally {
         release(window)
       }
-      // Pause only if the cleaner has no backlog, or if its I/O limit requires a pause. Without a pause, the event loop
-      // can still do other work while the cleaner waits for its next read.
+      // Pause only if the cleaner has no backlog, or if its I/O limit requires a pause. Skipping the pause does not
+      // block the event loop, because other work can run while the cleaner awaits its next read.
       if (this.#pace.slices.urgency === 1 || this.#owedMs >= 1) await this.#rest()
     }
     return true

@@ -48,8 +48,8 @@ const MAX_OFFSETS = 2 ** 31 - 1
  */
 export class Compaction {
   /**
-   * Returns whether tombstones and transaction markers below `end` may be removed now. A leader keeps them until its
-   * followers have them.
+   * Returns whether the tombstones and transaction markers below `end` may be removed now. A leader may remove a
+   * tombstone or a marker only after the followers have replicated that record.
    */
   mayPurge: (end: number) => boolean = () => true
   readonly #log: LogState
@@ -101,7 +101,8 @@ export class Compaction {
     const keysEnd = await this.#readKeys(reader, keys, from, to)
     await this.#copy(reader, { keys, keysEnd, end: to })
     // Sync the directory before the checkpoint marks this range as compacted. Otherwise a power failure could bring the
-    // old segments back, and the next compaction would remove their tombstones but keep the deleted values.
+    // old segments back while the range counts as compacted. The next compaction would then remove the tombstones in
+    // those segments, but keep the values that the tombstones were meant to delete.
     await this.#flusher.flushNames()
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd

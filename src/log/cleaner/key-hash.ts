@@ -58,8 +58,8 @@ export class KeyHash {
 }
 
 /**
- * Returns the little-endian 32-bit word at position `at`. The message ends at `end`, and is treated as if the byte 1
- * and then zeros followed it.
+ * Returns the little-endian 32-bit word at position `at` of `bytes`. The data to hash ends at `end`. From `end` on,
+ * this function supplies padding: one byte with the value 1, followed by zeros.
  */
 function wordAt(bytes: Buffer, at: number, end: number): number {
   if (at + 4 <= end) return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)

@@ -47,8 +47,9 @@ export class KeyOffsets {
   }
 
   /**
-   * Touches every memory page of the table in advance. The first access to a page is slow, and even a few records can
-   * hash to a hundred pages.
+   * Touches every memory page of the table before keys are added, pausing when a time slice is over. The first access
+   * to a page is slow. Without this step, adding even a few records could cause that slow access on a hundred pages,
+   * because hashing spreads the keys over the table.
    */
   async usePages(slices: Pick<Slices, 'isOver' | 'rest'>): Promise<void> {
     for (let slot = 0; slot < this.#slots; slot += PAGE_BYTES / (4 * Int32Array.BYTES_PER_ELEMENT)) {

@@ -13,8 +13,8 @@ import { CompactionCancelled } from './batch-reader.ts'
 import type { CompactionPlan } from './compaction.ts'
 
 /**
- * How long the cleaner works before it yields to the event loop, when it has no backlog. The time is short, because a
- * compaction can run for minutes and may delay every request by this much.
+ * The length of a time slice: how long a cleaner without a backlog works before it yields to the event loop. The slice
+ * is short, because a compaction can run for minutes, and during that time every request may be delayed by one slice.
  */
 const SLICE_MS = 0.25
 /** The number of segments that retention removes without a pause. Each removal takes about half a millisecond. */
@@ -51,8 +51,8 @@ export interface LogCleanerOptions {
 }
 
 /**
- * Applies retention to all logs, and compacts, one at a time, the logs whose cleanup.policy includes `compact`. It does
- * nothing until a starting broker has received its topic configs from the controllers.
+ * Applies retention to all logs. Also compacts the logs whose cleanup.policy includes `compact`, one log at a time.
+ * When a broker starts, the cleaner does nothing until the broker has received its topic configs from the controllers.
  */
 export class LogCleaner {
   readonly #options: LogCleanerOptions
@@ -89,8 +89,8 @@ export class LogCleaner {
 
   /**
    * Compacts the log with the highest dirty ratio, if that ratio is high enough. If that log cannot be compacted, tries
-   * the next log. Afterwards it applies retention to the compacted logs. Doing that here ensures that retention never
-   * deletes segments during a compaction.
+   * the next log. Afterwards, applies retention to the logs whose cleanup.policy includes `compact`. Retention for
+   * those logs runs in this method so that retention never deletes segments during a compaction.
    *
    * @returns whether a log was compacted
    */
@@ -212,8 +212,9 @@ export class LogCleaner {
   }
 
   /**
-   * Applies retention to the compacted logs if `compacted` is true, and to all other logs if it is false. The two kinds
-   * are separate because retention must not run on a log that is being compacted.
+   * If `compacted` is true, applies retention to the logs whose cleanup.policy includes `compact`. Otherwise applies
+   * retention to all other logs. The two kinds of logs are handled separately, because retention must not run on a log
+   * during a compaction of that log.
    */
   async #removeOldSegments(compacted: boolean): Promise<false> {
     const { environment, logger } = this.#options

@@ -25,7 +25,8 @@ export class TransactionTracker {
    * Creates a tracker for the offset range that is being compacted.
    *
    * @param aborted all aborted transactions with records in the range
-   * @param onKept called for each aborted transaction whose marker must stay with its batches
+   * @param onKept called for each aborted transaction whose abort marker must be kept, because the range still
+   *   contains data batches of that transaction
    */
   constructor(aborted: readonly AbortedTxn[], onKept: (transaction: AbortedTxn) => void = () => {}) {
     this.#later = [...aborted].sort((one, other) => one.firstOffset - other.firstOffset)

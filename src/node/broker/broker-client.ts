@@ -88,7 +88,10 @@ export class BrokerClient {
     return [this.#pool, ...this.#lanes.map(({ pool }) => pool)]
   }
 
-  /** Closes the connections to brokers that are not live any more, since a dead broker may not have closed its side. */
+  /**
+   * Closes the connections to brokers that are no longer live. A broker that died may not have closed its end of a
+   * connection, so the connection could otherwise stay open.
+   */
   brokersChanged(): void {
     const { listener, image } = this.#options
     const live = [...image().cluster.brokers.values()].filter(({ fenced }) => !fenced)

@@ -18,9 +18,10 @@ const LAST_REGISTRATION_RETRY_MS = 1000
 /** A controlled shutdown is given up if no controller answers for this long. */
 const NO_CONTROLLER_MS = 3000
 /**
- * The initial and the maximum heartbeat interval during a controlled shutdown. A short interval lets the broker stop
- * soon after the controller allows it. The interval doubles after each heartbeat, because every such heartbeat makes
- * the controller scan all partitions. Apache Kafka waits 50 ms once, and then uses broker.heartbeat.interval.ms again.
+ * The initial and the maximum heartbeat interval during a controlled shutdown. With a short interval, the broker learns
+ * quickly that it may stop. But each heartbeat during a shutdown makes the controller scan all partitions, so the
+ * interval doubles after each heartbeat. For comparison, Apache Kafka waits 50 ms once, and then returns to
+ * broker.heartbeat.interval.ms.
  */
 const FIRST_SHUTDOWN_INTERVAL_MS = 50
 const LAST_SHUTDOWN_INTERVAL_MS = 500
@@ -91,13 +92,14 @@ export class BrokerLifecycle {
   /** Error of the last heartbeat. */
   #lastError: number = ErrorCode.NONE
   /**
-   * Whether a controller has answered a heartbeat recently. A controlled shutdown checks and resets this flag
-   * periodically, and gives up if it is false.
+   * Whether a controller has answered a heartbeat recently. During a controlled shutdown, this flag is checked and
+   * reset periodically. If a check finds the flag false, the broker stops without waiting for the controller.
    */
   #isAnswered = false
   /**
-   * Whether the broker may be unfenced. This becomes true once the broker has applied the metadata log. It becomes
-   * false again if the broker shuts down while no other broker can take over.
+   * Whether the broker may be unfenced. While this flag is false, heartbeats ask the controller to fence the broker.
+   * The flag becomes true once the broker has applied the metadata log. The flag becomes false again during a shutdown
+   * in which no other broker can take over the partitions.
    */
   #isReady = false
   #onCaughtUp: (() => void) | undefined
@@ -138,8 +140,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Asks the controller to unfence this broker, and resolves when it has done so. The broker must have applied its
-   * metadata image first.
+   * Asks the controller to unfence this broker, and resolves when the broker is unfenced. Call this method only after
+   * the broker has applied its metadata image.
    */
   async unfence(): Promise<void> {
     this.#isReady = true
@@ -261,8 +263,8 @@ export class BrokerLifecycle {
           wantFence: !this.#isReady,
           wantShutDown,
           offlineLogDirs: [...this.#options.offlineLogDirs()],
-          // Report null until the broker has caught up with the metadata, because the dynamic config cordoned.log.dirs
-          // may have changed while it was down (KIP-1066).
+          // Report null until the broker has caught up with the metadata. The dynamic config cordoned.log.dirs may have
+          // changed while the broker was down, so the broker's value may be stale (KIP-1066).
           cordonedLogDirs: this.#state === BROKER_STATE.STARTING ? null : [...this.#options.cordonedLogDirs()],
         },
         { timeoutMs: config['broker.session.timeout.ms'] / 2 },
@@ -288,8 +290,8 @@ export class BrokerLifecycle {
         this.#onUnfenced?.()
       }
     }
-    // If the shutdown began while this heartbeat was in flight, send the next heartbeat at once. A timer would not keep
-    // the process alive, so the process could end before it fires.
+    // If the shutdown began while this heartbeat was in flight, send the next heartbeat at once, without a timer. A
+    // timer would not keep the process alive, so the process could exit before the heartbeat is sent.
     if (this.#state === BROKER_STATE.PENDING_CONTROLLED_SHUTDOWN && !wantedShutDown) void this.#report()
     else this.#timer = this.#options.system.timers.after(this.#nextIntervalMs(tookMs), () => void this.#report())
   }
@@ -307,9 +309,10 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns the delay until the next heartbeat. The controller renews the broker's session when a heartbeat arrives,
-   * but responds only when the quorum has committed earlier records. The time spent waiting for the response (`tookMs`)
-   * is subtracted from the interval. Otherwise a pause of the quorum would get healthy brokers fenced.
+   * Returns the delay until the next heartbeat. A running broker subtracts the time that it waited for the last
+   * response (`tookMs`) from the heartbeat interval. The reason is that the controller renews the broker's session when
+   * a heartbeat arrives, but responds only after the quorum has committed earlier records. Without the subtraction, a
+   * pause of the quorum would delay the next heartbeat, and a healthy broker could be fenced.
    */
   #nextIntervalMs(tookMs: number): number {
     const normalMs = this.#options.config['broker.heartbeat.interval.ms']

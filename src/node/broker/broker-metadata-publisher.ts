@@ -5,13 +5,16 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { type LocalChanges, NO_CHANGES } from '../../metadata/topics-delta.ts'
 
 /**
- * A large metadata change is split into slices of this many partitions, which are applied one after another. Creating
- * 16 logs takes about 10 ms.
+ * The number of partitions in one slice of a large metadata change. The slices are applied one after another. A slice
+ * that creates 16 logs blocks the event loop for about 10 ms.
  */
 const SLICE_PARTITIONS = 16
 /** After applying metadata for this long, the broker yields to the event loop, so that requests are served. */
 const TURN_MS = 10
-/** If more metadata images than this are waiting, a large change is applied without yielding to the event loop. */
+/**
+ * If more than this many metadata images are waiting to be applied, the broker stops yielding to the event loop, so
+ * that the backlog does not keep growing.
+ */
 const MAX_WAITING = 1000
 
 const NO_CONFIGS: ReadonlySet<string> = new Set()
@@ -81,9 +84,9 @@ export class BrokerMetadataPublisher {
   }
 
   /**
-   * Stops applying metadata, and must be called before the logs are closed. Pending deletions are still applied.
-   * Otherwise, at its next start, the broker would mistake the logs of a deleted topic for stray logs and keep them.
-   * All other pending changes are applied at the next start.
+   * Stops applying metadata. Call this method before the logs are closed. It still applies the pending deletions,
+   * because the broker would otherwise mistake the logs of a deleted topic for stray logs at its next start, and keep
+   * them. All other pending changes are applied at the next start.
    */
   close(): void {
     this.#isClosed = true

@@ -48,10 +48,7 @@ import { markerPorts } from './transaction-markers.ts'
  * brokers are live.
  */
 const CONTROLLED_SHUTDOWN_MS = { alone: 1000, inCluster: 30_000 }
-/**
- * How long this broker waits for the other brokers to register before it creates the topics that it was asked to create
- * at startup.
- */
+/** The maximum time to wait for other brokers to register before creating the topics that were requested at startup. */
 const OTHER_BROKERS_MS = 60_000
 
 export interface BrokerPartOptions {
@@ -161,7 +158,8 @@ export class BrokerPart {
   }
 
   /**
-   * Waits until enough brokers are registered for the replicas of these topics, since brokers start at different times.
+   * Waits until the number of registered brokers reaches the highest replication factor among the topics to create. The
+   * wait is needed because the brokers of a cluster start at different times.
    */
   async #awaitReplicasOf(topics: readonly TopicToCreate[]): Promise<void> {
     const { live, quorum } = this.#resources
@@ -252,7 +250,8 @@ export class BrokerPart {
     const isLastLive = !handOver || this.#isLastLive()
     const atOnce = !handOver || (isLastLive && isController(live.values) && quorum.voters.length === 1)
     if (atOnce) {
-      // The fetchers close first, or they would log errors about the leaders that are stopping at the same time.
+      // Close the replica fetchers before anything else. The leaders that they fetch from are stopping at the same
+      // time, so a running fetcher would log errors.
       replicas.fetchers?.close()
       // No other broker can take over the partitions. Close the client connections first, so that clients never see
       // partitions without a leader.
@@ -280,8 +279,9 @@ export class BrokerPart {
   }
 
   /**
-   * The metadata offset that heartbeats report. Before this broker hosts partitions, it is the offset of the metadata
-   * image. Afterwards it is the last offset that the broker has applied to its replicas.
+   * The metadata offset that heartbeats report. Until this broker starts to host partitions, heartbeats report the
+   * offset of the metadata image. From then on, they report the last offset that the broker has applied to its
+   * replicas.
    */
   get #metadataOffset(): Offset {
     const { image } = this.#resources.quorum.loader
@@ -311,8 +311,9 @@ export class BrokerPart {
     const image = this.#placed(log)
     const home = image?.directories[image.replicas.indexOf(live.values['node.id'])]
     if (home === undefined || dirId === undefined) return false
-    // Metadata from before KIP-858 does not say which directory holds a replica. In that case the log is accepted only
-    // if all directories are online, because an offline directory could hold another copy.
+    // Metadata from before KIP-858 does not say which directory holds a replica. In that case `dirId` counts as the
+    // assigned directory only if all directories are online, because an offline directory could hold another copy of
+    // the log.
     const isComplete = logs.dirs.filter(({ isOnline }) => isOnline).length === setup.dataDirs.length
     return home === dirId || (home === DIRECTORY.MIGRATING && isComplete)
   }

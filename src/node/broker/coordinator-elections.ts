@@ -5,9 +5,9 @@ import type { MetadataDelta } from '../../metadata/delta.ts'
 import type { LocalChanges } from '../../metadata/topics-delta.ts'
 
 /**
- * Starts a coordinator when this broker becomes the leader of a partition of that coordinator's internal topic, and
- * stops the coordinator when the leadership is lost. It also tells the group coordinator about created and deleted
- * topics.
+ * Each coordinator stores its state in an internal topic. When this broker becomes the leader of a partition of such a
+ * topic, this class starts the coordinator for that partition. When the broker loses the leadership, this class stops
+ * the coordinator for that partition. This class also tells the group coordinator about created and deleted topics.
  */
 export class CoordinatorElections {
   readonly #groups: GroupCoordinator

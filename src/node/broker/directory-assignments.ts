@@ -68,8 +68,8 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Tells the controller to which log directory a replica is about to move. If a move was cancelled, it reports the
-   * replica's former directory instead.
+   * Tells the controller to which log directory a replica is about to move. When a move is cancelled, the caller passes
+   * the replica's former directory instead.
    */
   assign({ topicId, index, directory }: Assignment): void {
     this.#queued.set(`${topicId} ${index}`, { topicId, index, directory })

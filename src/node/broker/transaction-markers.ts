@@ -7,8 +7,8 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import type { BrokerClient } from './broker-client.ts'
 
 /**
- * The request timeout, which equals the default request.timeout.ms of Apache Kafka's coordinator. A leader answers when
- * its in-sync replicas have the markers.
+ * The timeout of a WriteTxnMarkers request. It equals the default request.timeout.ms of Apache Kafka's coordinator. The
+ * timeout must allow for replication, because a leader responds only when its in-sync replicas have the markers.
  */
 const TIMEOUT_MS = 30_000
 
@@ -42,8 +42,9 @@ const encoded = (marker: TransactionMarkers) => ({
 })
 
 /**
- * Returns the error codes in a WriteTxnMarkers response, keyed by producer id and partition. They cannot be matched to
- * the request by position, because Apache Kafka merges all results of a producer into one element.
+ * Returns the error codes in a WriteTxnMarkers response, keyed by producer id and partition. The elements of the
+ * response cannot be matched to the markers of the request by position, because Apache Kafka merges all results of a
+ * producer into one element.
  */
 function codesIn({ markers }: WriteTxnMarkersResponse): Map<string, ErrorCode> {
   const codes = new Map<string, ErrorCode>()

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto'
 import type { BrokerConfig } from './config.ts'
 
 /**
- * Derives a cluster id for new nodes that get none from CLUSTER_ID or `storage format`. The id is a hash of
- * controller.quorum.voters or controller.quorum.bootstrap.servers, so that nodes which start separately get the same
- * id. Returns undefined if neither key is set, and the node then takes a random id.
+ * Derives a cluster id for a new node when neither CLUSTER_ID nor `storage format` has provided an id. The id is a hash
+ * of controller.quorum.voters or controller.quorum.bootstrap.servers, so that nodes which start separately get the same
+ * id. Returns undefined if neither of these two keys is set. The node then uses a random id.
  */
 export function clusterIdByConfig(config: BrokerConfig): string | undefined {
   const voters = config['controller.quorum.voters']

@@ -152,8 +152,8 @@ export function resolveConfig(sources: {
     const parsed = parseValue(acceptedKeys(), key, settings.get(key)!)
     if (!parsed.ok) errors.push(parsed.error)
   }
-  // Combinations of settings are checked only if each value is valid. An invalid value has been replaced by its
-  // default, which could cause a misleading error.
+  // Combinations of settings are checked only if each value is valid. `parseConfig` replaces an invalid value with the
+  // key's default, so the check could report a conflict with a value that the user never set.
   if (errors.length === 0) errors.push(...invalidCombinations(values))
   if (errors.length > 0) throw new ConfigError(errors.join('\n'))
   const given = new Map([...settings].filter(([key]) => !unknown.includes(key) || accepted.includes(key)))
@@ -182,8 +182,8 @@ function resolveReferences(settings: Map<string, string>, environment: ConfigSou
   for (const [name, value] of provided) {
     const table: ConfigTable = { ...acceptedKeys(), ...brokerConfig }
     const own = LISTENER_PREFIXES.map((prefix) => name.replace(prefix, '')).find((key) => Object.hasOwn(table, key))
-    // Check a value from a config provider here, because the usual error message would quote the value, which may be a
-    // secret.
+    // A value from a config provider may be a secret. Validate the value now, because the error message of the later
+    // validation in `resolveConfig` would quote the value.
     if (own !== undefined && !parseValue(table, own, value).ok)
       throw new ConfigError(`${name}: the value that the config provider gives is not valid for this key.`)
     settings.set(name, value)
@@ -191,7 +191,7 @@ function resolveReferences(settings: Map<string, string>, environment: ConfigSou
   return new Set(provided.keys())
 }
 
-/** Returns a message for each combination of values that is invalid although each value is valid. */
+/** Returns an error message for each conflict between settings whose values are individually valid. */
 function invalidCombinations(values: BrokerConfig): string[] {
   const problems: string[] = []
   for (const problem of [problemOfGroupBounds(values), problemOfControls(values), problemOfRegistry(values)])

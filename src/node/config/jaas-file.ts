@@ -6,8 +6,9 @@ const JAAS_PROPERTY = 'java.security.auth.login.config'
 const SYSTEM_PROPERTY = /(?:^|\s)["']?-D([^\s=]+)=(?:"([^"]*)"|'([^']*)'|(\S*?)["']?(?=\s|$))/g
 
 /**
- * Reads the JAAS file that is named in a string of JVM options. Returns undefined if no file is named. An unusable file
- * does not cause an error here, because the configuration may turn out not to need it.
+ * Reads the JAAS file that is named in a string of JVM options. Returns undefined if no file is named. If the file
+ * cannot be read or parsed, the function sets `problem` in the result instead of throwing, because the node's
+ * configuration may not need the file.
  *
  * @param javaOptions the value of the environment variable KAFKA_OPTS
  */

@@ -10,8 +10,8 @@ export interface NodeListeners {
   /** Name of the listener for connections between brokers. */
   readonly interBroker: string
   /**
-   * The name of the listener for connections to controllers. It is undefined in a single-node cluster that has no
-   * controller listener.
+   * The name of the listener on which this node connects to the controllers. The name is undefined in a single-node
+   * cluster that has no controller listener.
    */
   readonly controller: string | undefined
 }

@@ -62,7 +62,10 @@ export class LiveConfig {
     return changed.length > 0
   }
 
-  /** Warns once about each key that has no effect, and names the first topic or group on which it is set. */
+  /**
+   * Warns about config keys that are set on a topic or group but have no effect in Odradek. Each key gets only one
+   * warning, which names the first topic or group that was found to set the key.
+   */
   #warnOfOverrides(delta: MetadataDelta, image: MetadataImage): void {
     for (const resource of delta.configs) {
       const { type, name } = resourceOf(resource)

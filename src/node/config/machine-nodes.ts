@@ -9,8 +9,9 @@ import { isBroker, nodeListeners } from './listeners.ts'
 import { type NodeSetup, type StartOptions, setUp } from './options.ts'
 
 /**
- * When several nodes run on one machine, each node's id and ports are higher than those of the previous node by these
- * amounts. The gaps leave room for the node ids of other machines and the ports of other listeners.
+ * When several nodes run on one machine, each node adds ID_STEP to the id of the previous node, and PORT_STEP to the
+ * ports of the previous node. The ids in between stay free for nodes on other machines, and the ports in between stay
+ * free for other listeners.
  */
 const ID_STEP = 1000
 const PORT_STEP = 100

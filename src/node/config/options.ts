@@ -57,8 +57,8 @@ export interface NodeSetup {
   readonly dump?: Dump | undefined
   readonly clusterId: string | undefined
   /**
-   * The cluster id to assign to a new node if `clusterId` is not set. If both are undefined, the node generates a
-   * random id.
+   * The cluster id to assign to a new node if `clusterId` is not set. If neither `clusterId` nor `freshClusterId` is
+   * set, the node generates a random cluster id.
    */
   readonly freshClusterId?: string | undefined
   readonly dataDirs: readonly string[]
@@ -122,7 +122,10 @@ export function setUp(options: StartOptions): NodeSetup {
   }
 }
 
-/** Returns the settings that have no configuration key: command-line options and variables of Kafka's Docker images. */
+/**
+ * Returns the settings that have no key in the properties file. These settings come from command-line options, or from
+ * the environment variables that Kafka's Docker images define.
+ */
 function processSetup({ topics = [], schemas, dump, environment = {}, logLevel, logFormat = 'text' }: StartOptions) {
   return {
     topics: [...topics, ...topicsOfEnvironment(environment)],

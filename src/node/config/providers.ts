@@ -106,8 +106,8 @@ export function isProviderSetting(settings: Settings, setting: string): boolean 
 }
 
 /**
- * Marks the keys that get their values from a config provider as sensitive, so that DescribeConfigs hides those values.
- * Numbers, booleans and enum values stay visible, because they cannot be secrets and clients need them.
+ * Marks a key as sensitive if its value comes from a config provider, so that DescribeConfigs hides the value. Numbers,
+ * booleans and enum values are not hidden: such a value cannot be a secret, and clients need to read it.
  */
 export function withHiddenValues(table: ConfigTable, provided: ReadonlySet<string>): ConfigTable {
   const isFreeText = ({ type, values }: ConfigKey) => ['string', 'list', 'class'].includes(type) && values === undefined
@@ -139,7 +139,10 @@ function readAllowed<T>(path: string, allowedPaths: string | undefined, parse: (
   }
 }
 
-/** Returns whether a path is within an allowed path. It follows symbolic links, so that a link cannot lead outside. */
+/**
+ * Returns whether `path` is `allowed` or lies below `allowed`. Symbolic links are resolved first, so that a link in an
+ * allowed directory cannot give access to a file outside that directory.
+ */
 function contains(allowed: string, path: string): boolean {
   if (!existsSync(allowed)) return false
   const way = relative(realpathSync(allowed), realpathSync(path))

@@ -8,8 +8,8 @@ import { isProviderSetting } from './providers.ts'
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * Some unknown keys might be meant for a plug-in or another program. Such a key is reported as a typo only if it is at
- * most this many edits away from a known key.
+ * The limit for reporting an unknown key as a typo when the key might instead be meant for a plug-in or another
+ * program. Such a key counts as a typo only if at most this many character edits turn it into a known key.
  */
 const MAX_TYPO_EDITS = 2
 

@@ -2,9 +2,7 @@ import { securityProtocolOf, usesTls } from '../../net/listener.ts'
 import type { BrokerConfig } from './config.ts'
 import type { NodeListeners } from './listeners.ts'
 
-/**
- * The HTTP servers take their TLS settings from `listener.name.https.ssl.*`, as if they were a listener of this name.
- */
+/** The listener name under which the node's HTTP servers look up their TLS settings: `listener.name.https.ssl.*`. */
 export const ADMIN_LISTENER = 'HTTPS'
 
 /**

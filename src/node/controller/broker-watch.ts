@@ -5,17 +5,18 @@ import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
 
 const CONNECT_MS = 2000
 /**
- * The delay before the first attempt to reconnect to a broker. It is short, since a process that is being killed may
- * still accept a connection, and then reset it.
+ * The delay before the first attempt to reconnect to a broker. A process that is being killed may still accept a
+ * connection and then reset it, so that only the next attempt is refused. The delay is short so that this refusal,
+ * which reveals the crash, comes soon.
  */
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 30_000
 /** After a connection has lasted this long, the reconnect delay starts again at FIRST_RETRY_MS. */
 const STABLE_MS = 1000
 /**
- * When a broker starts to refuse connections, the refusals are reported as a crash for this long. That is enough time
- * to elect a new controller, if one is needed. Later refusals are ignored: a broker that is still unfenced by then must
- * be alive and sending heartbeats.
+ * For this long after a broker first refuses a connection, each refusal is reported as a crash of the broker. If the
+ * active controller has crashed too, this is enough time to elect a new controller that can fence the broker. Later
+ * refusals are ignored: a broker that is still unfenced by then must be alive and sending heartbeats.
  */
 const REFUSAL_COUNTS_MS = 2000
 

@@ -111,8 +111,8 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
 }
 
 /**
- * Starts watching for ended broker processes once the metadata image is up to date. An outdated registration may have
- * an address that another process uses now.
+ * Starts watching for broker processes that have ended. The watch begins only when the metadata image is up to date,
+ * because an older image may list a broker at an address that now belongs to another process.
  */
 function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role: ControllerRole): BrokerWatch {
   const { values } = setup.config

@@ -19,8 +19,9 @@ export interface ControllerRoleOptions {
 }
 
 /**
- * Holds this node's Controller while the node leads the quorum. A standby node has no Controller. Each term gets a new
- * Controller, because the uncommitted decisions of the previous term are void.
+ * Holds this node's Controller while the node leads the quorum. A standby node has no Controller. A new Controller is
+ * created each time the node becomes the leader, because the previous Controller may hold decisions that were never
+ * committed and are no longer valid.
  */
 export class ControllerRole {
   readonly #options: ControllerRoleOptions

@@ -8,9 +8,10 @@ const CONNECT_MS = 500
 const ANSWER_MS = 300
 
 /**
- * Returns whether the broker process that made a registration has ended. It has ended if each registered address either
- * refuses connections, or accepts them but does not answer. The second case occurs when the restarted broker has bound
- * the port and is still waiting to register. If an address is unreachable, the result is false.
+ * Returns whether the process behind a broker's registration has ended. The process has ended if each registered
+ * address either refuses connections, or accepts a connection but does not answer. An address accepts without answering
+ * when a new process of the same broker has bound the port and is still waiting to register. If an address is
+ * unreachable, the result is false.
  */
 export async function hasEnded(
   system: Pick<System, 'network' | 'timers'>,
@@ -30,7 +31,8 @@ async function isUnserved(system: Pick<System, 'network' | 'timers'>, address: H
     throw error
   }
   try {
-    // The connection needs no authentication, because any response proves that a broker is listening at the address.
+    // This check only needs to know whether a broker answers at the address. Any response proves that, so the
+    // connection does not authenticate.
     const options = { clientId: 'controller-registration', connectTimeoutMs: CONNECT_MS, requestTimeoutMs: ANSWER_MS }
     const peer = await new Connector(system).connect(address, options)
     peer.close()

@@ -103,8 +103,8 @@ async function otherTables({ hooks, config }: AdminOptions, hasControls: boolean
 }
 
 /**
- * Starts the server for metrics and health if `odradek.admin.listener` is set. Loads all the code it needs at once: an
- * upgrade may replace the program's files while the node runs.
+ * Starts the server for metrics and health if `odradek.admin.listener` is set. The server's modules are imported now
+ * and not on the first request, because an upgrade may have replaced the program's files by the time a request arrives.
  */
 export async function openAdmin(options: AdminOptions): Promise<HttpServer | undefined> {
   const { config, tls } = options

@@ -8,8 +8,8 @@ import { RequestMetrics } from './requests.ts'
 import { EventLoopIdle } from './saturation.ts'
 
 /**
- * Records the counters and durations that have to be captured when an event happens. All other metrics are read from
- * the node's components when they are requested.
+ * Holds the counters and durations that must be recorded at the moment of an event. All other metrics need no
+ * recording: their values are read from the node's components on each request for metrics.
  */
 export class Measurements implements QuorumTimes {
   readonly requests: RequestMetrics

@@ -14,7 +14,8 @@ export interface RenderedMetrics {
 const SAMPLES_PER_STEP = 2000
 
 /**
- * The metrics of the Node.js process, which all nodes in it share. They are created when metrics are first requested.
+ * The registry for the metrics of the Node.js process. All nodes in the process share this registry. It is created on
+ * the first request for metrics.
  */
 let ofProcess: Registry | undefined
 

@@ -4,12 +4,13 @@ import type { PartitionImage } from '../../metadata/image.ts'
 export type EpochAnswer = 'newer' | 'notNewer' | 'unknown'
 
 /**
- * Confirms that a partition's leader has not been replaced, by asking its followers whether they know a newer leader
- * epoch. The caller must query the leader separately. The promise resolves as soon as it is certain that no newer
- * leader acknowledged a write before this call. That is certain once fewer than `minIsr` followers remain unconfirmed,
- * because an acknowledged write needs `minIsr` replicas. It is also certain once all followers in the ISR and all
- * eligible leader replicas have confirmed, because a new leader would be one of them. The promise rejects if a follower
- * knows a newer epoch, or if too few confirm.
+ * Checks that a partition's leader has not been replaced, by asking each follower whether it knows a newer leader
+ * epoch. The caller must ask the leader separately. A follower "confirms" by answering that it knows no newer epoch.
+ * The promise resolves as soon as it is certain that no newer leader acknowledged a write before this call. Either of
+ * two conditions makes that certain. The first is that fewer than `minIsr` followers have yet to confirm, because an
+ * acknowledged write needs `minIsr` replicas. The second is that every follower in the ISR and every eligible leader
+ * replica has confirmed, because a new leader would be one of those replicas. The promise rejects if a follower knows a
+ * newer epoch, or if too few followers confirm.
  */
 export function confirmEpoch(
   { leader, replicas, isr, elr }: Pick<PartitionImage, 'leader' | 'replicas' | 'isr' | 'elr'>,

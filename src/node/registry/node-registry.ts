@@ -47,8 +47,8 @@ export interface NodeRegistry {
   /** Begins to read the `_schemas` topic in the background, so that the first request does not have to wait for it. */
   load(): void
   /**
-   * Tells the registry that a test is about to delete the `_schemas` topic on purpose. After that deletion, schema ids
-   * begin again at 1.
+   * Tells the registry that a test is about to delete the `_schemas` topic on purpose. The registry then treats the
+   * deletion as a reset, after which schema ids begin again at 1.
    */
   expectDeletion(): void
   close(): Promise<void>

@@ -131,7 +131,8 @@ export class NodeSchemasTopic implements SchemasTopic {
   }
 
   /**
-   * Asks the followers whether there is a newer leader epoch, since a leader that was paused or cut off still believes
+   * Confirms that the leader named in `partition` is still the leader, by asking the followers whether they know a
+   * newer leader epoch. The leader's own answer is not enough, since a leader that was paused or cut off still believes
    * that it leads.
    */
   #confirmEpoch(partition: PartitionImage): Promise<void> {

@@ -18,8 +18,8 @@ export const nodesIn = (dir: string): string[] =>
   namesIn(dir).filter((name) => /^node-\d+$/.test(name) && isFormatted(join(dir, name)))
 
 /**
- * Throws if a single node is given a directory that holds the subdirectories of several nodes. It would mistake the
- * subdirectory `node-1` for partition 1 of a topic named `node`.
+ * Throws if a single node is given a directory that holds the subdirectories of several nodes. Without this check, the
+ * single node would mistake the subdirectory `node-1` for partition 1 of a topic named `node`.
  */
 export function refuseShared(dir: string): void {
   const nodes = nodesIn(dir)
@@ -53,8 +53,8 @@ function namesIn(dir: string): string[] {
 }
 
 /**
- * Waits until the data directories are free, since a node on another machine may still be using them. Such a directory
- * counts as free once its lock file has not changed for some seconds.
+ * Waits until the data directories are free, since a node on another machine may still be using them. A directory that
+ * was locked from another machine counts as free once its lock file has not changed for some seconds.
  *
  * @throws LogDirError if a directory holds the subdirectories of several nodes
  */
@@ -105,7 +105,8 @@ export class SeparateMetadataDir {
       throw new LogDirError(`${path} belongs to cluster ${meta.clusterId}, not to ${clusterId}`)
     if (meta && meta.nodeId !== null && meta.nodeId !== nodeId)
       throw new LogDirError(`${path} belongs to node ${meta.nodeId}, not to ${nodeId}`)
-    // A clean-shutdown file here is left over from a time when this directory was in log.dirs.
+    // Only log directories need a clean-shutdown file. If this directory has one, the file is left over from a time
+    // when the directory was in log.dirs, so the file is removed.
     if (this.#dir.clean) this.#dir.removeCleanShutdownMarker().catch(onFailure)
     if (meta?.version === 1 && meta.directoryId !== null) return meta.directoryId
     const directoryId = meta?.directoryId ?? randomUuid(random)

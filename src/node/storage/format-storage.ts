@@ -18,9 +18,9 @@ import { type BrokerConfig, ConfigError } from '../config/config.ts'
 import { isController, nodeListeners } from '../config/listeners.ts'
 
 /**
- * Matches a cluster id, which has 22 Base64 characters. In a strictly encoded UUID only four values are valid for the
- * last character. This pattern accepts any last character, because many Docker Compose files use the id
- * MkU3OEVBNTcwNTJENDM2Qk.
+ * Matches a cluster id, which has 22 Base64 characters. A strictly encoded UUID ends in one of only four characters.
+ * This pattern does not enforce that rule, because many Docker Compose files use the id MkU3OEVBNTcwNTJENDM2Qk, which
+ * breaks the rule.
  */
 const CLUSTER_ID = /^[\w-]{22}$/
 

@@ -73,7 +73,8 @@ export class Application implements KillableApplication {
       if (this.#tree === tree && !this.#isSignalled) this.#onExit({ code, signal, command: this.name, output })
     }
     child.on('exit', exited)
-    // On Windows, cross-spawn reports a missing program only after cmd.exe has exited, and as an error instead of an exit.
+    // On Windows, cross-spawn detects a missing program only after cmd.exe has exited. It then emits an 'error' event
+    // in place of the 'exit' event, so the error is handled as an exit.
     child.on('error', () => exited(1, null))
     // A daemon that the command has left behind may hold the pipes open. That must not keep this process alive.
     for (const stream of [child.stdout, child.stderr]) (stream as unknown as { unref(): void }).unref()

@@ -32,8 +32,8 @@ export interface ChaosCommand {
   readonly command: readonly string[]
   readonly cluster: ProcessOptions & { readonly brokers: number }
   /**
-   * The options with which the user's command is first tested. Each repetition of the test uses the same options with
-   * the next random seed.
+   * The options of the first chaos run. Each later run uses the same options, except that the random seed is increased
+   * by one.
    */
   readonly options: ChaosOptions & { readonly seed: number }
   /**
@@ -85,8 +85,8 @@ class Trial {
   #exit: Exit | undefined
   #isJudged = false
   /**
-   * A promise that is awaited before the test of the user's command goes on. It is normally resolved. Ctrl+C replaces
-   * it with a promise that never settles, so that nothing more is printed while the process ends.
+   * Suspends the chaos run after Ctrl+C, so that the run prints nothing more while the process ends. The run awaits
+   * this promise, which is normally already resolved. `interrupt` replaces the promise with one that never settles.
    */
   #unlessInterrupted: Promise<void> = Promise.resolve()
 

@@ -17,9 +17,9 @@ const HEAP_GROWTH = 0.4
 const CHECK_MS = 200
 
 /**
- * Makes this process collect its garbage early. Each killed node leaves all its buffers behind, and V8 by itself frees
- * them late. This affects the whole process, so it must not be called when Odradek is used as a library inside another
- * program.
+ * Makes this process collect its garbage early. Each killed node leaves all its buffers behind, and V8 by itself would
+ * free those buffers late. This function affects the whole process, so do not call it when Odradek is used as a library
+ * inside another program.
  */
 export function collectGarbageEarly(): void {
   // Stop V8 from growing the young generation of its heap, which holds newly allocated objects.

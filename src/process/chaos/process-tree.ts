@@ -35,9 +35,9 @@ const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
 })
 
 /**
- * Returns the process tree of a child on Unix. It tracks the child's process group and any groups that the child's
- * descendants create. Each group is remembered while it has members, because an orphaned process can no longer be found
- * through its parent.
+ * Returns the process tree of a child on Unix. The tree tracks the child's process group and any groups that the
+ * child's descendants create. Each group is remembered while it has members, because a process whose parent has exited
+ * can be found only through its group.
  */
 function unixTree(pid: number): ProcessTree {
   let groups = new Set([pid])

@@ -15,7 +15,9 @@ const LOGIN_MODULES = 'org.apache.kafka.common.security'
 
 export interface Credentials {
   readonly settings: Settings
-  /** Environment variables that override the container's own environment variables. */
+  /**
+   * Environment variables, such as KAFKA_OPTS, whose values replace the values with which the container was started.
+   */
   readonly environment?: Environment
   readonly scramUsers?: Settings
 }
@@ -99,7 +101,7 @@ function bitnamiClientAuth(environment: Environment, listeners: readonly string[
 function bitnamiLogins(environment: Environment, listeners: readonly string[], files: ContainerFiles): Credentials {
   const jaasFile = bitnamiFile('kafka_jaas.conf', files)
   if (jaasFile !== undefined) {
-    // The user's KAFKA_OPTS come last, so that a JAAS file named there overrides this one.
+    // The user's KAFKA_OPTS come last, so that a JAAS file named in KAFKA_OPTS overrides `jaasFile`.
     const options = `-Djava.security.auth.login.config=${jaasFile} ${environment.KAFKA_OPTS ?? ''}`
     return { settings: {}, environment: { KAFKA_OPTS: options } }
   }

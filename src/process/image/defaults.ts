@@ -73,8 +73,9 @@ function withDataDir<T extends StartOptions>(options: T, { volume, files, isStar
   const { dataDir, warnings } = given === undefined ? defaultDataDir(volume, files) : { dataDir: given, warnings: [] }
   const dirs = entriesOf(dataDir)
   refuseZooKeeperData(dirs, files)
-  // Ignore CLUSTER_ID if the node was launched by a start script and its directory is already formatted. Testcontainers
-  // for Go sets that variable, but formats the directory with a different, random id.
+  // Ignore CLUSTER_ID if the data directory is already formatted and the node was launched by a script that imitates
+  // another Kafka image's start script. Testcontainers for Go sets CLUSTER_ID, but formats the directory with a
+  // different, random id.
   const hasOwnId = isStartedByScript && dirs.some((dir) => hasData(dir, files))
   return {
     ...withFallbacks(options, given === undefined ? { 'log.dirs': dataDir } : {}),
@@ -128,8 +129,8 @@ function withConsoleDefault<T extends StartOptions>(options: T): T {
 
 /**
  * Binds the schema registry to all network interfaces if only its port is configured, since a published Docker port
- * does not reach loopback. If every Kafka client may write to the `_schemas` topic anyway, the registry requires no
- * login.
+ * does not reach loopback. If every Kafka client may write directly to the `_schemas` topic, a login would not protect
+ * the schemas, so by default the registry then requires none.
  */
 function withRegistryDefaults<T extends StartOptions>(options: T): T {
   const key = 'odradek.schema.registry.listener'

@@ -9,8 +9,9 @@ export interface DerivedListeners {
 }
 
 export function derivedListeners(setting: Setting): DerivedListeners {
-  // Users of the image wurstmeister/kafka still set `port` and `advertised.host.name`, which Apache Kafka 3.0 removed.
-  // A port that is not a number is ignored, because Kubernetes sets KAFKA_PORT to a URL.
+  // Apache Kafka 3.0 removed the settings `port` and `advertised.host.name`. They are read here because users of the
+  // image wurstmeister/kafka still set them. A `port` that is not a number is ignored, because Kubernetes sets the
+  // corresponding variable KAFKA_PORT to a URL.
   const port = /^\d+$/.exec(setting('port') ?? '')?.[0] ?? String(DEFAULT_PORT)
   const host = setting('advertised.host.name')
   const advertised =
@@ -23,8 +24,8 @@ export function derivedListeners(setting: Setting): DerivedListeners {
     const listeners = entries.map((entry) => entry.replace(/:\/\/.*:/, '://:')).join()
     return { settings: { ...settings, listeners } }
   }
-  // If only one port is advertised, it may be the port inside the container, or the host port to which Docker maps
-  // 9092. The broker cannot tell which, so it listens on both that port and 9092.
+  // A single advertised port can have two meanings: it is a port inside the container, or it is a host port that Docker
+  // forwards to 9092. The broker cannot tell which is meant, so it listens on both the advertised port and 9092.
   const secondPort = Number(/:(\d+)$/.exec(entries[0] ?? '')?.[1] ?? 0)
   if (secondPort === 0 || secondPort === DEFAULT_PORT)
     return { settings: { ...settings, listeners: `PLAINTEXT://:${secondPort || port}` } }

@@ -9,8 +9,8 @@ import type { Node } from '../../node/node.ts'
 import { imageVolume, isStartedByScript } from './environment.ts'
 
 /**
- * This file tells `healthcheck --container` which listener to check. /dev/shm is writable even in a read-only
- * container.
+ * The path of the file that tells `healthcheck --container` which listener to check. The file is in /dev/shm, because
+ * that directory is writable even in a read-only container.
  */
 export const HEALTH_FILE = '/dev/shm/odradek-listener.json'
 
@@ -47,8 +47,8 @@ export function noteListener(
 
 /**
  * Returns log lines that look like Apache Kafka's startup messages. Testcontainers waits for these lines to learn that
- * the broker is ready. The result is empty unless the program was launched the way Testcontainers launches it: through
- * the start script path of another Kafka image.
+ * the broker is ready. Testcontainers launches the program through a script that imitates another Kafka image's start
+ * script. If the program was launched in any other way, the result is empty.
  */
 export const awaitedLogLines = (nodeId: number): string =>
   isStartedByScript()

@@ -33,7 +33,8 @@ export function cleanVariables(environment: Environment): Environment {
 function cleanValue(key: string | undefined, value: string): string | undefined {
   // Empty list entries are dropped, because Testcontainers for .NET ends its lists with a comma.
   if (LISTS.has(key ?? '')) return entriesOf(value).join()
-  // broker.id=-1 asked ZooKeeper to choose the id. There is no ZooKeeper here, so the setting is dropped.
+  // In a Kafka cluster with ZooKeeper, broker.id=-1 means that the id is generated through ZooKeeper. Odradek does not
+  // use ZooKeeper, so the setting is dropped.
   if (key === 'broker.id' && value === '-1') return undefined
   if (key === 'authorizer.class.name' && ZOOKEEPER_AUTHORIZER.test(value))
     return 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'

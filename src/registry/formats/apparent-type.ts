@@ -41,7 +41,8 @@ function withoutLeadingComments(text: string): string {
 }
 
 function typeOfJson(json: Json | undefined): SchemaType | undefined {
-  // A plain string as the `items` of an array is an Avro type name. JSON Schema does not allow a string there.
+  // In `{"type": "array", "items": "int"}`, the value of `items` is a plain string. Avro allows such a type name in
+  // place of a schema, and JSON Schema does not.
   if (typeof json === 'string') return 'AVRO'
   if (isList(json)) return json.map(typeOfJson).find((type) => type !== undefined)
   if (!isObject(json)) return undefined

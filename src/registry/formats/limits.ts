@@ -1,8 +1,8 @@
 // Limits on the size of schemas and values, and on the work that they cause. docs/schema-registry.md lists them.
 
 /**
- * The maximum total size of a schema and the schemas that it refers to. It is about the maximum size of a record in the
- * `_schemas` topic.
+ * The maximum total size of a schema and the schemas that it refers to. The limit roughly equals the maximum size of a
+ * record in the `_schemas` topic.
  */
 export const MAX_SCHEMA_BYTES = 1_000_000
 export const MAX_REFERENCES = 200

@@ -2,8 +2,8 @@
 import { isNumber, type Json, type JsonNumber, SpelledNumber } from './json.ts'
 
 /**
- * The maximum number of digits in a whole number that is converted to a bigint. It is also the largest precision that
- * `toPrecision` accepts.
+ * The maximum number of digits in a whole number that is converted to a bigint. `fitsDouble` uses the same limit,
+ * because `toPrecision` accepts at most 100 digits.
  */
 const MAX_DIGITS = 100
 
@@ -56,8 +56,9 @@ export function wholeOf(json: Json | undefined): number | bigint | undefined {
 }
 
 /**
- * Returns whether a JSON number can be stored as a double without losing any of its written digits. It is true for 0.1,
- * and for 0.10000000000000001, which is how C prints the same double. It is false for 1234567890123456.78.
+ * Returns whether a JSON number keeps all its digits when it is converted to a double and printed again with as many
+ * digits. The result is true for 0.1. It is also true for 0.10000000000000001, which is how C prints the double 0.1. It
+ * is false for 1234567890123456.78.
  */
 export function fitsDouble(number: JsonNumber): boolean {
   if (typeof number === 'number') return true

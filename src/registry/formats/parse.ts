@@ -63,8 +63,8 @@ export const sizeOf = ({ text, dependencies }: SchemaTexts): number =>
 
 /**
  * Estimates how much heap a schema will occupy once it is parsed, without parsing it. The estimate counts brackets and
- * commas in JSON, and declarations and imports in Protobuf. An import weighs heavily, because it may load a large
- * built-in file such as descriptor.proto.
+ * commas in JSON, and declarations and imports in Protobuf. Each import adds a large amount to the estimate, because an
+ * import may load a large built-in file such as descriptor.proto.
  */
 export function memoryWhenParsed({ type, text, dependencies }: SchemaTexts): number {
   const all = [text, ...dependencies.map((each) => each.text)].join('')

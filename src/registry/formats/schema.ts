@@ -21,9 +21,9 @@ export interface SchemaSource {
 }
 
 /**
- * A Protobuf serializer identifies the message type of a record by the type's indexes in the `.proto` file. These are
- * the two ways of counting nested messages for those indexes. Each `map` field declares a hidden entry type among the
- * nested messages, which only some serializers count.
+ * The two ways in which Protobuf serializers count nested messages. A serializer identifies the message type of a
+ * record by the type's indexes in the `.proto` file. Each `map` field declares a hidden entry type among the nested
+ * messages. Some serializers count these entry types when they compute the indexes, and others do not.
  */
 export const INDEX_COUNTINGS = ['withMapEntries', 'withoutMapEntries'] as const
 export type IndexCounting = (typeof INDEX_COUNTINGS)[number]
@@ -62,8 +62,8 @@ export interface Schema {
    */
   normalText(): string
   /**
-   * Returns a normalized text like `normalText`, which also ignores the changes that other schema registries make to a
-   * schema when they store it.
+   * Returns a normalized schema text, as `normalText` does. In addition, the result is not affected by the changes that
+   * other schema registries make to a schema when they store it.
    */
   looseText(): string
   /**

@@ -18,7 +18,10 @@ export const valueBudget = (): Budget =>
  */
 const MAX_SAMPLE_STEPS = 20_000
 
-/** A generated example leaves optional fields and lists empty in records that are nested deeper than this. */
+/**
+ * Limits the nesting in an example value that is generated from a schema. Beyond this depth, the example leaves
+ * optional fields and lists empty.
+ */
 export const MAX_SAMPLE_DEPTH = 4
 
 export const sampleBudget = (): Budget =>
@@ -43,8 +46,8 @@ export function compare<S extends Schema>(
     const budget = new Budget(MAX_COMPARISON_STEPS, (excess) => new TooComplex(`the comparison ${excess}`))
     return run(writer as S, budget).slice(0, MAX_INCOMPATIBILITIES)
   } catch (error) {
-    // A compatibility check can throw a ValueError too: it validates the values of an `enum`, and that fails if the
-    // schema has a `pattern` that cannot be evaluated.
+    // A ValueError is possible here because a compatibility check validates the values of an `enum` against a schema.
+    // That validation throws if the schema has a `pattern` that cannot be evaluated.
     if (error instanceof TooComplex || error instanceof ValueError)
       return [{ code: 'TOO_COMPLEX', path: 'schema', reason: error.message }]
     throw error

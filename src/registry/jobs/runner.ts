@@ -7,8 +7,8 @@ import type { TimeSlicer } from '../time-slicer.ts'
 import { type Job, type JobInput, type JobName, type JobResult, outcomeOf } from './jobs.ts'
 
 /**
- * A job runs on the main thread if its schemas are Avro and have at most this many bytes. Such a job needs no library,
- * and takes less time than starting a worker thread.
+ * A job runs on the main thread if its schemas are Avro and together have at most this many bytes. Such a job does not
+ * have to load a third-party library, and running the job takes less time than starting a worker thread.
  */
 const MAX_SMALL_BYTES = 10_000
 

@@ -92,8 +92,9 @@ export class RecordCodec {
   }
 
   /**
-   * Decodes a key, and returns undefined if that fails. A failure is not an error here: a key that is a small binary
-   * integer begins with a zero byte, and so only looks as if it had a schema id prefix.
+   * Decodes a key, and returns undefined if the key cannot be decoded. This is not treated as an error, because a key
+   * without a schema can look as if it had a schema id prefix. For example, a small binary integer begins with a zero
+   * byte, just as that prefix does.
    */
   decodeKey(bytes: Buffer | null, headers: readonly RecordHeader[]): Promise<Decoded | undefined> {
     return this.decode(bytes, headers, 'key').catch((error) =>
@@ -125,8 +126,9 @@ export class RecordCodec {
         try {
           if (!latest.has(subject)) latest.set(subject, await this.#latest(subject))
           const bytes = await this.#encode(latest.get(subject)!, textOf(record[part]), message)
-          // Any header that carries a schema id is removed, because the new bytes begin with their own schema id.
-          // Readers would use the header instead, and mistake that prefix for a part of the payload.
+          // The new bytes begin with their own schema id, so any header that carries a schema id for this key or value
+          // is removed. Otherwise readers would take the id from the header, and mistake the id in the bytes for a part
+          // of the payload.
           record = { ...record, [part]: bytes, headers: record.headers.filter(({ key }) => key !== schemaHeader(part)) }
         } catch (cause) {
           if (!(cause instanceof ValueError)) throw cause
@@ -169,8 +171,8 @@ export class RecordCodec {
       try {
         return encode(text)
       } catch (errorOfString) {
-        // The text could be encoded neither as JSON nor as a plain string. If it is valid JSON, such as 7, the error
-        // from the JSON attempt is thrown, since it is the more helpful one.
+        // Both attempts to encode the text have failed: first as a JSON value, then as a plain string. If the text is
+        // valid JSON, such as 7, the error of the first attempt is more helpful, so that error is thrown.
         throw json === undefined ? errorOfString : error
       }
     }

@@ -36,8 +36,8 @@ export function unframe(
   const guid = () => prefix.toString('hex', 1, end).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
   return {
     name: end === ID_END ? { id: prefix.readInt32BE(1) } : { guid: guid() },
-    // Protobuf's message indexes follow the schema id. If the id is in a record header, the indexes are there too, so
-    // the rest of that header is put in front of the payload.
+    // Protobuf's message indexes always follow the schema id, even if the id is in a record header. The payload must
+    // begin with the indexes, so the header's bytes after the id are put in front of the payload.
     payload: header ? Buffer.concat([header.subarray(end), bytes]) : bytes.subarray(end),
   }
 }

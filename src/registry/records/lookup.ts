@@ -22,7 +22,8 @@ export interface SchemaLookup {
   byId(id: number): Found<StoredSchema>
   byGuid(guid: string): Found<StoredSchema>
   /**
-   * Returns a version of a subject. A version number also finds a soft-deleted version, since references may name it.
+   * Returns a version of a subject. If `version` is a number, a soft-deleted version is returned too, since other
+   * schemas may still refer to that version.
    */
   byVersion(subject: string, version: number | 'latest'): Found<RegisteredSchema>
   /** Returns the subjects under which this schema is registered. Deleted versions do not count. */

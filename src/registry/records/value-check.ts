@@ -9,7 +9,10 @@ import { RecordCodec } from './codec.ts'
 import { describeName, unframe } from './framing.ts'
 import type { SchemaLookup } from './lookup.ts'
 
-/** The largest decompressed batch that can be validated. It is limited because a batch is decompressed in one step. */
+/**
+ * The largest size, after decompression, of a batch that can be validated. The size is limited because a batch is
+ * decompressed in one synchronous step, which blocks the event loop.
+ */
 const MAX_INFLATED_BYTES = 16 * 1024 * 1024
 
 export interface BatchRefusal {

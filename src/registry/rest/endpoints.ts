@@ -48,13 +48,13 @@ function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Ve
 
 /**
  * Replaces the text of a Protobuf schema with its Base64 descriptor if the request has the query parameter
- * `format=serialized`, as Confluent's clients send it.
+ * `format=serialized`. Confluent's clients send this parameter.
  */
 async function formatted(state: RegistryState, version: Version, { query, jobs, descriptors }: Call): Promise<Version> {
   if (version.schemaType !== 'PROTOBUF' || query.get('format')?.toLowerCase() !== 'serialized') return version
   const schema = descriptors.get(version) ?? (await jobs.run('serialize', { schema: textsIn(state, version) }))
-  // The size of the cache entry includes its key, which is the schema version, since the key can keep a deleted version
-  // in memory.
+  // The cache uses the `version` object as its key, and so can keep a deleted version in memory. The memory of the
+  // version therefore counts towards the size of the cache entry.
   descriptors.set(version, schema, schema.length + memoryOfVersion(version.stored))
   return { ...version, schema }
 }
@@ -120,8 +120,8 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
   })
-  // Some producers only look their schema up and never register it. The registry therefore also stores during a lookup
-  // how the client numbers nested Protobuf messages. The response does not wait for this write.
+  // The registry stores how a client numbers nested Protobuf messages. It does so on a lookup too, because some
+  // producers only look their schema up and never register it. The response does not wait for this write.
   if (note(state).records.length > 0) call.store.write(note).catch(() => {})
   return versionJson(await formatted(state, found, call))
 }

@@ -59,7 +59,10 @@ export function schemaRequestOf(body: JsonObject, query = new URLSearchParams(),
   return { schema: schema || undefined, schemaType, references, metadata, ruleSet, ...numbers, normalize, client }
 }
 
-/** Reads an id or a version. Returns undefined for 0 and -1, which clients send when they have no value. */
+/**
+ * Reads a schema id or a version number from a field of a request body. Returns undefined if the field is missing or
+ * not positive, since clients send 0 or -1 when they have no value.
+ */
 function numberOf(body: JsonObject, field: string): number | undefined {
   const value = (body[field] ?? 0) as number
   if (!Number.isInteger(value) || value > MAX_NUMBER) throw invalidField(field, `a whole number up to ${MAX_NUMBER}`)

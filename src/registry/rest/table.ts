@@ -81,8 +81,8 @@ function accessOf(config: RegistryConfig): Guard {
 }
 
 /**
- * Converts an error to a JSON response with an `error_code`. The 404 response for an unknown route has this form too,
- * because clients parse it to learn what a registry supports.
+ * Converts an error to a JSON response with an `error_code`. A request for an unknown route gets such a response too,
+ * with status 404, because clients parse that response to learn which routes a registry supports.
  */
 function failure(error: Error, logger: Logger): Reply {
   const reply = (status: number, code: number, message = error.message): Reply => ({

@@ -66,7 +66,10 @@ export class SessionlessContext implements FetchContext {
   }
 }
 
-/** Opens a session for a request and its results. Returns the session id, or 0 if the cache is full. */
+/**
+ * Opens a fetch session for a full Fetch request. `results` holds what was fetched for each partition of the request.
+ * Returns the session id, or 0 if the session cache is full.
+ */
 export type OpenSession = (request: SessionRequest, results: readonly SessionResult[]) => number
 
 /** Handles a full Fetch request, and opens a fetch session for it if the session cache has room. */

@@ -118,8 +118,8 @@ export class FetchSessionCache {
   }
 
   /**
-   * The number of partitions in all sessions. A partition with a long topic name counts several times, since it takes
-   * more memory.
+   * The weighted number of partitions in all sessions, which is compared with the cache's partition limit. A partition
+   * with a long topic name counts as several partitions, since the name takes more memory.
    */
   get #weight(): number {
     let sum = 0

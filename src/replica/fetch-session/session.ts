@@ -26,8 +26,8 @@ export interface SessionRequest {
   partitions: readonly SessionPartition[]
   forgotten: readonly { topic: string; topicId: string; partition: number }[]
   /**
-   * Looks up the topic name for a topic id that was unknown when it was added to the session. Returns '' if the id is
-   * still unknown.
+   * Returns the topic name for a topic id, or '' if this broker does not know the id. The session calls this function
+   * for partitions whose topic id was unknown when they were added to the session.
    */
   nameOf?: ((topicId: string) => string) | undefined
 }
@@ -68,8 +68,9 @@ export interface FetchContext {
   /** The partitions to fetch. Earlier partitions take priority when the response's size limit is reached. */
   readonly partitions: readonly SessionPartition[]
   /**
-   * Builds the response. `results` must have one result for each entry of `partitions`, in the same order, and then the
-   * results of any refused partitions. The method releases the records of each result that the response leaves out.
+   * Builds the response. `results` must have one result for each entry of `partitions`, in the same order, except that
+   * the results for partitions that the client is not authorized to read come last. If the response leaves out a
+   * result, this method releases the memory of that result's records.
    */
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result>
   /**
@@ -90,7 +91,10 @@ export function nextSessionEpoch(epoch: number): number {
   return epoch === MAX_INT32 ? 1 : epoch + 1
 }
 
-/** A partition of a session: what the client last asked for, and what it was last sent. */
+/**
+ * A partition in a fetch session. It holds the fetch parameters that the client last sent, and the offsets that the
+ * broker last sent to the client.
+ */
 export interface CachedPartition extends SessionPartition {
   sentHighWatermark: number
   sentLogStartOffset: number
@@ -180,8 +184,8 @@ export function update(session: Session, request: SessionRequest): void {
 
 /**
  * Returns the value that the session stores as the high watermark last sent for a partition. After an error or a
- * diverging epoch the value is -1. This ensures that the partition is included in a later response, once the partition
- * can be read.
+ * diverging epoch the value is -1. Once the partition can be read, its real high watermark differs from -1, so the
+ * partition counts as changed and is included in the response.
  */
 export function sentHighWatermark(result: SessionResult): number {
   return result.errorCode !== ErrorCode.NONE || result.divergingEpoch !== undefined ? -1 : result.highWatermark

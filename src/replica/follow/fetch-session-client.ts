@@ -63,7 +63,8 @@ export class FetchSessionClient {
   accept({ errorCode, sessionId }: { errorCode: number; sessionId: number }): ErrorCode {
     if (errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND) this.#restart(NO_SESSION)
     else if (errorCode !== ErrorCode.NONE) this.#restart(this.#id)
-    // The leader has no room for a session, or closed this one because it became empty.
+    // The leader had no room for a new session, or it closed the existing session because no partitions were left in
+    // it.
     else if (sessionId === NO_SESSION) this.#restart(NO_SESSION)
     else {
       this.#epoch = nextSessionEpoch(this.#epoch)
@@ -72,7 +73,10 @@ export class FetchSessionClient {
     return errorCode as ErrorCode
   }
 
-  /** Handles a request that got no response: the next request names all partitions and replaces the session. */
+  /**
+   * Called when a Fetch request got no response. The next request will name all partitions and ask the leader to
+   * replace the session with a new one.
+   */
   failed(): void {
     this.#restart(this.#id)
   }

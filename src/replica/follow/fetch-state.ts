@@ -28,8 +28,9 @@ export class FetchState<Target extends FetchTarget = Partition> {
   readonly partition: Target
   readonly leaderEpoch: LeaderEpoch
   /**
-   * The offset to fetch next. It is the end of what has been written to the log file, so that a follower never
-   * acknowledges records that it would lose if its process ended.
+   * The offset to fetch next. A Fetch request acknowledges all records below this offset, so the request is sent only
+   * after those records have been written to the log file. A follower thus never acknowledges records that it would
+   * lose if its process ended.
    */
   fetchOffset: Offset
   lastFetchedEpoch: LeaderEpoch
@@ -69,8 +70,9 @@ export class FetchState<Target extends FetchTarget = Partition> {
   }
 
   /**
-   * Appends the leader's records for `fetchOffset`. Returns false if none could be appended: the buffer holds less than
-   * one batch, or its batches have a leader epoch that this broker does not know yet.
+   * Appends the records that the leader returned for a fetch at `fetchOffset`. Returns false if nothing could be
+   * appended. That happens if `records` holds no complete batch, or if the batches have a leader epoch that this broker
+   * does not know yet.
    */
   append(records: Buffer): boolean {
     const { partition, leaderEpoch } = this

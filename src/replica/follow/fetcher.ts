@@ -116,8 +116,9 @@ export class Fetcher {
   }
 
   /**
-   * Delays fetching a partition until its pending appends are written. A Fetch request acknowledges all records below
-   * its fetch offset, but records from a former leader may not be written or synced yet.
+   * Delays fetching a partition until its pending appends are written to the log file. Records that were fetched from a
+   * former leader may not be written or synced yet. A Fetch request would acknowledge those records too early, since it
+   * acknowledges all records below its fetch offset.
    */
   #writeBeforeFetch(state: FetchState): void {
     state.readyAtMs = Number.POSITIVE_INFINITY
@@ -172,8 +173,8 @@ export class Fetcher {
   }
 
   /**
-   * Returns how long it takes until the first of the delayed partitions may be fetched again. `wanted` holds the
-   * partitions that can be fetched now.
+   * Returns the shortest time after which a partition that cannot be fetched now may become ready. `wanted` holds the
+   * partitions that can be fetched now. If `wanted` holds all partitions, the result is infinite.
    */
   #untilReadyMs(wanted: ReadonlyMap<string, AskedPartition>, nowMs: number): number {
     let waitMs = Number.POSITIVE_INFINITY
@@ -201,8 +202,9 @@ export class Fetcher {
 
   async #fetchOnce(wanted: ReadonlyMap<string, AskedPartition>, waitMs: number): Promise<void> {
     let response: FetchResponse
-    // The first Fetch request on a connection does not long-poll. It only opens the fetch session, and the set of
-    // partitions to fetch may have changed by the time the connection is established.
+    // The first Fetch request on a connection does not long-poll, and serves only to open the fetch session. The set of
+    // partitions to fetch may change while the connection is being established, and a long poll would delay the request
+    // for the changed set.
     const maxWaitMs = this.#link === undefined ? 0 : Math.min(this.#context.config['replica.fetch.wait.max.ms'], waitMs)
     this.#interrupter.fetchStarted(maxWaitMs > 0 && this.maxLag === 0)
     try {
@@ -442,9 +444,9 @@ const SESSION_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_FETCH_SESSION_EPOCH,
 ])
 /**
- * The errors of a new leader that has not yet received the metadata of its election. Writes with acks=all wait for the
- * followers, so the backoff after these errors starts short and doubles. In Apache Kafka it is always
- * replica.fetch.backoff.ms.
+ * The errors that a new leader returns until it receives the metadata of its election. Writes with acks=all wait for
+ * the followers, so the backoff after these errors starts short and doubles with each retry. Apache Kafka always backs
+ * off for replica.fetch.backoff.ms.
  */
 const LEADER_NOT_READY: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_LEADER_EPOCH,

@@ -9,8 +9,9 @@ export interface FollowerLog {
   /** The newest leader epoch in the log's leader epoch cache, or -1 if the cache is empty. */
   readonly latestEpoch: LeaderEpoch
   /**
-   * Returns a leader epoch and the offset at which it ends in this log. Both fields of the result are -1 if the
-   * requested epoch is unknown.
+   * Returns the newest leader epoch in this log that is not newer than `epoch`, and the offset at which the returned
+   * epoch ends. If the log has only newer epochs, the result is `epoch` and the start offset of the log's first epoch.
+   * Both fields of the result are -1 if `epoch` is negative or newer than `latestEpoch`.
    */
   endOffsetForEpoch(epoch: LeaderEpoch): { epoch: LeaderEpoch; endOffset: Offset }
 }

@@ -33,8 +33,8 @@ export async function leaderRange(
     const start = await ask(SPECIAL_TIMESTAMP.EARLIEST)
     return typeof start === 'number' ? start : { start: start.offset, end: end.offset }
   } catch {
-    // The connection has broken. It is not reopened here, because the next Fetch request will fail too and then
-    // reconnect.
+    // The connection has broken. This function does not reopen the connection, because the next Fetch request will fail
+    // too, and the follower reconnects after that failure.
     return ErrorCode.NETWORK_EXCEPTION
   }
 }

@@ -10,8 +10,8 @@ import type { IsrDecision } from './isr.ts'
 /** The initial delay before a failed AlterPartition request is sent again. */
 export const RETRY_MS = 50
 /**
- * The longest delay between retries of AlterPartition. Retries may go on forever, since the controller keeps rejecting
- * a broker that is not registered.
+ * The longest delay between retries of AlterPartition. The retries may go on forever: for as long as this broker is not
+ * registered, the controller rejects every request.
  */
 const MAX_RETRY_MS = 2000
 

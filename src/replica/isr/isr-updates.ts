@@ -21,7 +21,10 @@ const OUTDATED: ReadonlySet<number> = new Set([
   ErrorCode.NEW_LEADER_ELECTED,
 ])
 
-/** Proposes ISR changes: adds followers as they fetch, and removes lagging members periodically. */
+/**
+ * Proposes ISR changes to the controller. When a follower fetches, this class checks whether the follower may join the
+ * ISR. It also checks periodically for lagging members that must leave the ISR.
+ */
 export class IsrUpdates {
   /** Number of ISR shrinks that the controller has accepted (IsrShrinksPerSec). */
   shrinks = 0
@@ -123,8 +126,9 @@ export class IsrUpdates {
       return
     }
     const isCommitted = partition.commitIsr(proposal, outcome)
-    // An accepted change counts as a failure only if the response is for another leader epoch. It counts as a success
-    // even if the metadata with that change arrived before the response.
+    // The controller has accepted the change. The metrics count a failure only if the response is for a leader epoch
+    // other than the current one. Otherwise they count an expansion or a shrink, even if the metadata with this change
+    // arrived before the response.
     if (outcome.leaderEpoch !== partition.leaderEpoch) this.failures += 1
     else if (proposal.kind === 'expand') this.expands += 1
     else this.shrinks += 1

@@ -30,8 +30,9 @@ export class RemoteReplica {
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
   /**
-   * When this follower begins to copy the log from its start, this field records the leader's latest compaction that
-   * removed tombstones. If no such compaction has run since then, the follower cannot have missed a tombstone.
+   * Identifies the leader's latest compaction that removed tombstones, as of the moment when this follower began to
+   * copy the log from its start. If no later compaction has removed tombstones, the follower cannot have missed a
+   * tombstone.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY

@@ -47,7 +47,8 @@ function moveTo(
   const isThere = future !== undefined && path.dirname(future.dir) === dir
   if (future !== undefined && !isThere) moves.cancel(partition)
   if (path.dirname(log.dir) === dir) return ErrorCode.NONE
-  // An offline directory may already hold this replica. If that directory came back, the replica would exist twice.
+  // No new copy is created while a log directory is offline, because the offline directory may already hold a copy of
+  // this replica. If that directory came back online, the broker would have two copies.
   if (!isThere && logs.dirs.some(({ isOnline }) => !isOnline)) return ErrorCode.KAFKA_STORAGE_ERROR
   moves.begin(partition, isThere ? future : logs.createFuture(log, dir))
   return ErrorCode.NONE

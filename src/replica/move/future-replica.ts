@@ -46,8 +46,9 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     // If the copy has lost a range of records, it is truncated at the first missing offset, and all records from that
     // offset on are copied again.
     this.#truncatedTo = log.holeOffset ?? Number.POSITIVE_INFINITY
-    // The copy of a compacted log starts again from scratch. While its directory was offline, compaction may have
-    // removed tombstones or transaction markers that the copy needs.
+    // A compacted log is always copied again from the beginning. The directory of an existing copy may have been
+    // offline, and meanwhile compaction of the current log may have removed tombstones or transaction markers that the
+    // copy needs.
     if (isCompacted(log.config)) this.#truncatedTo = 0
   }
 
@@ -115,8 +116,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   }
 
   /**
-   * Whether the copy has written all records of the partition's current log to disk. The result is valid only in this
-   * turn of the event loop.
+   * Whether all records of the partition's current log have been written to the copy's files, though not necessarily
+   * synced. The result is valid only in this turn of the event loop.
    */
   get isCaughtUp(): boolean {
     const { log, partition } = this
@@ -132,8 +133,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.#hasChanged = false
     const state = this.#truncateToMatch()
     const source = this.partition.log
-    // If the source log has lost a range of records, copying stops before that range until the log is repaired. In the
-    // copy, the missing range would look like a gap left by compaction.
+    // If the source log has lost a range of records, copying stops before that range until the source log is repaired.
+    // If copying went on, the loss would go unnoticed in the copy, where it would look like a gap left by compaction.
     const { holeOffset = Number.POSITIVE_INFINITY } = source
     if (state.fetchOffset >= Math.min(source.writtenEndOffset, holeOffset)) {
       this.#followOffsets()

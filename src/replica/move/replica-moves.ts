@@ -13,8 +13,8 @@ import { MoveQuota } from '../replication-quota.ts'
 import { FutureReplica } from './future-replica.ts'
 
 /**
- * The pause between attempts to rename a log directory. Windows refuses the rename while a file in it is being read or
- * synced, so a move retries for up to a minute.
+ * The pause between attempts to rename a replica's directory at the end of a move. Windows refuses to rename a
+ * directory while a file in that directory is being read or synced, so the rename is retried for up to a minute.
  */
 const BUSY_PAUSE_MS = 10
 const MAX_BUSY_ATTEMPTS = 6000
@@ -117,8 +117,8 @@ export class ReplicaMoves {
   }
 
   /**
-   * Ends a move that did not complete. The controller must learn that the replica is still in its old directory, even
-   * if that directory has failed.
+   * Ends a move that did not complete. If the target directory has already been reported to the controller, this method
+   * reports that the replica is still in its old directory. It does so even if the old directory has failed.
    */
   #end(move: FutureReplica): void {
     const { partition, isAssigned } = move
@@ -230,7 +230,8 @@ export class ReplicaMoves {
     this.#remove(move)
     logger.info('replica moved to another log directory', { topic, partition: index, from, to: path.dirname(log.dir) })
     log.flush().catch(() => {
-      // A failed flush is ignored here: the log has already reported it, and its directory is offline.
+      // A failed flush is ignored here, because the log has already reported the failure and the log directory is
+      // offline.
     })
   }
 

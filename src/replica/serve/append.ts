@@ -21,9 +21,9 @@ const ACKS_ALL = -1
 
 /**
  * Appends records to partitions that this broker leads, and resolves with one result per entry, in order. Each entry
- * succeeds or fails independently. With acks=0 or acks=1 it resolves when the records are written. With acks=-1 it
- * resolves when they are below the high watermark, or when the timeout expires. Invalid input produces error codes,
- * never a rejection.
+ * succeeds or fails independently. With acks=0 or acks=1 the promise resolves when the records are written to the
+ * leader's log file. With acks=-1 the promise resolves when the records are below the high watermark, or when the
+ * timeout expires. Invalid input produces error codes in the results, and never rejects the promise.
  */
 export function append(manager: ReplicaManager, request: AppendRequest): Promise<ProduceResult[]> {
   const { entries } = request
@@ -83,8 +83,8 @@ export class ProduceOperation implements WriteWaiter {
   readonly #results: ProduceResult[] = []
   #appended: Appended[] = []
   /**
-   * The number of unfinished operations that this request is waiting for: writes to a log, and validations of large
-   * batches that have yet to be written.
+   * The number of unfinished operations that this request is waiting for. An operation is either a write to a log, or
+   * the validation that a large batch must pass before being written.
    */
   #unwritten = 0
   readonly #work = new RequestWork()
@@ -290,7 +290,8 @@ export class ProduceOperation implements WriteWaiter {
 }
 
 /**
- * Changes a successful result into an error after the write of its records has failed, and resets its offsets to -1.
+ * Changes a successful result into an error, and resets the result's offsets to -1. Called when the records were
+ * appended, but writing them to the log's file has failed.
  */
 function markLost(result: ProduceResult, code: ErrorCode): void {
   result.errorCode = code

@@ -11,8 +11,8 @@ import { PartitionWait } from './partition-wait.ts'
 const UP_TO_HIGH_WATERMARK = -1
 
 /**
- * Tracks a partition whose log start offset has been raised on the leader, while the request waits for the followers to
- * do the same.
+ * A partition in which the leader has raised its log start offset. The request waits until the followers have raised
+ * their log start offsets too.
  */
 interface Deletion {
   readonly partition: Partition

@@ -7,9 +7,10 @@ import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../type
 const MAGIC_1_SINCE = 2
 
 /**
- * Converts records to the old message format that clients below Fetch v4 need. If only part of a batch was read, the
- * client gets a truncated message that is as large as that part. That is how such clients learn that a message exceeds
- * their size limit. Once the request's size limit is reached, the remaining partitions get no records.
+ * Converts records to the old message format that clients below Fetch v4 need. If `result` holds only the beginning of
+ * a batch, the client gets a truncated message of the same size as that beginning. A truncated message tells such a
+ * client that the whole message exceeds the client's size limit. Once the request has used up `budget`, the remaining
+ * partitions get no records.
  */
 export function downConvertResult(
   result: FetchPartitionResult,

@@ -6,8 +6,8 @@ export const MAX_FETCHED_BYTES = 128 * 1024 * 1024
 /** A consumer's response may use this fraction of the free memory, so that slow consumers never take all of it. */
 const SHARE_OF_FREE = 1 / 8
 /**
- * The size that a consumer's Fetch response may have even when memory is short. It equals the number of unsent bytes
- * that a connection may have before the broker stops processing further requests from it.
+ * The size that a consumer's Fetch response may have even when memory is short. The value matches the limit on a
+ * connection's unsent bytes, above which the broker stops processing that connection's requests.
  */
 export const MIN_CONSUMER_BYTES = 256 * 1024
 /**
@@ -17,8 +17,9 @@ export const MIN_CONSUMER_BYTES = 256 * 1024
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
- * The size that a response to Fetch v0 to v2 may have even when memory is short. If the broker truncated a message to
- * save memory, a client of these versions would conclude that the message exceeds the client's own size limit.
+ * The size that a response to Fetch v0 to v2 may have even when memory is short. These versions need a larger minimum,
+ * because they truncate a message that does not fit into the response. Their clients take any truncated message to mean
+ * that the message exceeds the client's own size limit.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 
@@ -27,9 +28,9 @@ export const MIN_OLD_FETCH_BYTES = 1024 * 1024
  * requests much and reads slowly could otherwise use up the broker's memory. Records that are sent directly from a file
  * are counted too.
  *
- * A consumer's response may use only a fraction of the free memory, which leaves most of it to other clients. This also
- * limits each connection, since a connection has one Fetch response at a time. The protocol always allows a response to
- * be smaller than requested.
+ * A consumer's response may use only a fraction of the free memory, so most of that memory is left to other clients. A
+ * connection has one Fetch response at a time, so the limit per response is also a limit per connection. Clients accept
+ * these limits, because the protocol always allows a response to be smaller than requested.
  */
 export class FetchMemory {
   readonly #limit: number

@@ -29,8 +29,8 @@ const SINCE = {
   /** From this Fetch version on, clients understand KAFKA_STORAGE_ERROR. */
   storageError: 6,
   /**
-   * From this Fetch version on, batches are sent as they are stored, even with zstd. Older versions get converted
-   * batches.
+   * From this Fetch version on, batches are sent as they are stored, including batches that are compressed with zstd.
+   * For older versions, batches are converted to an older message format.
    */
   storedBytes: 4,
   /** From this Fetch version on, consumers may read from followers (KIP-392). */
@@ -59,10 +59,10 @@ export interface ReadOutcome {
    */
   isUrgent: boolean
   /**
-   * Describes each partition whose records were read from disk. `bytes` is the size of those records, and `upTo` is the
-   * offset up to which the client was allowed to read. A fetch that waits for min_bytes uses this size, so that it need
-   * not read the records again just to count them. A partition is left out if its read was given less room than
-   * partition_max_bytes and filled all of that room.
+   * Has an entry for each partition whose records were read from disk. `bytes` is the size of those records, and `upTo`
+   * is the offset up to which the client was allowed to read. A fetch that waits for min_bytes uses `bytes`, so that it
+   * need not read the records again just to count them. A partition has no entry if a limit lower than
+   * partition_max_bytes cut its read short, because more bytes may then be available.
    */
   fromDisk: Map<FetchPartition, { bytes: number; upTo: Offset }> | undefined
 }
@@ -81,8 +81,8 @@ export const leaderOnly = (request: FetchRequest): boolean =>
   isFollower(request) || request.apiVersion < SINCE.anyReplica
 
 /**
- * Returns the offset up to which the client may read: the end of the written records for a follower, and the high
- * watermark or last stable offset for a consumer.
+ * Returns the offset up to which the client may read. A follower may read all records that have been written to the
+ * log's files. A consumer may read up to the high watermark, or up to the last stable offset with read_committed.
  */
 export function readBound(partition: Partition, request: FetchRequest): Offset {
   if (isFollower(request)) return partition.writtenEnd
@@ -132,7 +132,7 @@ class ReadPass {
    */
   #minOneBatch: boolean
   readonly #conversion: ConversionBudget = { bytes: REQUEST_LIMITS.convertedBytes }
-  /** The bytes of the broker's memory budget for fetches that this read has reserved for records from disk. */
+  /** How many bytes this request has reserved in the broker's `fetchMemory` for its reads from disk. */
   #takenBytes = 0
 
   constructor(manager: ReplicaManager, request: FetchRequest, asked: readonly FetchPartition[], noteFollower: boolean) {
@@ -285,7 +285,8 @@ class ReadPass {
       nowMs: this.#manager.clock.monotonicMs(),
       leaderEndOffset,
     })
-    // The ISR expansion is proposed first, because the high watermark must wait for a follower that is being added.
+    // The ISR expansion is proposed before the high watermark is advanced, because the high watermark must wait for a
+    // follower that is being added to the ISR.
     this.#manager.isr?.maybeExpand(partition, replicaId)
     if (moved && leaderState.advanceHighWatermark()) this.#manager.changed(partition)
     else this.#manager.deletions.check(partition)
@@ -330,8 +331,9 @@ class ReadPass {
       this.#manager.fetchMemory.take(maxBytes)
       const { truncations } = partition
       const arrived = (slice: Slice): FetchPartitionResult => {
-        // Discard the records if the log was truncated during the read. They may then come from a new leader. Also, the
-        // leader epoch and the highest readable offset, which were both determined before the read, no longer apply.
+        // If the log was truncated during the read, the records may have come from a new leader, so they are discarded.
+        // A truncation also invalidates the leader epoch and the highest readable offset, which were both determined
+        // before the read.
         if (partition.truncations !== truncations) {
           giveBack(slice.records)
           return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -364,9 +366,9 @@ class ReadPass {
     empty: FetchPartitionResult,
   ): FetchPartitionResult | undefined {
     if (!this.#mayMissDeletions(partition, asked)) return undefined
-    // No records are sent if they are only references to a segment file, because those cannot be checked for removed
-    // tombstones. This happens only if a compaction ran during the read. The follower's next Fetch reads the records
-    // into memory, where they can be checked.
+    // A file range only refers to a segment file, so it cannot be checked for removed tombstones, and no records are
+    // sent. The read returns file ranges here only if a compaction ran during the read. The follower's next Fetch reads
+    // the records into memory, where they can be checked.
     if (records.some(isFileRange)) return empty
     return missesDeletions(asked, buffersOf(records))
       ? { ...empty, divergingEpoch: divergenceAtStart(asked) }
@@ -393,8 +395,8 @@ class ReadPass {
 }
 
 /**
- * Marks those records for a follower that will be sent directly from a segment file. If marked records are in the page
- * cache, they are sent at full speed even while other clients are active.
+ * Marks the file ranges in a response to a follower as urgent. A file range is sent directly from a segment file. An
+ * urgent range that is in the page cache is sent at full speed, even while other clients are active.
  */
 function markUrgent(records: FetchPartitionResult['records']): void {
   for (const part of records) if (isFileRange(part)) part.isUrgent = true

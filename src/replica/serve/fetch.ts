@@ -130,8 +130,9 @@ class ParkedFetch implements DelayedOperation<Partition> {
   }
 
   /**
-   * Returns whether the waiting fetch should be answered now because of the partition at index `place`, for example
-   * since it has an error or enough new bytes.
+   * Checks the partition at index `place` of the request, and returns whether the waiting fetch should be answered now.
+   * For example, it returns true if the partition has an error, or if the partition's new bytes bring the total up to
+   * min_bytes.
    */
   #isEnough(place: number): boolean {
     const partition = this.#partitions[place]!

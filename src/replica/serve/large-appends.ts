@@ -13,8 +13,8 @@ import type { Partition } from '../partition.ts'
 type Check = Steps<CheckedRecords>
 
 /**
- * The most bytes and milliseconds that the validation of a large batch may use in one turn of the event loop. A
- * separate, higher limit applies to batches that are small enough to be validated within one turn.
+ * The most bytes and milliseconds that the validation of a large batch may use in one turn of the event loop. A batch
+ * counts as large if its validation did not finish in a first attempt, which has the higher limits of BROKER_LIMITS.
  */
 const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 1024, turnMs: 5 }
 
@@ -22,8 +22,8 @@ const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 102
 export class RequestWork {
   bytes = 0
   /**
-   * Called when the validation of a batch was deferred to a later turn of the event loop, with the time that it took in
-   * that turn.
+   * Called after each piece of validation work that was deferred to a later turn of the event loop. `durationMs` is the
+   * time that this work took.
    */
   onLaterWork: ((durationMs: number) => void) | undefined
 }

@@ -8,8 +8,9 @@ import type { Partition } from '../partition.ts'
 import type { FetchPartition } from '../types.ts'
 
 /**
- * Notes that a follower with an empty log is starting to copy the leader's log. The function remembers the latest
- * compaction that removed tombstones, so that later removals can be detected. Call it before the records are read.
+ * If the follower's log is empty, stores in the follower's state which compaction of the leader's log was the last to
+ * remove tombstones. `mayMissDeletions` uses the stored value to detect removals that happen while the follower copies
+ * the log. Call this function before the records are read.
  */
 export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: number, asked: FetchPartition): void {
   if (asked.fetchOffset > Math.max(0, asked.logStartOffset)) return
@@ -36,8 +37,9 @@ export function missesDeletions({ fetchOffset }: FetchPartition, records: readon
 }
 
 /**
- * Returns whether a follower outside of the ISR has lost the first segments of its log. This can be known only for a
- * topic without retention. With retention, the follower may just have removed old segments before the leader.
+ * Returns whether a follower outside of the ISR has lost the first segments of its log. The sign of such a loss is a
+ * log start offset above the leader's. For a topic with retention the result is always false, because the follower may
+ * just have removed old segments earlier than the leader did.
  */
 export function lacksLogStart(
   { leaderState, log, elr }: Partition,

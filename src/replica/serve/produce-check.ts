@@ -28,7 +28,10 @@ export function isUnreadable(records: Buffer): boolean {
   return sizeAt(records, 0) === undefined
 }
 
-/** Checks the records of one partition against the rules of the Produce version. Returns NONE or the error. */
+/**
+ * Checks that the records for one partition have a form that this version of the Produce API allows: the number of
+ * batches, the message format and the compression codec. Returns NONE or an error code.
+ */
 export function checkRecords(records: Buffer, apiVersion: number): ErrorCode {
   if (apiVersion < ONE_BATCH_SINCE) return ErrorCode.NONE
   const size = sizeAt(records, 0)

@@ -16,8 +16,8 @@ export interface DelayedOperation<Key> {
 }
 
 /**
- * The most operations that may wait at the same time. Beyond this limit, a new operation expires at once. Reaching the
- * limit takes many connections, since each connection has only a few waiting operations.
+ * The most operations that may wait at the same time. Beyond this limit, a new operation expires at once. Each
+ * connection has only a few waiting operations, so only a broker with very many connections can reach the limit.
  */
 const MAX_PARKED_OPERATIONS = 200_000
 

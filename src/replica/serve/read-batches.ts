@@ -7,15 +7,15 @@ import type { PartitionName } from '../types.ts'
 const READ_BYTES = 1024 * 1024
 
 /**
- * Yields the batches of a partition that this broker leads. It begins at the log start offset, and stops at the end of
- * what had been written at the first read. Each buffer has one or more whole batches. Throws a ProtocolError if this
- * broker does not lead the partition.
+ * Yields the batches of a partition that this broker leads, beginning at the log start offset. Batches that are
+ * appended after the iteration has begun are not included. Each buffer has one or more whole batches. Throws a
+ * ProtocolError if this broker does not lead the partition.
  */
 export async function* readBatches(manager: ReplicaManager, name: PartitionName): AsyncGenerator<Buffer, void, void> {
   const partition = manager.find(name)
   if (typeof partition === 'number') throw new ProtocolError(partition)
-  // Pending appends are written first, so that the read includes records that were just fetched from the former leader.
-  // Those records will be committed.
+  // Pending appends are first written to the log's files, so that the read includes records that this broker has just
+  // fetched from the former leader. The caller must see those records, because they will be committed.
   manager.writer.flush()
   const upTo = partition.writtenEnd
   let offset = partition.log.logStartOffset

@@ -22,8 +22,8 @@ export const failure = (errorCode: ErrorCode, message = errorMessage(errorCode))
 const invalidState = (message: string): Failure => failure(ErrorCode.INVALID_RECORD_STATE, message)
 
 /**
- * Returns whether the acknowledgement batches of a request are well-formed. The type RENEW is allowed only if
- * `isRenewal` says that the request has announced renewals (KIP-1222).
+ * Returns whether the acknowledgement batches of a request are well-formed. `isRenewal` is the request's flag that
+ * announces lock renewals (KIP-1222). The acknowledge type RENEW is allowed only if that flag is true.
  */
 export function isWellFormed(batches: readonly AcknowledgementBatch[], isRenewal: boolean): boolean {
   const highest = isRenewal ? ACKNOWLEDGE_TYPE.RENEW : ACKNOWLEDGE_TYPE.REJECT

@@ -75,8 +75,8 @@ class Acquisition {
   readonly #lockedUntilMs: number
   #count = 0
   /**
-   * The offset range with which the most recently locked records were delivered for the first time. Records that were
-   * first delivered together are also redelivered together.
+   * The `delivery` field of the run that was locked last. It identifies the records that were first delivered together
+   * with that run. It is kept here so that those records are also redelivered together.
    */
   #delivery: OffsetRange | undefined
 
@@ -116,9 +116,9 @@ class Acquisition {
   }
 
   /**
-   * Returns whether these records have failed delivery so often that they may be what crashes their consumer. Such
-   * records are delivered separately, because other records that were delivered with them would use up their delivery
-   * attempts too.
+   * Returns whether the delivery of a run's records has failed so often that the records are suspected of crashing
+   * their consumer. Suspect records are delivered separately. Otherwise each crash would also use up a delivery attempt
+   * of the harmless records in the same response.
    */
   #isSuspect({ deliveryCount }: Run): boolean {
     return deliveryCount >= this.#suspectFrom

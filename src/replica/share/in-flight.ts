@@ -36,8 +36,8 @@ export interface Run {
    */
   readonly pending: number | undefined
   /**
-   * The whole offset range with which these records were first delivered. All records of that delivery refer to the
-   * same object.
+   * The offset range of the first delivery that included this run's records. The range may be larger than the run. All
+   * runs from that delivery refer to the same OffsetRange object.
    */
   delivery: OffsetRange
 }
@@ -100,8 +100,9 @@ export class InFlightRecords {
   }
 
   setState(run: Run, deliveryState: number, pending?: number): void {
-    // Offsets below the start offset are no longer counted. This range of offsets (`run`) can lie below the start
-    // offset if it was dropped while its state was being written to the share coordinator.
+    // A run below the start offset has already been removed from `#counts`, so it must not change the counts again.
+    // `run` can lie below the start offset if it was dropped while its state was being written to the share
+    // coordinator.
     const size = run.lastOffset < this.#startOffset ? 0 : sizeOf(run)
     this.#count(stateOf(run), -size)
     Object.assign(run, { deliveryState, pending })
@@ -214,8 +215,8 @@ export class InFlightRecords {
   }
 
   /**
-   * Returns the group's progress in this partition, as fields for the request that stores the changed delivery states
-   * at the share coordinator.
+   * Returns the fields for a request that writes to the share coordinator: the start offset, the number of finished
+   * records, and the delivery states of the `changed` runs.
    */
   progress(changed: readonly Run[]): Progress {
     return {

@@ -60,7 +60,10 @@ export class LogBatches {
     return this.batches.length > before
   }
 
-  /** Returns the bytes of the batches that overlap the range. They stay valid until they are passed to `giveBack`. */
+  /**
+   * Returns buffers that hold the batches that overlap the offset range. The buffers stay valid until the caller passes
+   * them to `giveBack`.
+   */
   lend({ firstOffset, lastOffset }: OffsetRange): Buffer[] {
     const spans: { buffer: Buffer; start: number; end: number }[] = []
     for (const { view, ...batch } of this.batches) {

@@ -10,8 +10,8 @@ import { SharePartition } from './share-partition.ts'
 import type { ShareSession } from './share-sessions.ts'
 
 /**
- * The fewest bytes that one read from the log asks for. With this minimum, underestimating the size of records causes
- * only a few more reads.
+ * The minimum for the estimated size of a read from the log. Without a minimum, an estimate of the record size that is
+ * too low would cause many small reads.
  */
 const MIN_READ_BYTES = 16 * 1024
 
@@ -98,8 +98,9 @@ export class ShareFetch {
   }
 
   /**
-   * Returns whether a partition has an error that makes the fetch respond without waiting. The error for a partition
-   * that another broker leads does not count, because the client would then repeat its request in a tight loop.
+   * Returns whether a result has an error that makes the fetch respond without waiting. An error counts only if this
+   * broker was serving the partition when the fetch began. Responding at once for a partition that another broker leads
+   * would make the client repeat its request in a tight loop.
    */
   readonly #isNewFailure = (result: SharedRecords, place: number): boolean =>
     result.failure !== undefined && this.#shares[place] instanceof SharePartition
@@ -163,8 +164,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // If the read stopped although more records are readable, the next batch is larger than the bytes still needed.
-      // So there is enough data to satisfy min_bytes.
+      // If the read above stopped before the end of the readable records, the next batch must be larger than `missing`.
+      // With that batch, there is enough data to satisfy min_bytes.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false
@@ -233,8 +234,8 @@ export class ShareFetch {
       if (!(await read.read(Math.max(1, Math.min(guess, room - read.bytes)), this.#settings.isReadCommitted))) break
       share.bytesPerRecord = read.bytes / (read.nextOffset - read.batches[0]!.firstOffset)
     }
-    // Only the first batch of a response may exceed the request's maximum response size (KIP-74). So one batch is
-    // guaranteed only while the response is still empty.
+    // Batches that do not fit into `room` are dropped. If the response is still empty, one batch is kept whatever its
+    // size, because the first batch of a response may exceed the request's maximum response size (KIP-74).
     const fewest = this.#bytes === 0 ? 1 : 0
     while (read.bytes > room && read.batches.length > fewest) read.bytes -= read.batches.pop()!.view.sizeInBytes
   }

@@ -144,8 +144,8 @@ export class SharePartition {
 
   /**
    * Asks the share coordinator whether an administrator has reset the group's offsets, and ends this share partition if
-   * so. No records are delivered until the answer arrives. Although only an empty group can be reset, this object can
-   * outlive a reset, because a hung member keeps its share session open.
+   * so. No records are delivered until the answer arrives. The check is needed even though only an empty group can be
+   * reset: a hung member that is no longer in the group still has an open share session, which keeps this object alive.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return
@@ -228,8 +228,9 @@ export class SharePartition {
   }
 
   /**
-   * Returns whether `added` more offset ranges can be tracked without exceeding the limits on ranges per share
-   * partition and per broker. If necessary, it first merges ranges of finished records to make room.
+   * Returns whether `added` more runs (ranges of consecutive offsets in the same delivery state) can be tracked. The
+   * number of runs is limited per share partition and per broker. If necessary, the method first merges runs of
+   * finished records to make room.
    */
   #makeRoom(records: InFlightRecords, added: number): boolean {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
@@ -271,8 +272,8 @@ export class SharePartition {
     this.#writes--
     if (result.errorCode === ErrorCode.NONE) return undefined
     const problem = failureOf(result)
-    // These errors mean that the stored state was taken over by another leader, reset or deleted. The next fetch then
-    // loads the state again.
+    // These errors mean that another leader has taken over the stored state, or that the stored state has been reset or
+    // deleted. This share partition then stops serving, and the next fetch loads the state again.
     const isOutdated =
       problem.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ||
       result.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||

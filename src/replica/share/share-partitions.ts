@@ -17,8 +17,8 @@ export class SharePartitions {
   readonly sessions: ShareSessions
   readonly context: ShareContext
   /**
-   * The share partitions by group id, then by partition. They are kept while their group has a session, or while they
-   * write to the share coordinator.
+   * The share partitions by group id, then by partition. A share partition is kept while its group has a session, or
+   * while a write of its state to the share coordinator is in progress.
    */
   readonly #groups = new Map<string, Map<string, SharePartition>>()
   readonly #owner: SharePartitionOwner = {
@@ -49,15 +49,16 @@ export class SharePartitions {
     partitions: readonly SessionPartition[],
     options: ShareFetchOptions,
   ): Promise<SharedRecords[]> {
-    // When the limit on share partitions is reached, drop those that have stopped serving. Otherwise share partitions
-    // whose state has failed to load could use up the limit.
+    // A share partition whose state has failed to load stops serving, but still counts towards MAX_SHARE_PARTITIONS. At
+    // that limit, the share partitions that have stopped serving are dropped to make room for new ones.
     if (this.#size >= MAX_SHARE_PARTITIONS && partitions.some(({ isUnreported }) => isUnreported)) this.dropEnded()
     const shares = partitions.map((id) => this.#loaded(session.groupId, id))
     return new ShareFetch(this.context, session, shares, options).run()
   }
 
   /**
-   * Applies a member's acknowledgements. `isRenewal` says whether the request has announced lock renewals (KIP-1222).
+   * Applies a member's acknowledgements. `isRenewal` is the request's flag `isRenewAck`. Acknowledgements that renew
+   * record locks are allowed only if that flag is set (KIP-1222).
    */
   async acknowledge(
     { groupId, memberId }: ShareSession,
@@ -116,7 +117,10 @@ export class SharePartitions {
     return share
   }
 
-  /** Releases the records that the member of a closed session has acquired, and ends its waiting fetch. */
+  /**
+   * Cleans up after a session has closed. Releases the records that the member has acquired, and ends any fetch of the
+   * session that is still waiting for records.
+   */
   async #release({ groupId, memberId, partitions, acquiredIn }: ShareSession): Promise<void> {
     const shares = this.#groups.get(groupId)
     if (!shares) return
@@ -128,7 +132,8 @@ export class SharePartitions {
 
   /**
    * Drops an idle share partition whose group has no session. An administrator may reset the offsets of a group without
-   * members, so the next member must load the state again.
+   * members, which would make the state in memory stale. After the drop, the next fetch loads the state from the share
+   * coordinator again.
    */
   #maybeDrop(share: SharePartition): void {
     if (share.isIdle && !this.sessions.hasGroup(share.key.groupId)) this.#drop(share)

@@ -23,8 +23,8 @@ export class ShareSession {
   readonly connection: ClientConnection
   readonly partitions = new Map<string, SessionPartition>()
   /**
-   * The ids, as `idOf` returns them, of the partitions in which the member has acquired records. This includes records
-   * that it acquired in its earlier sessions, which this session has replaced.
+   * The ids of the partitions in which the member has acquired records, in the format of `idOf`. A session that
+   * replaces an earlier session of the member inherits this set.
    */
   readonly acquiredIn: Set<string>
   /** The epoch that the next request must have. */
@@ -39,7 +39,10 @@ export class ShareSession {
   }
 }
 
-/** Holds the share sessions of this broker. A session ends when its member closes it, or when its connection closes. */
+/**
+ * Holds the share sessions of this broker. A session ends when the member asks to close the session, or when the
+ * connection that opened the session closes.
+ */
 export class ShareSessions {
   /** The open sessions, by group id and then by member id. */
   readonly #groups = new Map<string, Map<string, ShareSession>>()

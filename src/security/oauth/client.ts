@@ -7,11 +7,14 @@ import { OAUTHBEARER, type TokenCredentials, type TokenOrigin } from './settings
 import { unsecuredToken } from './unsecured.ts'
 
 /**
- * The fraction of a token's lifetime during which new logins reuse the token. A connection re-authenticates only after
- * this fraction has passed, and so always gets a new token.
+ * New logins reuse a token for this fraction of the token's lifetime. A connection re-authenticates later in that
+ * lifetime, so re-authentication always gets a new token.
  */
 const REUSED_PART = 0.5
-/** How long a failure of the token endpoint is remembered, and how long a token without a known expiry is reused. */
+/**
+ * The minimum time between two attempts to get a token. After a failed attempt, logins fail with the same error for
+ * this long. A token without a known expiry is reused for this long.
+ */
 const MIN_REUSE_MS = 1000
 
 /** Client side of OAUTHBEARER. All connections share one token. */

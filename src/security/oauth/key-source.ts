@@ -95,8 +95,8 @@ export class KeySource<Keys> {
       this.#nextReadMs = clock.monotonicMs() + (url.protocol === 'file:' ? FILE_REFRESH_MS : refreshMs)
     } catch (error) {
       this.#problem = `the keys at ${urlForLog(url)} cannot be read: ${(error as Error).message}`
-      // The warning is logged only if older keys stay in use. Without any keys, logins are refused, and each refusal
-      // logs the problem.
+      // A failed load is logged here only if older keys stay in use. If there are no keys, every login is refused, and
+      // the log message of each refusal already says why the load failed.
       if (this.#keys !== undefined && this.#failures === 0) logger.warn(`${this.#problem}; the old keys stay in use`)
       this.#nextReadMs = clock.monotonicMs() + Math.min(maxBackoffMs, backoffMs * 2 ** Math.min(this.#failures++, 30))
     }

@@ -40,9 +40,9 @@ export type AcceptedTokens =
   | { readonly kind: 'custom'; readonly validate: TokenValidator }
 
 /**
- * Returns which tokens a listener accepts. If no validator class is configured, Apache Kafka accepts unsigned tokens,
- * even when the URL of a key set is configured. Odradek accepts unsigned tokens only if the configuration names the
- * validator class for unsigned tokens.
+ * Returns which tokens a listener accepts. Unsigned tokens are accepted only if the configuration names the validator
+ * class for unsigned tokens. Apache Kafka is less strict: it also accepts unsigned tokens if no validator class is
+ * configured, even when the URL of a key set is configured.
  *
  * @throws SaslConfigError if the OAuth settings are incomplete or invalid
  */

@@ -12,9 +12,9 @@ type Keys = ReturnType<typeof createLocalJWKSet>
 const PRIVATE_MEMBERS = ['d', 'p', 'q', 'dp', 'dq', 'qi', 'oth']
 
 /**
- * Parses a JSON Web Key Set, and strips each key down to what is needed to verify signatures. Without that, the Web
- * Crypto API would refuse private keys and keys whose `key_ops` include `sign`. Both occur in practice, and Apache
- * Kafka accepts them.
+ * Parses a JSON Web Key Set, and strips each key down to what is needed to verify signatures. The keys are stripped
+ * because the Web Crypto API refuses to verify with a private key, or with a key whose `key_ops` include `sign`. Real
+ * key sets contain both kinds of key, and Apache Kafka accepts both.
  */
 function keysIn(json: unknown): Keys {
   const keys = (json as { keys: Record<string, unknown>[] }).keys.map(({ key_ops: operations, ...key }) => ({
@@ -25,8 +25,8 @@ function keysIn(json: unknown): Keys {
 }
 
 /**
- * Loads a JSON Web Key Set once to check it. Returns the reason why logins would fail with it, or undefined if it
- * contains keys.
+ * Checks a JSON Web Key Set by loading it once. Returns an error message if the key set cannot be loaded or is empty,
+ * since logins would then fail. Otherwise returns undefined.
  */
 export function problemOfKeySet(settings: KeySourceSettings, ports: KeySourcePorts): Promise<string | undefined> {
   return new KeySource(settings, ports, keysIn).current().then(

@@ -95,10 +95,10 @@ export function peerCheck(trusted: Certificates = [], role: keyof typeof USAGE):
 }
 
 /**
- * Returns an error message if one of the issuers of the peer's certificate is not a CA. Returns undefined if all are
- * CAs, or if the certificate itself is trusted. OpenSSL is more lenient: it lets a trusted certificate without the
- * basicConstraints extension sign others if its key usage has keyCertSign. The holder of such a certificate could then
- * impersonate any principal.
+ * Returns an error message if an issuer in the peer's certificate chain is not a CA. Returns undefined if all issuers
+ * are CAs, or if the peer's own certificate is in the trust store. This check is needed because OpenSSL accepts a
+ * trusted certificate without the basicConstraints extension as an issuer, provided that the certificate's key usage
+ * has keyCertSign. Without this check, the holder of such a certificate could impersonate any principal.
  */
 function problemOfIssuers(chain: Certificates, trusted: Certificates): string | undefined {
   if (isAmong(trusted, chain[0]!)) return undefined

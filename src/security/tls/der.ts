@@ -119,7 +119,10 @@ export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   return Buffer.concat([Buffer.of(tag, ...size), content])
 }
 
-/** Returns the dotted form of an object identifier. Throws a RangeError if the identifier is missing or too long. */
+/**
+ * Returns the dotted form of an object identifier, such as `2.5.4.3`. Throws a RangeError if the identifier is missing
+ * or longer than `MAX_OID_BYTES`.
+ */
 export function oidOf(value: DerValue | undefined): string {
   const { content } = present(value)
   if (content.length > MAX_OID_BYTES) throw new RangeError('an object identifier is too long')

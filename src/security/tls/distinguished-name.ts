@@ -14,9 +14,9 @@ const KEYWORDS: Readonly<Record<string, string>> = {
 }
 
 /**
- * Returns the subject of a certificate in the format of Java's X500Principal.getName (RFC 2253). An ACL then matches
- * the same client on Odradek and on Apache Kafka brokers. Node's `subject` cannot be used, because it reverses the
- * order of the attributes and loses their ASN.1 string types.
+ * Returns the subject of a certificate in the format of Java's X500Principal.getName (RFC 2253). Apache Kafka uses this
+ * format, so an ACL matches the same client on Odradek and on Apache Kafka. Node's `X509Certificate.subject` cannot be
+ * used, because it reverses the order of the attributes and loses their ASN.1 string types.
  */
 export const subjectOf = (certificate: Buffer): string => nameText(signedFields(certificate).subject)
 

@@ -31,7 +31,8 @@ export function readJks(bytes: Buffer, { kind, password, keyPassword }: StoreAcc
   // As in Java, the checksum is not verified if the store is opened without a password.
   if (password !== null && !sha1(utf16(password), CHECKSUM_SALT, content).equals(checksum))
     throw new Error(`ssl.${kind}.password is wrong`)
-  // If a trust store has a key entry, Java trusts the key's own certificate, but not its issuers.
+  // A trust store may contain a private key with a certificate chain. Java trusts only the first certificate of that
+  // chain, and not the issuers' certificates that follow it.
   if (kind === 'truststore') return { identities: [], trusted: entries.flatMap((entry) => chainOf(entry).slice(0, 1)) }
   const keys = entries.filter(({ encryptedKey }) => encryptedKey !== undefined)
   return { identities: keys.map((entry) => identityOf(entry, keyPassword ?? password!)), trusted: [] }
@@ -82,8 +83,8 @@ function identityOf(entry: Entry, password: string): Identity {
 }
 
 /**
- * Decrypts a private key, or returns undefined if the password is wrong. A protected key consists of a salt, the key
- * XORed with a chain of SHA-1 hashes, and a checksum.
+ * Decrypts a private key, or returns undefined if the password is wrong. The encrypted key has three parts: a salt, the
+ * ciphertext and a checksum. The ciphertext is the private key XORed with a chain of SHA-1 hashes.
  */
 function decrypt(encryptedKey: Buffer, password: Buffer): Buffer | undefined {
   const data = octetsOf(fieldsOf(readValue(encryptedKey))[1])

@@ -18,8 +18,8 @@ export interface CertificateRequest {
 }
 
 /**
- * Generated certificates have a fixed validity period. That keeps them valid when a test fakes the clock, and when they
- * are kept on disk for years.
+ * The validity dates of a generated certificate do not depend on the current time. The certificate therefore stays
+ * valid when a test fakes the clock, and when the certificate is kept on disk for years.
  */
 const NOT_BEFORE = der(TAG.UTC_TIME, Buffer.from('200101000000Z'))
 const NOT_AFTER = der(TAG.GENERALIZED_TIME, Buffer.from('21000101000000Z'))
@@ -48,8 +48,9 @@ const [DNS_NAME, IP_ADDRESS] = [TAG.IMPLICIT + 2, TAG.IMPLICIT + 7]
 const sequence = (...parts: Buffer[]) => der(TAG.SEQUENCE, ...parts)
 
 /**
- * Generates a P-256 key and an X.509 certificate for it (RFC 5280), for local development and tests. It takes
- * milliseconds. Existing certificate libraries take half a second, which would slow down every test.
+ * Generates a P-256 key and an X.509 certificate for that key (RFC 5280), for local development and tests. No
+ * certificate library is used, because the existing libraries take half a second, which would slow down every test.
+ * This function takes milliseconds.
  *
  * @param issuer a CA that this function has made. Without one the certificate is self-signed.
  */
@@ -65,7 +66,8 @@ export function makeCertificate(request: CertificateRequest, issuer?: KeyAndCert
   const algorithm = sequence(oid(OID.ecdsaWithSha256))
   const signed = sequence(
     der(TAG.EXPLICIT, der(TAG.INTEGER, Buffer.of(2))),
-    // The serial number is derived from the key, so it is unique. The leading 1 keeps it positive.
+    // The serial number is derived from the public key, so each certificate has a different number. A byte with the
+    // value 1 is put in front, so that the number is positive as an ASN.1 integer.
     der(TAG.INTEGER, Buffer.of(1), keyId(publicKey).subarray(0, 15)),
     algorithm,
     nameOf(issuerName),

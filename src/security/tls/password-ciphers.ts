@@ -7,8 +7,9 @@ import { type DerValue, fieldsOf, integerOf, octetsOf, oidOf, readValue, TAG } f
 import { parseKey } from './store-content.ts'
 
 /**
- * The maximum iteration count of a key derivation, which is the same as in Java. A limit is needed because the count is
- * read from the key file or store, and each iteration takes about a microsecond.
+ * The maximum iteration count of a key derivation. Java has the same limit. The count is read from the key file or
+ * store, and each iteration takes about a microsecond, so without a limit a file could block the process for a long
+ * time.
  */
 const MAX_ITERATIONS = 5_000_000
 
@@ -87,8 +88,8 @@ export function decryptKey(encrypted: Buffer, password: string, name: string): K
     if (cause instanceof RangeError) throw new Error(`${name} is damaged`, { cause })
     if (!(cause instanceof UnsupportedAlgorithm)) throw cause
     try {
-      // The algorithm is not implemented here, so let OpenSSL try. It supports more algorithms, such as scrypt and
-      // Camellia.
+      // This file does not implement the key's encryption algorithm, so the key is passed to OpenSSL. OpenSSL supports
+      // more algorithms, such as scrypt and Camellia.
       return createPrivateKey({ key: encrypted, format: 'der', type: 'pkcs8', passphrase: password })
     } catch {
       throw new Error(`${name} has another password, or ${cause.message}`, { cause })
@@ -136,8 +137,9 @@ export function isMacValid(macData: DerValue, content: Buffer, password: string)
 export const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16()
 
 /**
- * Returns the encodings of a password to try. PKCS12 ends a password with a zero character, but tools differ in whether
- * an empty password has that character.
+ * Returns the byte sequences that may represent a password in a PKCS12 store; the caller tries each one. PKCS12 ends a
+ * password with a zero character. Some tools omit that character if the password is empty, so an empty password has two
+ * possible sequences.
  */
 const pkcs12Passwords = (password: string): Buffer[] => [utf16(`${password}\0`), ...(password ? [] : [utf16('')])]
 
@@ -171,7 +173,8 @@ function decipher(cipher: Cipher, key: Buffer, iv: Buffer, data: Buffer): Buffer
 }
 
 /**
- * Decrypts RC2 with node-forge. OpenSSL 3 has retired RC2, but Java 8 encrypts the certificates of every store with it.
+ * Decrypts RC2 data with the library node-forge, because OpenSSL 3 has retired RC2. RC2 is still needed, because Java 8
+ * uses RC2 to encrypt the certificates of every PKCS12 store.
  */
 function decipherRc2(key: Buffer, iv: Buffer, data: Buffer): Buffer {
   const { rc2, util } = createRequire(import.meta.url)('node-forge') as typeof Forge

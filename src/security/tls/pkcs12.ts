@@ -1,6 +1,7 @@
-// This file reads PKCS12 stores (RFC 7292). Node's `pfx` option is not used, because it hides the certificates, and
-// reads neither trust stores nor the stores of Java 8. Existing libraries are not used, because they decode
-// certificates and encode them again, which can break their signatures.
+// This file reads PKCS12 stores (RFC 7292). Node's TLS option `pfx` is not used, because it gives no access to the
+// certificates in a store. That option also cannot read trust stores, or stores that Java 8 has written. Existing
+// libraries are not used, because they decode certificates and encode them again, which can break the signatures of the
+// certificates.
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { type DerValue, fieldsOf, integerOf, octetsOf, oidOf, readValue } from './der.ts'
 import { decrypt, decryptKey, isMacValid } from './password-ciphers.ts'
@@ -108,8 +109,8 @@ function certificateOf({ value, alias }: Bag): X509Certificate {
 function keyOf({ type, value, alias }: Bag, { password, keyPassword }: StoreAccess): KeyObject {
   const name = keyName(alias)
   if (type === OID.keyBag) return parseKey(value.encoded, name)
-  // The store's password is tried after ssl.key.password. keytool ignores its option -keypass for PKCS12, and encrypts
-  // the key with the store's password instead.
+  // ssl.key.password is tried first, and then the store's password. The second try is needed because Java's keytool
+  // ignores its option -keypass for PKCS12, and encrypts the key with the store's password instead.
   for (const candidate of new Set([keyPassword ?? password ?? '', password ?? ''])) {
     const key = decryptKey(value.encoded, candidate, name)
     if (key !== undefined) return key

@@ -39,8 +39,9 @@ function rule(source: string, replacement: string, letterCase: string): Principa
   }
   return (subject) => {
     if (!pattern.matches(subject)) return undefined
-    // As in Apache Kafka, a rule applies only if its pattern matches the whole subject. The replacement is then made
-    // for every match of the pattern in the subject.
+    // As in Apache Kafka, the pattern is used twice. The check above requires the pattern to match the whole subject.
+    // The replacement below searches the subject again and replaces every match, even a match of only part of the
+    // subject.
     const name = pattern.replaceAll(subject, (match) => expand(replacement, match))
     return letterCase === 'L' ? name.toLowerCase() : letterCase === 'U' ? name.toUpperCase() : name
   }

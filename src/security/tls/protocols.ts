@@ -18,7 +18,8 @@ const UNUSED_SUITE =
   /^(SSL_|TLS_(ECDH_|DHE_DSS_|DH_anon_|EMPTY_RENEGOTIATION_INFO_SCSV$)|TLS_\w+_WITH_(3DES|RC4|NULL)_)/
 
 /**
- * Returns the versions and cipher suites for OpenSSL. As in Java, a TLS version is off if none of its suites is listed.
+ * Returns the TLS versions and cipher suites to pass to OpenSSL. As in Java, a TLS version is disabled if
+ * ssl.cipher.suites is set and lists no suite of that version.
  */
 export function protocolsOf(config: TlsConfig, side: 'client' | 'server'): Pick<TlsContext, 'versions' | 'ciphers'> {
   const enabled = config['ssl.enabled.protocols']

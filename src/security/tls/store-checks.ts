@@ -1,5 +1,5 @@
-// This file checks key stores and trust stores, so that an operator is warned before they cause an outage. The checks
-// do not decide which peers are accepted: OpenSSL verifies each handshake.
+// This file checks key stores and trust stores, so that an operator is warned before a faulty store causes an outage.
+// These checks do not decide which peers are accepted. OpenSSL decides that in each handshake.
 import { certificateName } from './certificate-problems.ts'
 import type { TlsConfig } from './config.ts'
 import { subjectOf } from './distinguished-name.ts'

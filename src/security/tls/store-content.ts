@@ -1,5 +1,5 @@
-// This file has the types and helpers that the readers of PEM, PKCS12 and JKS stores share. Their error messages are
-// written to follow the words "The store cannot be read: ".
+// This file has the types and helpers that the readers of PEM, PKCS12 and JKS stores share. The readers and the helpers
+// throw errors whose messages are sentence fragments, because the caller puts "<store> cannot be read: " in front.
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 
 /** A private key and its certificate chain. The certificates are sent to peers exactly as they are stored. */
@@ -20,7 +20,10 @@ export interface StoreContent {
 }
 
 export interface StoreAccess {
-  /** The kind of store. The private keys in a trust store are not opened, so they may have other passwords. */
+  /**
+   * The kind of store. The private keys in a trust store are not decrypted, so their passwords need not match
+   * `password` or `keyPassword`.
+   */
   readonly kind: 'keystore' | 'truststore'
   readonly password: string | null
   readonly keyPassword: string | null
@@ -57,8 +60,9 @@ export function parseKey(der: Buffer, name: string): KeyObject {
 }
 
 /**
- * Finds the certificate chain of a private key in a flat list of certificates. Issuers are searched for first among the
- * certificates that follow the key's own, since that is where tools write them.
+ * Finds the certificate chain of a private key in a flat list of certificates. The chain begins with the certificate
+ * that matches the key. The search for issuers starts after that certificate in the list, because tools write the
+ * issuers there.
  */
 export function identityIn(certificates: readonly X509Certificate[], key: KeyObject, name: string): Identity {
   const at = certificates.findIndex((certificate) => certificate.checkPrivateKey(key))

@@ -18,8 +18,8 @@ const STORE_TYPES = ['JKS', 'PKCS12', 'PEM']
 /** Matches the key types that serve only for key exchange, and so cannot sign a TLS handshake. */
 const CANNOT_SIGN = /^(x25519|x448|dh|ml-kem.*)$/
 /**
- * Matches the content of a store, as PEM, raw bytes or Base64. It detects content that was configured in place of a
- * path, which error messages must not quote.
+ * Matches the content of a store, as PEM, raw bytes or Base64. An operator may configure the content by mistake where a
+ * path is expected. Error messages must not quote such a value, because it may contain a private key.
  */
 const STORE_CONTENT = /-----BEGIN |\0|^(MI|\/u3\+7Q)[A-Za-z\d+/]{100}/
 
@@ -119,7 +119,8 @@ export class StoreReader {
     const stat = this.#disk.stat(path)
     if (stat === undefined) throw new Error('there is no such file')
     if (stat.isDirectory) throw new Error('it is a directory')
-    // This also refuses devices and pipes, which have size 0 and could block a read forever.
+    // The check for an empty file also refuses devices and pipes, because they report size 0. Reading a device or a
+    // pipe could block forever.
     if (stat.size === 0) throw new Error('it is empty')
     if (stat.size > MAX_STORE_BYTES) throw new Error(`it has ${stat.size} bytes; a store may have ${MAX_STORE_BYTES}`)
     const bytes = this.#disk.readFile(path)

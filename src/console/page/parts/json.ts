@@ -1,5 +1,6 @@
 /**
- * The limit on the indentation of nested JSON. Without it, the text would grow with the square of the nesting depth.
+ * The maximum number of levels by which JSON is indented. Without this limit, the size of the indented text would grow
+ * with the square of the nesting depth.
  */
 const MAX_INDENT = 24
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"\s*:?|[[{]\s*[\]}]|[[\]{},]|[^\s"[\]{},]+/g

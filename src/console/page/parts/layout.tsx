@@ -65,8 +65,7 @@ export const Unchecked = ({ unchecked }: { unchecked: readonly string[] }) =>
   unchecked.length > 0 ? <p class="notice idle">{unchecked.map(sentence).join(' ')}</p> : null
 
 /**
- * Capitalizes the first word of a message. A word that contains digits or punctuation, such as a network address, is
- * left unchanged.
+ * Capitalizes the first word of a message, unless that word contains digits or punctuation, as a network address does.
  */
 const capitalized = (message: string): string => message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
 

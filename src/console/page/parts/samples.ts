@@ -9,7 +9,10 @@ export interface Sample {
   readonly value: number | null
 }
 
-/** Turns totals into rates per second. A total that shrinks, as when a topic is deleted, gives the rate 0. */
+/**
+ * Converts samples of a running total into rates per second. If the total shrinks, as it does when a topic is deleted,
+ * the rate is 0.
+ */
 export const perSecond = (totals: readonly Sample[]): Sample[] =>
   totals.slice(1).map(({ atMs, value }, index) => {
     let from = index

@@ -19,7 +19,10 @@ const LEAST_FINDINGS_MS = 5000
  * large.
  */
 export const NOTICEABLE_MS = 5000
-/** The number of detected cluster problems that the status line shows, in addition to dead nodes and a lost quorum. */
+/**
+ * The maximum number of cluster problems that the status line describes individually. If there are more, the line shows
+ * only their count. Dead nodes and a lost quorum are reported separately, and do not count toward this limit.
+ */
 const SHOWN_TROUBLES = 1
 
 interface Watched {
@@ -31,8 +34,8 @@ export const WatchContext = createContext<Watched>({ state: {}, findings: {} })
 export const useWatched = (): Watched => useContext(WatchContext)
 
 /**
- * Loads the cluster's state and the problems that have been detected in the cluster. When the state changes, all data
- * on the page is reloaded at once.
+ * Loads the cluster's state and the problems that have been detected in the cluster. A change in the cluster's state
+ * makes the page reload all of its data immediately.
  */
 export function useWatch(): Watched {
   const state = useLoad<State>('state', { mostMs: MOST_STATE_MS })
@@ -60,8 +63,8 @@ export const lacksController = (state: State | undefined): boolean =>
   state?.troubles.some(({ kind }) => kind === 'no-quorum') ?? false
 
 /**
- * Returns the message to show in place of an empty list. It is `otherwise`, unless ACLs may be hiding items from the
- * user, in which case the message says that.
+ * Returns the message to show in place of an empty list. If ACLs may be hiding items from the user, the message
+ * mentions the ACLs. In all other cases, the message is the `otherwise` argument.
  */
 export function useEmptyText(nouns: string, otherwise: string): string {
   const { user } = useAbout()

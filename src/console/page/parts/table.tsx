@@ -98,7 +98,7 @@ const compare = (one: string | number, other: string | number): number =>
 
 function Head<Row>({ column: { name, head, style, sortBy }, sort }: { column: Column<Row>; sort: string }) {
   const order = sort === name ? 'ascending' : sort === `-${name}` ? 'descending' : undefined
-  // A column of numbers is first sorted in descending order, since the largest numbers matter most.
+  // The first click on a column of numbers sorts it in descending order, since the largest numbers matter most.
   const isDescending = order === undefined ? style?.includes('number') : order === 'ascending'
   return (
     <th scope="col" class={style} aria-sort={sortBy && order}>

@@ -9,7 +9,7 @@ export interface Content {
   /** The bytes as text, with U+FFFD in place of invalid UTF-8. */
   readonly text: string
   readonly isBinary: boolean
-  /** The bytes read as a big-endian integer. It is undefined unless there are exactly 4 or 8 bytes. */
+  /** The value of the bytes as a big-endian integer, or undefined if their length is neither 4 nor 8. */
   readonly integer: bigint | undefined
 }
 

@@ -67,7 +67,9 @@ export const columnsWith = (headers: readonly string[]): Column<ShownRecord>[] =
   { name: 'Headers', style: 'number minor muted', cell: ({ headerCount }) => headerCount || '' },
 ]
 
-/** A list of record header names, from which the user chooses the headers that get a column in the table of records. */
+/**
+ * A drop-down menu of record header names. Choosing a name shows or hides that header's column in the table of records.
+ */
 export function HeaderChoice({ known, chosen }: { known: readonly string[]; chosen: readonly string[] }) {
   const others = known.filter((name) => !chosen.includes(name) && !name.includes('\n')).toSorted()
   const names = [...chosen, ...(chosen.length < MAX_HEADER_COLUMNS ? others : [])]

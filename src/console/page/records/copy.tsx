@@ -19,8 +19,8 @@ async function copy(text: string): Promise<void> {
 }
 
 /**
- * A button that copies a text to the clipboard. It reports success or failure in its own label, since an open dialog
- * would hide a notification.
+ * A button that copies a text to the clipboard. The button's label changes to report success or failure. A notification
+ * is not used, because the button may be in a dialog that would cover the notification.
  */
 export function Copy({ what, text, isCut = false }: { what: string; text: string; isCut?: boolean }) {
   const [result, setResult] = useState<string | undefined>(undefined)

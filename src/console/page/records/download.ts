@@ -7,9 +7,9 @@ import { inLogOrder, isUncommitted, placeOf } from './search.ts'
 const RECORDS_PER_REQUEST = 1000
 
 /**
- * Downloads the complete records as a file of JSON lines that `odradek produce --json` can read. The records of each
- * partition keep their order. The file does not mark records of aborted transactions, so a notification tells the user
- * about such records.
+ * Downloads the given records, untruncated, as a file of JSON lines that `odradek produce --json` can read. The records
+ * of each partition keep their order. The file does not mark records of aborted or open transactions, so a notification
+ * tells the user if the file contains any.
  *
  * @param leftOut the number of listed records that are not saved, since their transactions are not committed
  */

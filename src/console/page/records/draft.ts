@@ -20,7 +20,10 @@ export const subjectIn = (format: string): string | undefined => /^subject:(.*)$
 export interface DraftPart {
   readonly text: string
   readonly format: string
-  /** The key or value of the record that is edited. If the user changes nothing, these bytes are written again. */
+  /**
+   * The key or value as it is stored in the existing record. If the user changes nothing, the new record gets the same
+   * bytes.
+   */
   readonly original?: Data | null
 }
 
@@ -36,8 +39,8 @@ export interface Draft extends Readonly<Record<Part, DraftPart>> {
 }
 
 /**
- * Returns the initial content of the dialog that produces a record. If the topic has schema registry subjects for its
- * keys or values, they are preselected as the formats.
+ * Returns the initial content of the dialog that produces a record. If the topic has a schema registry subject for its
+ * keys, that subject is preselected as the format of the key. The same applies to the value.
  */
 export function emptyDraft(topic: string, subjects: readonly string[]): Draft {
   const empty = (part: Part) => {
@@ -64,7 +67,8 @@ export function draftOf(record: ShownRecord, topic: string, subjects: readonly s
     const subject = decoded && (subjects.includes(own) ? own : decoded.subjects[0])
     if (subject) return { text: indentedText(decoded.json), format: formatOf(subject), original }
     const { isBinary, text } = contentOf(original)
-    // Convert line ends to line feeds, as the browser's text area will. Otherwise unchanged text would look edited.
+    // The browser's text area converts all line ends to line feeds. Convert them here too, or a text that the user has
+    // not changed would differ from the initial text and count as edited.
     if (!isBinary) return { text: text.replace(/\r\n?/g, '\n'), format: 'text', original }
     return { text: original.base64, format: 'base64', original }
   }

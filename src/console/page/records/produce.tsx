@@ -45,8 +45,8 @@ async function produce(topic: string, initial: Initial, values: Values): Promise
 
 export function Produce({ topic, onDone }: { topic: string; onDone(): void }) {
   const initial: Initial = useRef(undefined)
-  // Keep reloading the schema registry's subjects while the dialog is closed, so that it can show its fields as soon as
-  // it opens.
+  // The dialog needs the schema registry's subjects to show its fields. Keep reloading the subjects while the dialog is
+  // closed, so that the fields appear as soon as the dialog opens.
   const subjects = useSubjects({ once: false })
   const run = async (values: Values) => {
     if (values.valueFormat) lastDrafts.set(topic, filledIn(initial.current!, values))

@@ -17,8 +17,8 @@ interface ReplayProps {
   readonly label: string
   readonly style?: string
   /**
-   * Called with the records that were written. It is also called after a failure, so that a second attempt can leave
-   * those records out.
+   * Called when the replay ends, with the records that were produced successfully. It is called even if the replay
+   * fails midway, so that a second attempt can skip the records that were already produced.
    */
   onWritten(records: readonly ShownRecord[], isComplete: boolean): void
 }
@@ -67,8 +67,8 @@ export function Replay({ topic, records, label, style = '', onWritten }: ReplayP
 }
 
 function ReplayFields({ topic, records }: Pick<ReplayProps, 'topic' | 'records'>) {
-  // Load the first of the records to replay in full, since the records in a list lack their headers. If the record is
-  // in a dead-letter topic, a header may name its original topic.
+  // If the records are in a dead-letter topic, a header of the first record may name the original topic, which is then
+  // the preselected target. The records in a list lack their headers, so the first record is loaded in full.
   const [first] = useState(records[0]!)
   const whole = useLoad<ShownRecord>(withQuery(topicPath(topic, '/record'), { place: placeOf(first) }), { once: true })
   const origin = useOrigin(topic, whole.data ?? (whole.error && first))

@@ -31,8 +31,8 @@ export interface Progress {
   readonly searched: number
   readonly remaining: number
   /**
-   * The live view shows records as they are written. This is the number of offsets that it has skipped because records
-   * arrived faster than it could show them.
+   * The number of offsets that the live view has skipped because records arrived too fast to be shown. The live view is
+   * the mode that shows new records as they are produced.
    */
   readonly skipped: number
   readonly problems: readonly string[]

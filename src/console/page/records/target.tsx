@@ -49,8 +49,8 @@ export function useOrigin(topic: string, record: ShownRecord | undefined): Origi
 }
 
 export function TargetTopic({ topic, topics, onChange }: Origin & { onChange(topic: string): void }) {
-  // Focuses the field for the target topic. The dialog cannot do this when it opens, because the field is rendered
-  // later.
+  // Focuses the field for the target topic. The dialog cannot set the focus itself, because this field does not exist
+  // yet when the dialog opens.
   useEffect(() => document.querySelector<HTMLElement>('dialog [name=to]')?.focus(), [])
   const common = { label: 'To topic', name: 'to', initial: topic, onChange }
   if (topics === undefined) return <Input {...common} required />

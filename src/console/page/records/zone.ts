@@ -1,5 +1,5 @@
-// Names the browser's time zone. The name is needed because the console shows local time, whereas logs and decoded
-// timestamps use UTC.
+// Formats a label for the browser's time zone. The console shows local time, whereas logs and decoded timestamps use
+// UTC, so the user needs the label to compare these times.
 
 /**
  * Returns the UTC offset that the browser's time zone has at the given time. The result looks like `UTC+01:00`, or is

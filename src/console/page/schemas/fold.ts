@@ -1,6 +1,9 @@
 /** The number of unchanged lines that stay visible before and after a change. */
 const CONTEXT_LINES = 3
-/** Fewer unchanged lines than this are not folded, since the button that unfolds them takes as much room. */
+/**
+ * The minimum number of consecutive unchanged lines that a diff collapses. Collapsing fewer lines would save no room,
+ * because a button takes their place.
+ */
 const MIN_FOLDED = 3
 
 /** A range of consecutive lines of a diff, given by their indexes. */

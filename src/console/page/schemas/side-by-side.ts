@@ -1,6 +1,6 @@
 /**
- * The maximum number of line pairs that the diff compares. If it would need more, all lines between the common
- * beginning and the common end of the two texts are shown as changed.
+ * The maximum number of line pairs that the diff compares. If two texts need more comparisons than this, all lines
+ * after their common beginning are shown as changed.
  */
 const MAX_PAIRS = 4_000_000
 

@@ -14,8 +14,9 @@ const MAX_TEXT_LENGTH = 200
 /** A long value is searched in chunks of this many bytes. */
 const WINDOW_BYTES = 256 * 1024
 /**
- * The number of bytes by which consecutive search windows of a long value overlap, so that no match is split. It
- * exceeds the longest match, even if a change of case triples the bytes of each character.
+ * A long value is searched in chunks, and consecutive chunks overlap by this many bytes. The overlap is longer than any
+ * match, so every match lies wholly within one chunk. The size allows for a match in another letter case, which can
+ * have three times as many bytes as the search text.
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
 /**
@@ -64,8 +65,9 @@ export class TextSearch {
   }
 
   /**
-   * Searches one key or value for the text. `isInBatch` is false if an earlier scan has shown that the raw bytes of the
-   * record's batch do not contain the text.
+   * Searches one key or value for the search text. `isInBatch` is false if an earlier scan has shown that the raw bytes
+   * of the record's batch do not contain the search text. In that case only the decoded, integer and hex forms of the
+   * key or value are searched.
    */
   *inContent(content: Content, isInBatch: boolean): Steps<Locate | undefined> {
     const { bytes, decoded } = content
@@ -108,8 +110,8 @@ function around(bytes: Buffer, start: number, end: number, print: (bytes: Buffer
 }
 
 /**
- * Returns a pattern that finds the UTF-8 bytes of `text` in data that was read as Latin-1. This is much faster than
- * decoding the data as UTF-8.
+ * Returns a pattern that finds the UTF-8 bytes of `text` in data that was read as Latin-1 (one character per byte).
+ * Reading the data as Latin-1 is much faster than decoding it as UTF-8.
  */
 function bytePattern(text: string): RegExp {
   const escaped = (sign: string) => Buffer.from(sign).toString('hex').replace(/../g, '\\x$&')

@@ -56,8 +56,8 @@ export function testOf({ operator, value, isQuoted }: Comparison): (field: Json)
     // 64-bit integers are all decoded to strings.
     if (!isNumber(field) && !(typeof field === 'string' && NUMBER.test(field))) return false
     const difference = (typeof field === 'number' ? field : Number(String(field))) - double
-    // If the numbers are equal as doubles, they are compared exactly. Different 64-bit ids can round to the same
-    // double.
+    // Different 64-bit ids can round to the same double. Two numbers that are equal as doubles are therefore compared
+    // again, without rounding.
     return holds(difference || compareNumbers(field, value))
   }
 }

@@ -17,16 +17,16 @@ import { isPlainInteger, MAX_DECODED_BYTES, MAX_HEADERS, TOO_LARGE } from '../ke
  */
 const MAX_DECODING_MS = 10_000
 /**
- * The maximum number of schemas that one search request looks up. The limit is needed because any binary data that
- * begins with a zero byte looks as if it had a schema id.
+ * The maximum number of schemas that one search request looks up. Any binary data that begins with a zero byte looks as
+ * if it had a schema id, so without a limit such data could cause a registry lookup for every record.
  */
 const MAX_SCHEMAS = 200
 const SCHEMA_HEADER_END = Buffer.from('_schema_id')
 const NO_HEADERS: readonly RecordHeader[] = []
 
 /**
- * A computation written as a generator, so that it can be interrupted. The caller must await each promise that it
- * yields, and may pause at any yield.
+ * A computation written as a generator, so that it can be interrupted. Whenever the generator yields a promise, the
+ * caller must await that promise. The caller may also pause at any yield.
  */
 export type Steps<T> = Generator<Promise<unknown> | undefined, T, void>
 

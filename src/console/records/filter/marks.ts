@@ -34,8 +34,9 @@ export function marksOf(hits: readonly Hit[]): Mark[] {
     const isSame = (other: Omit<Mark, 'pieces'>) => other.part === part && other.header === header
     if (marks.some(isSame)) continue
     const places = hits.filter(isSame).map((hit) => hit.locate())
-    // Combine only those matches whose positions refer to the same text. The position of a match that was found in the
-    // raw bytes refers to a short excerpt around that match, so it cannot be compared with other positions.
+    // Each place is a position within its own `text`. For a match in the raw bytes, that `text` is only a short excerpt
+    // around the match. Positions in different texts cannot be compared, so keep only the places that have the same
+    // `text` as the first place.
     marks.push({ part, header, pieces: piecesOf(places.filter(({ text }) => text === places[0]!.text)) })
   }
   return marks

@@ -43,7 +43,10 @@ export type Condition =
   | { readonly kind: 'not'; readonly term: Condition }
   | { readonly kind: 'and' | 'or'; readonly terms: readonly Condition[] }
 
-/** Parses a filter expression. On a syntax error, throws an HttpError with status 400 that names the column. */
+/**
+ * Parses a filter expression. On a syntax error, throws an HttpError with status 400 whose message gives the position
+ * of the error in `text`.
+ */
 export function parseFilter(text: string): Condition {
   if (text.length > MAX_FILTER_LENGTH)
     throw new HttpError(400, `The filter has more than ${MAX_FILTER_LENGTH} characters, which is the limit.`)
@@ -120,7 +123,10 @@ class Parser {
     return name
   }
 
-  /** Reads a text in single or double quotes. In it, a backslash escapes the quote and the backslash. */
+  /**
+   * Reads a text in single or double quotes. Within the text, a backslash can escape the enclosing quote character or
+   * another backslash.
+   */
   #quoted(): string | undefined {
     const start = this.#at
     const quote = this.#text[start]

@@ -141,7 +141,11 @@ export class ClassicGroup implements Group {
     return this.members.has(memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID
   }
 
-  /** Returns whether a member with these protocols would have a protocol in common with all other members. */
+  /**
+   * Returns whether a joining member is compatible with the group. `protocolType` must be the group's protocol type,
+   * and at least one of `protocols` must be supported by all current members. An Empty group accepts any non-empty
+   * protocol type and protocol list.
+   */
   supports(protocolType: string, protocols: readonly MemberProtocol[]): boolean {
     if (this.#state === 'Empty') return protocolType !== '' && protocols.length > 0
     return protocolType === this.protocolType && protocols.some(({ name }) => this.#commonToAll(name))
@@ -216,8 +220,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Holds a JoinGroup until the rebalance completes. An earlier JoinGroup of the member fails, since its client has
-   * abandoned that connection.
+   * Holds a JoinGroup until the rebalance completes. If an earlier JoinGroup of the member is still waiting, the
+   * earlier request fails, since the client has abandoned the connection on which it sent that request.
    */
   park(member: ClassicMember, reply: Reply<JoinAnswer>): void {
     this.answerJoin(member, joinFailed(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS))
@@ -291,14 +295,17 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Returns whether any member may need the offsets of a topic. If the members are consumers whose subscriptions are
-   * unknown, that holds for every topic.
+   * Returns whether any member may need the committed offsets of a topic. If the members are consumers whose
+   * subscriptions are unknown, the result is true for every topic.
    */
   isSubscribedTo(topic: string): boolean {
     return this.subscriptions ? this.subscriptions.has(topic) : this.usesConsumerProtocol
   }
 
-  /** Whether the group may be removed. It is false while there are pending member ids, which would become invalid. */
+  /**
+   * Whether the group may be removed. A group with pending member ids may not be removed, because the removal would
+   * make those ids invalid.
+   */
   get isUnused(): boolean {
     return this.#state === 'Empty' && this.pendingJoin.size === 0
   }

@@ -10,9 +10,9 @@ import { completeIfAllJoined, prepareRebalance, prolongSession, rebalanceOrCompl
 import { groupRecord } from './stored.ts'
 
 /**
- * Handles a static member that joins without a member id, usually after a restart (KIP-345). It gets a new member id
- * and replaces the existing member that has the same instance id. This causes no rebalance if the group is Stable and
- * its protocol stays the same.
+ * Handles a static member that joins without a member id, usually after a restart (KIP-345). The joining member gets a
+ * new member id and replaces the existing member that has the same instance id. The replacement causes no rebalance if
+ * the group is Stable and the protocol chosen for the group stays the same.
  */
 export function joinStatic(
   env: GroupEnvironment,
@@ -78,9 +78,10 @@ function replace(env: GroupEnvironment, group: ClassicGroup, old: ClassicMember,
 }
 
 /**
- * Returns a JoinGroup response that keeps the current assignment. If the rejoining member is the group leader, it must
- * be kept from computing a new assignment. A client that understands the skipAssignment flag gets that flag. An older
- * client is instead told that the leader is its former member id, so that it acts as a follower.
+ * Returns a JoinGroup response that keeps the current assignment. If the rejoining member is the group leader, the
+ * response must stop the member from computing a new assignment. If the client understands the skipAssignment flag, the
+ * response sets that flag. For an older client, the response's `leader` field holds the member's former id. That id
+ * differs from the member's new id, so the client acts as a follower.
  */
 function keepAssignment(
   group: ClassicGroup,

@@ -111,7 +111,8 @@ function joinKnown(
     return NOTHING
   }
   const member = group.members.get(memberId)!
-  // If the member's protocols are unchanged, it may just have lost the previous response, which can then be sent again.
+  // A member that rejoins with unchanged protocols may never have received the response to its previous JoinGroup. In
+  // the two cases below, that response is sent again without a new rebalance.
   const unchanged = offersSame(member, command.protocols)
   if (unchanged && group.state === 'CompletingRebalance') {
     reply(currentGeneration(group, member, true))

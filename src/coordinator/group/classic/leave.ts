@@ -32,7 +32,8 @@ export function leaveClassicGroup(
 
 function leaveOne(env: GroupEnvironment, group: ClassicGroup, leaving: LeavingMember): ErrorCode {
   const { memberId, groupInstanceId } = leaving
-  // If the member id is empty, look it up by instance id. Admin clients remove static members in this way.
+  // Admin clients remove a static member by sending its instance id and an empty member id. In that case, find the
+  // member by its instance id.
   const known = memberId === '' && groupInstanceId !== null ? group.memberIdOf(groupInstanceId) : memberId
   if (known === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
   const code = group.pendingJoin.has(known) ? ErrorCode.NONE : group.checkMember(known, groupInstanceId)

@@ -47,8 +47,9 @@ export interface ClassicMember {
   protocols: readonly MemberProtocol[]
   assignment: Buffer
   /**
-   * Whether the member is waiting for its first rebalance to complete. Only a new member's session can expire while its
-   * JoinGroup is waiting.
+   * Whether the member is waiting for its first rebalance to complete. If so, the member's session can expire even
+   * while its JoinGroup is waiting. The session of any other member cannot expire while that member has a waiting
+   * JoinGroup.
    */
   isNew: boolean
   /**

@@ -41,9 +41,9 @@ export function completeIfAllJoined(env: GroupEnvironment, group: ClassicGroup):
 }
 
 /**
- * Delays the first rebalance of a group so that more members can join. The wait of group.initial.rebalance.delay.ms is
- * repeated as long as new members keep joining, but in total it lasts no longer than the first member's rebalance
- * timeout.
+ * Delays the first rebalance of a group so that more members can join. The group waits for
+ * group.initial.rebalance.delay.ms, and waits again whenever a new member has joined in that time. The total delay is
+ * limited by the rebalance timeout of the member that joined first.
  */
 function waitForFirstMembers(env: GroupEnvironment, group: ClassicGroup, delayMs: number, remainingMs: number): void {
   env.timers.schedule(joinTimer(group), delayMs, () => {
@@ -55,7 +55,10 @@ function waitForFirstMembers(env: GroupEnvironment, group: ClassicGroup, delayMs
   })
 }
 
-/** Starts the next generation without the dynamic members that have not rejoined. Static members stay. */
+/**
+ * Removes the dynamic members that have not rejoined, and starts the next generation. Static members stay in the group
+ * even if they have not rejoined.
+ */
 function completeJoin(env: GroupEnvironment, group: ClassicGroup): Decision {
   if (group.state !== 'PreparingRebalance') return NOTHING
   env.timers.cancel(joinTimer(group))
@@ -105,7 +108,10 @@ export function dropAssignment(env: GroupEnvironment, group: ClassicGroup, code:
   }
 }
 
-/** Answers a member's waiting SyncGroup and renews its session, since it could not send heartbeats while it waited. */
+/**
+ * Answers a member's waiting SyncGroup request. Also renews the member's session, because the member could not send
+ * heartbeats while it waited for the answer.
+ */
 export function answerSync(
   env: GroupEnvironment,
   group: ClassicGroup,
@@ -126,8 +132,8 @@ export function prolongSession(
 }
 
 /**
- * Starts a new member's session with an extra long timeout. The member cannot send heartbeats until it learns its id,
- * but must still expire if it has disconnected.
+ * Starts a new member's session. The timeout is extra long, because the member cannot send heartbeats until it learns
+ * its id. A timeout is still needed, so that the member is removed if it has disconnected.
  */
 export function awaitNewMember(env: GroupEnvironment, group: ClassicGroup, member: ClassicMember): void {
   prolongSession(env, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)

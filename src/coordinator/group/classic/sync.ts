@@ -40,7 +40,8 @@ export function syncClassicGroup(
     reply(assignmentAnswer(group, member.assignment))
     return NOTHING
   }
-  // Fail the member's earlier SyncGroup, if one is still waiting: the client has abandoned that connection.
+  // If an earlier SyncGroup of this member is still waiting, fail that request. The client has abandoned the connection
+  // on which it sent the earlier request.
   group.answerSync(member, syncFailed(ErrorCode.REBALANCE_IN_PROGRESS))
   member.sync = reply
   return group.leaderId === memberId ? storeAssignment(env, group, command.assignments) : NOTHING

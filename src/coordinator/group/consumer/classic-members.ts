@@ -23,10 +23,10 @@ import { checkSubscription, updateMember } from './subscribe.ts'
 import { maybeAssign } from './target.ts'
 
 /**
- * Serves the members of a consumer group (KIP-848) that still use the classic protocol. The coordinator takes the role
- * of the group leader. A JoinGroup moves the member closer to its target assignment, and a SyncGroup returns the
- * member's partitions. The Heartbeat response tells the member to join again when its assignment can change further.
- * The member epoch serves as the member's generation id.
+ * This module serves the members of a consumer group (KIP-848) that still use the classic protocol. The coordinator
+ * takes the role of the group leader. A JoinGroup moves the member closer to its target assignment, and a SyncGroup
+ * returns the member's partitions. When another JoinGroup would move the member closer still, the Heartbeat response
+ * tells the member to rejoin. The member epoch serves as the member's generation id.
  */
 
 const PROTOCOL_TYPE = 'consumer'
@@ -115,8 +115,9 @@ function awaitSync(shard: GroupShard, groupId: string, member: Member): void {
 }
 
 /**
- * Extends a decision so that `answer` is sent once its records are committed. If the write fails, nothing is sent from
- * here, because the code that runs the operation sends the error response.
+ * Returns a copy of `decision` that passes `answer` to `reply` once the decision's records are committed. If the
+ * records cannot be written, the copy does not call `reply`, because the code that runs the operation sends the error
+ * response.
  */
 const replyWhenCommitted = <T>(decision: Decision, reply: Reply<T>, answer: T): Decision => ({
   ...decision,
@@ -161,8 +162,8 @@ export function syncAsClassic(
     return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
   }
   const { epoch, state, assigned } = member.current
-  // A member with an outdated epoch must rejoin. The exception is a member that must give up partitions, since it
-  // learns from this SyncGroup response which partitions it keeps.
+  // A member with an outdated epoch must rejoin, unless the member still has to give up partitions. Such a member needs
+  // this SyncGroup to succeed, because the response tells the member which partitions it keeps.
   if (epoch < group.header.get().assignmentEpoch && state !== MEMBER_STATE.UNREVOKED) {
     return refuse(demandJoin(shard, group.groupId, member))
   }
@@ -180,8 +181,8 @@ export function heartbeatAsClassic(shard: GroupShard, group: ConsumerGroup, send
 }
 
 /**
- * Returns whether another JoinGroup would bring the member closer to its target assignment. For a member that waits for
- * partitions, this is true only when their former owners have released all of them.
+ * Returns whether another JoinGroup would bring the member closer to its target assignment. If the member is waiting
+ * for other members to release partitions, the result is true only once all of those partitions have been released.
  */
 function canTakeStep(group: ConsumerGroup, { memberId, current }: Member): boolean {
   if (current.epoch < group.header.get().assignmentEpoch || current.state === MEMBER_STATE.UNREVOKED) return true

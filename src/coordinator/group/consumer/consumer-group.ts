@@ -16,7 +16,10 @@ import { awaitRevocation, renewSession } from './sessions.ts'
 
 /** Describes the most recent search for topics that match the regular expressions of a group. */
 interface RegexSearch {
-  /** The number of topics that had been created when this search for matching topics began. */
+  /**
+   * The value of the counter `env.counters.topicCreations` when this search began. If the counter has changed since
+   * then, a new topic may match the regular expressions.
+   */
   readonly topicCreations: number
   readonly endedMs: number
   readonly tookMs: number
@@ -73,7 +76,10 @@ export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
     }
   }
 
-  /** Called when uncommitted records of this group are rolled back. It drops the caches that were derived from them. */
+  /**
+   * Called when uncommitted records of this group are rolled back. Drops the member index and `lastSearch`, because
+   * both may have been derived from those records.
+   */
   restore(): void {
     this.#index = undefined
     this.lastSearch = undefined

@@ -28,8 +28,8 @@ import { maybeAssign } from './target.ts'
 import { unstoredGroup, upgrade } from './upgrade.ts'
 
 /**
- * A heartbeat request that has been validated and is known to have a member id. If a field is null, its value has not
- * changed since the previous heartbeat. A rebalance timeout of -1 means the same.
+ * A heartbeat request that has been validated and is known to have a member id. If a field has not changed since the
+ * previous heartbeat, the field is null. An unchanged rebalance timeout is -1 instead of null.
  */
 export interface HeartbeatCommand extends ConsumerGroupHeartbeatRequest {
   readonly clientId: string
@@ -71,8 +71,8 @@ export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatComm
   renewSession(shard, groupId, member)
   if (member.current !== before.current) awaitRevocation(shard, groupId, member)
   if (shard.classic(groupId)) adoptClassicMembers(shard, change)
-  // If a heartbeat has all its optional fields set, the response repeats the member's assignment. Clients send such a
-  // heartbeat after an error, so they may have missed a response.
+  // After an error, a client sends a heartbeat with all optional fields set. The client may have missed a response, so
+  // the response to such a heartbeat repeats the member's assignment.
   const isFull = command.rebalanceTimeoutMs !== -1 && hasSubscription(command) && owned !== null
   const { epoch, assigned } = member.current
   const sendsAssignment = isFull || assigned !== before.current.assigned
@@ -100,8 +100,9 @@ export function leaveConsumerGroup(shard: GroupShard, command: HeartbeatCommand)
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [member], `left: member ${memberId}`), response }
   const change = new GroupChange(shard.env, group)
-  // The member that takes over this instance id starts at epoch 0. The partitions are marked as assigned at epoch 0, so
-  // that the new member may commit their offsets with any of its epochs.
+  // The member that takes over this instance id starts at epoch 0. An offset commit must not have an epoch older than
+  // the epoch at which the partition was assigned. Mark the partitions as assigned at epoch 0, so that every epoch of
+  // the new member passes this check.
   const assigned = withEpoch(withoutEpochs(member.current.assigned), 0)
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_PARTITIONS })
   return { records: change.records, response }
@@ -142,7 +143,8 @@ function checkMember({ group }: GroupChange, command: HeartbeatCommand): Refusal
     return isRefusal(member) ? member : checkProgress(member, command)
   }
   const holder = predecessorOf(group, command)
-  // A static member of the classic protocol does not leave when it stops, so a new member may replace it at any time.
+  // A static member that uses the classic protocol sends no LeaveGroup when it shuts down. A new member with the same
+  // instance id may therefore replace such a member at any time.
   return holder?.metadata.classic ? undefined : checkReleased(holder, command)
 }
 

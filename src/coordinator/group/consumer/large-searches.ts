@@ -15,9 +15,9 @@ export class LargeSearches {
   #sinceMs = 0
 
   /**
-   * Returns whether this group may now match topics against its large regular expressions. If the group then stops
-   * calling this method, for example because its coordinator has moved, it blocks other groups for at most RUN_MS
-   * milliseconds.
+   * Returns whether this group may now match topics against its large regular expressions. A result of true blocks all
+   * other groups for at most RUN_MS milliseconds. This limit also holds if the group never calls again, for example
+   * because its coordinator has moved.
    */
   mayRun(groupId: string, nowMs: number): boolean {
     const isOver = Math.abs(nowMs - this.#sinceMs) >= RUN_MS

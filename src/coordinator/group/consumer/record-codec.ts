@@ -100,7 +100,8 @@ function metadataFromWire(value: ConsumerGroupMemberMetadataValue): MemberMetada
       ? null
       : {
           sessionTimeoutMs: classic.sessionTimeoutMs,
-          // The metadata is copied, so that the group does not keep the whole batch in memory.
+          // `metadata` is a view into the record batch from which it was decoded. Copy the bytes, so that the group
+          // does not keep the whole batch in memory.
           protocols: classic.supportedProtocols.map(({ name, metadata }) => ({
             name,
             metadata: Buffer.from(metadata),

@@ -104,8 +104,8 @@ function* searchTopics(
     if (typeof test !== 'function') continue
     for (const name of directory.names()) {
       yield
-      // Calling `hashOf` here also caches the hash of each matching topic's metadata. The hashes are thus computed
-      // gradually while the topics are searched, and not all at once afterwards.
+      // `hashOf` checks that the topic still exists, and as a side effect caches the hash of the topic's metadata. The
+      // hashes are thus computed gradually during the search, and not all at once after the search.
       if (test(name) && mayDescribe(name) && directory.hashOf(name) !== undefined) topics.add(name)
     }
   }
@@ -136,9 +136,10 @@ function storeMatches(
 }
 
 /**
- * Returns whether a member that has switched to this regular expression still has partitions of its former topics in
- * its target assignment. If so, the group needs a new epoch to reassign them. (Apache Kafka starts no new epoch if the
- * new expression matches nothing, and then no member gets those partitions.)
+ * Returns whether any member that uses this regular expression has partitions in its target assignment of a topic to
+ * which the member no longer subscribes. If so, the group needs a new epoch to reassign those partitions. (If a member
+ * switches to an expression that matches nothing, Apache Kafka starts no new epoch, and no other member gets those
+ * partitions.)
  */
 function hasFormerTopics(change: GroupChange, regex: string): boolean {
   const { group } = change

@@ -47,8 +47,8 @@ export function updateMember(
   const hasNewNames = !sameItems(old.topicNames, metadata.topicNames)
   const hasNewRegex = old.topicRegex !== metadata.topicRegex
   if (hasNewRegex) change.dropUnusedRegexes([old.topicRegex])
-  // If the regular expression is new to the group, the group epoch is bumped only later, once the matching topics have
-  // been found.
+  // A regular expression that is new to the group does not bump the group epoch here. The epoch is bumped later, when
+  // the topics that match the expression have been found.
   const isResolved = metadata.topicRegex === '' || group.regexes.has(metadata.topicRegex)
   const assignor = old.assignor === metadata.assignor ? undefined : newAssignor(change)
   if (hasNewNames || (hasNewRegex && isResolved)) change.rebalance(joined ?? `member ${memberId} changed its topics`)

@@ -23,8 +23,8 @@ const CUSTOM_ASSIGNOR =
   'before re-attempting the upgrade'
 
 /**
- * Returns a temporary empty group, from which an operation computes its records. The real group is created when those
- * records are replayed.
+ * Returns an empty placeholder for a consumer group that does not exist yet. An operation uses the placeholder to
+ * compute the records that it must write. The real group is created when those records are replayed.
  */
 export const unstoredGroup = (env: GroupEnvironment, groupId: string): ConsumerGroup =>
   new ConsumerGroup(groupId, new Timeline(), env.topics)

@@ -18,8 +18,8 @@ const BYTES = {
   /** The memory, in bytes, that a member and its timers use. The member's metadata is not included. */
   member: 1500,
   /**
-   * `topic` and `partition` are the bytes of memory that one topic and one partition take in a target assignment. Both
-   * figures include the copy in the member's current assignment.
+   * `topic` and `partition` are the bytes of memory for one topic and for one partition that are assigned to a member.
+   * Each figure covers two entries: one in the member's target assignment, and one in its current assignment.
    */
   topic: 800,
   partition: 128,

@@ -34,8 +34,9 @@ export class StoredBytes {
     const latest = new Map(records.map((record) => [keyOf(record), record]))
     let bytes = 0
     for (const [key, record] of latest) {
-      // Current assignments are not counted, so that a member can always give up partitions. Their memory was checked
-      // against the limit when the target assignment was written.
+      // Skip the record of a member's current assignment, so that the memory limit never stops a member from giving up
+      // partitions. The memory for the member's partitions was checked against the limit when the target assignment was
+      // written.
       if ('part' in record && record.part === 'member assignment') continue
       bytes += bytesOfRecord(record) - (this.#byKey.get(key) ?? 0)
     }

@@ -73,8 +73,8 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
   }
 
   /**
-   * Returns the members' distinct lists of subscribed topics as they will be after this change. Returns undefined if
-   * they stay the same as in `lists`.
+   * Returns the distinct lists of topics to which the members will subscribe after this change. `lists` holds the
+   * distinct lists from before the change. Returns undefined if the change neither adds nor removes a distinct list.
    */
   protected changedTopicLists(
     lists: TopicLists,

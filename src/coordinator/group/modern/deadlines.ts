@@ -40,16 +40,16 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   }
 
   /**
-   * Starts a timer that removes the member after `timeoutMs`. The member stays if the timer is restarted or cancelled,
-   * or if the member's epoch has changed by then.
+   * Starts a timer that removes the member after `timeoutMs`, unless the timer is restarted or cancelled first. For
+   * every deadline except 'session', the timer also does nothing if the member's epoch has changed by then.
    */
   set(shard: GroupShard, deadline: Deadline, groupId: string, member: MemberOf<T>, timeoutMs: number): void {
     const { memberId } = member
     const { epoch } = member.current
     const name = this.timerName(deadline, groupId, memberId)
-    // Builds the timer's result for a member that is already gone or has met its deadline. Nothing is written in that
-    // case. However, the records that removed or updated the member may still be uncommitted, so the timer is started
-    // again if they are rolled back.
+    // Builds the timer's result for a member that is already gone or has met its deadline. The timer writes no records
+    // for such a member. However, the member's removal or update may still be uncommitted. If that change is rolled
+    // back, the timer is started again.
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
@@ -69,9 +69,9 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   }
 
   /**
-   * Turns a change to a group into a Decision, which tells the coordinator to write the change's records. The timers of
-   * a removed member are cancelled only when the removal is committed. The timers of a new member are cancelled if its
-   * join is refused.
+   * Turns a change to a group into a Decision, which tells the coordinator to write the change's records. The Decision
+   * also cancels timers once the result of that write is known. It cancels a removed member's timers only if the
+   * removal is committed, and a new member's timers if the join is refused.
    */
   decisionOf(shard: GroupShard, { records, group, members }: ModernChange<T, G>): Decision {
     const { groupId } = group

@@ -32,8 +32,9 @@ export interface GroupEpoch {
 export interface TargetEpoch {
   readonly assignmentEpoch: number
   /**
-   * The wall-clock time, in milliseconds, at which the target assignment was computed. The value 0 lets the next
-   * assignment be computed without delay.
+   * The wall-clock time, in milliseconds, at which the target assignment was computed. The coordinator waits for the
+   * group's assignment interval to pass from this time before it computes the next assignment. The value 0 means that
+   * it need not wait.
    */
   readonly assignmentTimestamp: number
 }
@@ -82,8 +83,9 @@ export const isReconciled = ({ current }: MemberOf<GroupTypes>, targetEpoch: num
   current.state === MEMBER_STATE.STABLE && current.epoch === targetEpoch
 
 /**
- * Returns the tombstones for a group's members and target assignment, which are written first when the group is
- * deleted. Their order matters: Apache Kafka cannot load them in any other order.
+ * Returns the tombstones for a group's members and target assignment. When a group is deleted, they are written before
+ * the group's other tombstones. They must be written in the returned order, because Apache Kafka cannot load them in
+ * any other order.
  */
 export function commonTombstones<T extends GroupTypes>(memberIds: readonly string[]): CommonPart<T>[] {
   const ofMembers = (part: 'member' | 'member target' | 'member assignment') =>

@@ -67,8 +67,9 @@ export function checkRoom<T extends GroupTypes>(
 }
 
 /**
- * Returns the static member that a joining member replaces. Returns undefined if the same member is joining again
- * without having left, as it does after a lost response or FENCED_MEMBER_EPOCH.
+ * Returns the static member that a joining member replaces. Returns undefined if the joining member already holds the
+ * instance id and has not left. A member rejoins in this way after it has lost a response or received
+ * FENCED_MEMBER_EPOCH.
  */
 export function predecessorOf<T extends GroupTypes>(
   group: ModernGroup<T>,
@@ -98,8 +99,9 @@ export const fenced = (type: string, what: string): Refusal =>
   )
 
 /**
- * Checks the member epoch of a request. The previous epoch is accepted too if the member reports no partitions or tasks
- * outside its assignment, since it has then merely missed a response.
+ * Checks that a request carries the member's current epoch. The member's previous epoch is accepted too, if the request
+ * reports no partitions or tasks outside the member's assignment. Such a member has merely missed the response that
+ * carried its new epoch.
  *
  * @param isWithinAssignment whether every partition or task that the member reports is assigned to it
  */

@@ -30,8 +30,8 @@ export abstract class ModernGroup<T extends GroupTypes> {
   abstract staticMember(instanceId: string | null): MemberOf<T> | undefined
 
   /**
-   * Starts the members' timers after the group was loaded. Each member has one session timeout to find this
-   * coordinator.
+   * Starts the members' timers after the group was loaded. Each session timeout starts afresh, so that the members have
+   * time to find this coordinator.
    */
   abstract resume(shard: GroupShard): void
 

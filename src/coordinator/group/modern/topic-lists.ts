@@ -12,8 +12,9 @@ interface Entry {
 }
 
 /**
- * Keeps each distinct list of subscribed topics in a group only once. Usually all members have equal lists, so the work
- * for a group grows with the number of members plus the number of topics, not with their product.
+ * Holds the lists of topics to which a group's members subscribe. Equal lists are stored and processed only once.
+ * Usually all members have equal lists, so the work for a group grows with the number of members plus the number of
+ * topics, not with their product.
  */
 export class TopicLists {
   readonly #byKey = new Map<string, Entry>()
@@ -25,7 +26,8 @@ export class TopicLists {
   /** The total number of topic names in the distinct lists. */
   #length = 0
   /**
-   * The topic names in all lists. Only the expiry and deletion of offsets need this set, so joins do not maintain it.
+   * The topic names in all lists. Only the expiry and deletion of offsets need this set, so `has` builds it on demand.
+   * A change to the distinct lists discards the set instead of updating it.
    */
   #names: Set<string> | undefined
 

@@ -16,7 +16,8 @@ export interface CommitCommand {
    */
   readonly generationId: number
   /**
-   * How long to keep the offsets, or -1 to use the broker's retention time. Only OffsetCommit versions 2 to 4 carry it.
+   * How long to keep the offsets, or -1 to use the broker's retention time. Only OffsetCommit versions 2 to 4 have this
+   * field.
    */
   readonly retentionTimeMs: number
   /** True if the client understands STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND. */

@@ -13,8 +13,9 @@ export interface FetchCommand {
   /** The topics whose offsets are wanted, or null for all topics of the group. */
   readonly topics: readonly WantedTopic[] | null
   /**
-   * If true, the request also sees the records above the high watermark of `__consumer_offsets`. It then gets
-   * UNSTABLE_OFFSET_COMMIT for offsets that an open transaction may change (KIP-447).
+   * If true, a partition gets the error UNSTABLE_OFFSET_COMMIT while an open transaction may change its offset
+   * (KIP-447). The response is then also computed from the latest state, which includes the records above the high
+   * watermark of `__consumer_offsets`.
    */
   readonly requireStable: boolean
 }

@@ -31,15 +31,16 @@ export class OffsetStore {
   }
 
   /**
-   * Returns the memory that the offsets of one commit would add. Offsets committed in a transaction count in full,
-   * since the offsets that they replace are kept until the transaction ends.
+   * Returns the number of bytes of memory that the offsets of one commit would add. Outside a transaction, the size of
+   * each replaced offset is subtracted. In a transaction nothing is subtracted, because the replaced offsets are kept
+   * until the transaction ends.
    */
   growthOf(records: readonly OffsetRecord[], isInTransaction: boolean): number {
     let growth = 0
     for (const { groupId, topic, partition, value } of records) {
       const old = isInTransaction ? undefined : this.get(groupId, topic, partition)
-      // Replacing an offset by one that takes less memory counts as 0, not as a saving. Otherwise a request could
-      // repeat such an entry to hide the growth that its other entries cause.
+      // If the new offset takes less memory than the old one, the growth counts as 0, not as negative. Otherwise a
+      // request could list that partition many times, and so hide the growth that its other partitions cause.
       if (value)
         growth += Math.max(
           0,
@@ -66,8 +67,8 @@ export class OffsetStore {
   }
 
   /**
-   * Applies a transaction's pending offsets if it is committed, and drops them if it is aborted. A pending offset is
-   * not applied if the group has another committed offset for the same partition whose record comes later in
+   * Applies a transaction's pending offsets if the transaction commits, and drops them if it aborts. A pending offset
+   * is also dropped if the group's current offset for the same topic partition comes from a later record in
    * `__consumer_offsets`.
    */
   endTransaction({ producerId }: TransactionalProducer, committed: boolean): void {

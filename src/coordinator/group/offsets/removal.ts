@@ -33,7 +33,10 @@ function offsetTombstones(groupId: string, offsets: readonly CommittedOffset[]):
   return [...partitions.values()].map((offset) => offsetTombstone(groupId, offset))
 }
 
-/** Returns the tombstones for expired offsets, and for groups that have no members and no offsets left. */
+/**
+ * Returns the tombstones for expired offsets. Also returns the tombstones for each group that has no members, and that
+ * has no offsets once the expired ones are removed.
+ */
 export function expireOffsets(shard: GroupShard, nowMs: number): GroupRecord[] {
   const retentionMs = shard.env.config['offsets.retention.minutes'] * MINUTE_MS
   const { offsets } = shard

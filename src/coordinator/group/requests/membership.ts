@@ -162,8 +162,8 @@ function toJoinCommand(request: JoinGroupRequest, context: GroupRequestContext):
 }
 
 /**
- * Adds a member to an existing group, or creates the group if the request has no member id. As in Apache Kafka, a
- * consumer or streams group without members is replaced by a classic group.
+ * Adds a member to a group. A group that does not exist is created, but only if the request has no member id. As in
+ * Apache Kafka, a consumer or streams group without members is replaced by a classic group.
  */
 function joinOrCreateGroup(
   shard: GroupShard,
@@ -186,8 +186,8 @@ function joinOrCreateGroup(
   }
   const group = new ClassicGroup(groupId, shard.env.nowMs())
   shard.addClassic(group)
-  // A group that consists only of committed offsets is already stored. The join therefore need not wait for a record
-  // that creates the group.
+  // Here `other` is a group that has committed offsets but no group record. Its offset records already make it exist in
+  // `__consumer_offsets`, so the join need not wait for a record that creates the group.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The JoinGroup response is held back until the record that creates the group has been committed.
   let early: JoinAnswer | undefined

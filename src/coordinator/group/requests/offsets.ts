@@ -37,7 +37,10 @@ export class OffsetRequests {
     { apiVersion, now }: GroupRequestContext,
   ): Promise<typeof OffsetCommitResponse.Input> {
     const accepted: OffsetToCommit[] = []
-    /** For each requested partition: its error code if it is refused, or else its index in `accepted`. */
+    /**
+     * Holds one verdict for each requested partition. A refused partition has its error `code`. Any other partition has
+     * `place`, the index of its offset in the array `accepted`.
+     */
     const verdicts = request.topics.map((topic) => {
       const named = nameTopic(this.#deps.topics, topic.name, topic.topicId, apiVersion)
       return topic.partitions.map((partition) => {

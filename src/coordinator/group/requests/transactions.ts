@@ -22,8 +22,8 @@ const ADDS_SINCE = 5
 const TOPIC_IDS_SINCE = 6
 
 /**
- * The result of TxnOffsetCommit for one partition. If the request named an unknown topic, `topicId` is ZERO_UUID. If it
- * gave an unknown topic id, `topic` is empty.
+ * The result of TxnOffsetCommit for one partition. If the request has an unknown topic name, `topicId` is ZERO_UUID. If
+ * the request has an unknown topic id, `topic` is empty.
  */
 export interface CommitResult {
   readonly topic: string
@@ -32,7 +32,10 @@ export interface CommitResult {
   readonly errorCode: ErrorCode
 }
 
-/** Handles offsets that are committed in transactions. They take effect when the transaction is committed. */
+/**
+ * Handles the offset commits that are part of a transaction. The offsets stay pending, and take effect only when the
+ * transaction commits.
+ */
 export class TransactionRequests {
   readonly #deps: RequestDeps
 

@@ -45,7 +45,8 @@ function spread(members: readonly Subscriber[], places: readonly number[], slots
     topicsOf(members[place]!).flatMap((topicId) =>
       (members[place]!.previous.get(topicId) ?? []).flatMap((partition) => byName.get(`${topicId}:${partition}`) ?? []),
     )
-  // If the partitions do not divide evenly, the members that had the most partitions before get one more each.
+  // If the partitions cannot be divided evenly among the members, some members get one extra partition. The extra
+  // partitions go to the members that had the most partitions in the previous assignment.
   const takers = places
     .map((place) => ({ place, previous: previousOf(place), room: Math.floor(total / places.length) }))
     .sort((one, other) => other.previous.length - one.previous.length)

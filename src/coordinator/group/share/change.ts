@@ -43,7 +43,10 @@ export function renewShareSession(shard: GroupShard, groupId: string, member: Sh
   deadlines.set(shard, 'session', groupId, member, shard.env.setting(groupId, 'share.session.timeout.ms'))
 }
 
-/** Removes a member. The records that it has acquired stay locked until its share sessions end or the locks expire. */
+/**
+ * Removes a member from a share group. The topic records that the member has acquired are not released here. They stay
+ * locked until the member's share sessions end or the locks expire.
+ */
 export function removeShareMember(shard: GroupShard, group: ShareGroup, member: ShareMember, reason: string): Decision {
   const change = new ShareChange(shard.env, group)
   change.removeMember(member.memberId)

@@ -88,9 +88,9 @@ export class ShareRequests {
         ...key,
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
-      // The partitions of a new topic are marked as initialized only if the share state was created for all of them. If
-      // only some were marked, the next attempt would treat the others as newly added to the topic, and start them at
-      // offset 0.
+      // With 'topic', a topic's partitions are marked as initialized only if share state was created for every one of
+      // them. This matters for a topic that the group has not read before. If only some of its partitions were marked,
+      // the next attempt would treat the unmarked partitions as newly added to the topic, and start them at offset 0.
       await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })
   }

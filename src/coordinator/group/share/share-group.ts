@@ -25,8 +25,9 @@ export class ShareGroup extends ModernGroup<ShareTypes> implements Group {
   readonly newMember = NEW_MEMBER
   readonly state: TimelineValue<StatePartitions>
   /**
-   * The revision of the topic metadata at the last heartbeat that found nothing to initialize or assign. It is kept
-   * only in memory, and is cleared whenever a record of the group is replayed.
+   * The revision of the topic metadata at the last heartbeat that found no partitions to initialize or assign. Later
+   * heartbeats can skip that search while the revision is the same. This field is kept only in memory, and is cleared
+   * whenever a record of the group is replayed.
    */
   settledAt: number | undefined
   readonly #timeline: Timeline

@@ -25,8 +25,8 @@ export class StateChanges {
   readonly #deps: RequestDeps
   readonly #ports: SharePorts
   /**
-   * For each group id, the queue of tasks that create or delete share state. Each task belongs to a request, so the
-   * broker's limits on requests also bound the number of tasks.
+   * For each group id, the queue of tasks that create or delete share state. The queues have no size limit of their
+   * own. Each task is started by a client request, so the broker's limits on requests also bound the number of tasks.
    */
   readonly #tasks = new OrderedTasks<string>()
 
@@ -83,7 +83,8 @@ export class StateChanges {
     const errors = new Map<string, ErrorCode>()
     const deletions = keysOf(groupId, allPartitions(topics, names)).map(async (key) => {
       const { errorCode } = await this.#ports.states.delete(key, {})
-      // An error does not matter if the topic was deleted meanwhile, since its state is deleted with it.
+      // Ignore a failure to delete the share state if the topic itself was deleted meanwhile. Deleting a topic also
+      // deletes its share state.
       if (errorCode !== ErrorCode.NONE && topics.topicNameOf(key.topicId) !== undefined)
         errors.set(key.topicId, errorCode)
     })

@@ -61,7 +61,8 @@ function openGroup(shard: GroupShard, { groupId, memberEpoch }: StreamsGroupHear
   const other = shard.group(groupId)
   const isFree = !other || (other.type === 'classic' && other.checkDelete() === ErrorCode.NONE)
   if (memberEpoch !== EPOCH.JOIN || !isFree) return notFound('streams', groupId, other, 'Streams group')
-  // This temporary group is only used to compute the records. The real group is created when they are replayed.
+  // This StreamsGroup is temporary, and is only used to compute the records that the heartbeat writes. The real group
+  // is created when those records are replayed.
   return new StreamsChange(shard.env, new StreamsGroup(groupId, new Timeline(), new Meter()), other?.tombstones())
 }
 
@@ -80,8 +81,8 @@ function checkMember({ env, group }: StreamsChange, request: StreamsGroupHeartbe
 }
 
 /**
- * Returns the group's topology, which never changes after the first member has sent it. A member with an older topology
- * epoch may join, and gets the status STALE_TOPOLOGY.
+ * Returns the group's topology, which never changes after the first member has sent it. A member whose topology epoch
+ * is older than the group's may still join, and gets the status STALE_TOPOLOGY.
  */
 function topologyOf({ topology: stored }: StreamsGroup, request: StreamsGroupHeartbeatRequest): Topology | Refusal {
   const sent = request.topology

@@ -106,7 +106,8 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),
     ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
-    // If this heartbeat creates the group, the endpoint information epoch starts at 0.
+    // If this heartbeat creates the group, `group` is only a temporary object. Report 0 in that case, because the real
+    // group starts with endpoint information epoch 0.
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
     partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
   }
@@ -135,8 +136,9 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [memberId], `left: member ${memberId}`), response }
   const change = new StreamsChange(shard.env, group)
-  // The member that takes over this instance id starts at epoch 0. The tasks are marked as assigned at epoch 0, so that
-  // the new member may commit their offsets with any of its epochs.
+  // The member that later takes over this instance id inherits the leaving member's tasks, and starts at epoch 0. Mark
+  // the tasks as assigned at epoch 0, so that the new member may commit offsets for them whichever epoch it has
+  // reached.
   const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_TASKS })
   return { records: change.records, response }
@@ -184,9 +186,9 @@ function maybeRebalance({ change, topology, metadataHash, layout }: Admitted, me
 }
 
 /**
- * Returns whether the member may have missed its assignment, which is then sent again. A client that has lost a
- * response can be recognized because it reports its old tasks. (Apache Kafka sends an assignment only once, so such a
- * client would have to wait for the next rebalance.)
+ * Returns whether the member may have missed its assignment. If so, the caller sends the assignment again. A member
+ * that has lost a response can be recognized because it still reports its old tasks. (Apache Kafka sends an assignment
+ * only once, so there the member would have to wait for the next rebalance.)
  */
 function mayLackAssignment(command: HeartbeatCommand, { current }: Member): boolean {
   if (command.memberEpoch === EPOCH.JOIN) return true
@@ -211,7 +213,7 @@ function shutdown({ shutdownRequester }: StreamsGroup): Status | undefined {
 
 /**
  * Returns the status MISSING_CLIENT_TAGS if the member lacks a client tag that rack-aware assignment requires. The
- * status is never returned for a v0 request, because such clients do not know it.
+ * status is never returned for a v0 request, because clients that send v0 do not know this status.
  */
 function missingTags(env: GroupEnvironment, command: HeartbeatCommand, { metadata }: Member): Status | undefined {
   const missing = requiredTags(env, command.groupId).filter(

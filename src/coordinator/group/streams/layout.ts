@@ -102,7 +102,8 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Coun
   const read = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
   const counts: Counts = new Map(read.flatMap(({ name, partitions }) => (partitions > 0 ? [[name, partitions]] : [])))
   /**
-   * Derives the partition counts of the topics that a subtopology writes to. Returns whether all of them have a count.
+   * Derives the partition counts of the topics that a subtopology writes to. Returns true if each of these topics now
+   * has a partition count.
    */
   const decide = ({ sourceTopics, repartitionSourceTopics, repartitionSinkTopics }: Subtopology): boolean => {
     const count = repartitionSourceTopics.reduce(
@@ -136,8 +137,8 @@ function copartition(subtopologies: readonly Subtopology[], counts: Counts, coun
   const fixedCounts = new Set([...fixed].map(countOf))
   for (const topics of subtopologies.flatMap(copartitionGroupsOf)) {
     const sources = topics.filter((name) => !repartitioned.has(name))
-    // If a set of copartitioned topics includes no source topic, Apache Kafka takes the required partition count from
-    // the repartition topics with a fixed count anywhere in the topology.
+    // A copartition group may consist of repartition topics only. Apache Kafka then takes the required partition count
+    // from the repartition topics whose count the topology fixes, including topics outside this copartition group.
     const demanded = sources.length > 0 ? new Set(sources.map(countOf)) : fixedCounts
     if (demanded.size > 1) {
       const listed = (sources.length > 0 ? sources : topics).sort().map((name) => `${name}=${countOf(name)}`)

@@ -71,21 +71,27 @@ export type MemberMetadata = StreamsGroupMemberMetadataValue
  */
 export interface CurrentAssignment extends Progress {
   readonly assigned: ByRole<OwnedPartitions>
-  /** Tasks that the member was told to give up. It owns them until a heartbeat confirms that it has done so. */
+  /**
+   * The tasks that the member was told to give up. The member owns these tasks until it confirms their release in a
+   * heartbeat.
+   */
   readonly revoking: ByRole<OwnedPartitions>
 }
 
 export interface StreamsEpoch extends GroupEpoch {
-  /** The topology epoch, once all topics of the topology exist with suitable partition counts; otherwise -1. */
+  /**
+   * The topology epoch if all topics of the topology exist and have suitable partition counts. Otherwise the value is
+   * -1.
+   */
   readonly validatedTopologyEpoch: number
   /**
-   * The assignor's configs as they were when this group epoch began, sorted by key. A change to any of them starts a
-   * new group epoch.
+   * The configs that the assignor had when this group epoch began, sorted by key. A new group epoch starts when one of
+   * these configs changes.
    */
   readonly lastAssignmentConfigs: KeyValue[]
   /**
-   * In Apache Kafka, a plug-in can store the description of a topology (KIP-1331), and this field holds the epoch of
-   * that topology. This broker does not use the field, but preserves it.
+   * In Apache Kafka, this field holds the epoch of the topology whose description a plug-in has stored (KIP-1331). This
+   * broker preserves the field but does not use it.
    */
   readonly storedDescriptionTopologyEpoch: number
   readonly failedDescriptionTopologyEpoch: number

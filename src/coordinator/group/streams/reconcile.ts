@@ -22,9 +22,10 @@ export type Report = ByRole<TaskList> | null
 type Tasks = ByRole<OwnedPartitions>
 
 /**
- * Moves a member one step towards its target assignment. First the member must give up the tasks that are not in its
- * target, and it keeps its old epoch while it does so. Once it has confirmed their release, it moves to the epoch of
- * the target assignment. It then receives each new task as soon as the task's previous owner has released it.
+ * Moves a member one step towards its target assignment. First, the member must give up the tasks that are not in the
+ * target assignment. The member keeps its old epoch until it has confirmed the release of these tasks. Then the member
+ * gets the epoch of the target assignment, and receives each new task as soon as the task's previous owner has released
+ * that task.
  */
 export function reconcile(change: StreamsChange, memberId: string, report: Report): void {
   const member = change.member(memberId)
@@ -42,8 +43,8 @@ export function reconcile(change: StreamsChange, memberId: string, report: Repor
 }
 
 /**
- * Returns the member's next assignment. A task that only changes its role stays on the member at each step, so that it
- * keeps its local state.
+ * Returns the member's next assignment. If the member is to keep a task in a different role, such as standby instead of
+ * active, every intermediate assignment also includes that task. The member therefore keeps the task's local state.
  */
 function towardsTarget(change: StreamsChange, member: Member, report: Report): CurrentAssignment {
   const { assigned: had, epoch: previousEpoch, state } = member.current
@@ -69,8 +70,8 @@ function towardsTarget(change: StreamsChange, member: Member, report: Report): C
       free,
       (role, id, partition) => role !== 'activeTasks' && ROLES.some((former) => owns(had[former], id, partition)),
     )
-    // If a member must give up more tasks right after it has given up others, it gets a new member epoch. The heartbeat
-    // that confirms the second revocation then differs from the heartbeat that confirmed the first.
+    // If one revocation directly follows another, the member gets a new member epoch. The epoch distinguishes a
+    // heartbeat that confirms the second revocation from the heartbeat that confirmed the first.
     const nextEpoch = state === UNREVOKED ? previousEpoch + 1 : previousEpoch
     return { epoch: nextEpoch, previousEpoch, state: UNREVOKED, assigned: mergeTasks(kept, demoted), revoking }
   }

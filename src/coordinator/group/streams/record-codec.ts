@@ -10,8 +10,7 @@ import { Topology } from './topology.ts'
 const version = 0
 
 /**
- * The states of a member, in the order in which the records of streams groups number them. The first state has the
- * number 1.
+ * The states of a member. The records of streams groups store a state as its position in this list, counting from 1.
  */
 const STATES: readonly number[] = [MEMBER_STATE.STABLE, MEMBER_STATE.UNREVOKED, MEMBER_STATE.UNRELEASED]
 const UNKNOWN_STATE = 127

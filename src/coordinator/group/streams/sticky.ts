@@ -4,10 +4,10 @@ import { type ByRole, byKey, byRole, ROLES, type Role } from './member.ts'
 import type { TaskOffsets } from './task-offsets.ts'
 
 /**
- * This module implements the `sticky` task assignor. It gives each task to a member that already has the task's local
- * state, unless that member has its fair share of tasks already. The members' numbers of active tasks differ by at most
- * one. A process never gets the same task twice, so a task has fewer standbys than configured if there are too few
- * processes.
+ * This module implements the `sticky` task assignor. The assignor prefers to give a task to a member that has the
+ * task's local state, provided that the member does not yet have its fair share of tasks. The numbers of active tasks
+ * of any two members differ by at most one. A process gets at most one copy of a task, whether active or standby. If
+ * there are too few processes, a task therefore has fewer standbys than configured.
  */
 
 export interface Candidate {
@@ -76,8 +76,8 @@ export function assignSticky(
   const stateful = standbys === 0 ? [] : tasks.filter(({ isStateful }) => isStateful).reverse()
 
   const active = new Placement('activeTasks', workers, tasks.length)
-  // Visit the tasks in order of partition number, so that a member that must give up tasks keeps some tasks of every
-  // subtopology.
+  // A member with too many tasks keeps the tasks that are visited first. Visit the tasks by partition number rather
+  // than by subtopology, so that such a member keeps some tasks of every subtopology.
   const byPartition = inPartitionOrder(tasks)
   for (const task of byPartition) if (task.runner) active.keep(task, 1, [task.runner])
   for (const task of byPartition) if (task.copies !== NONE) active.keep(task, 1, holdersOf(task))
@@ -175,8 +175,8 @@ class Placement {
   }
 
   /**
-   * Assigns a task to the `preferred` members, skipping any that already have their full share of tasks. It stops once
-   * the task is assigned to as many processes as `copies` specifies.
+   * Assigns a task to the `preferred` members in turn, until `copies` processes have the task. A member is skipped if
+   * it already has its full share of tasks, or if its process already has this task.
    */
   keep(task: Task, copies: number, preferred: readonly Worker[]): void {
     for (const worker of preferred) {

@@ -10,7 +10,8 @@ export type Subtopology = StreamsGroupTopologyValue['subtopologies'][number]
 export type InternalTopic = Subtopology['stateChangelogTopics'][number]
 
 /**
- * Size limits for a topology, which bound the work that it can cause. They are far above the size of real applications.
+ * Limits on the size of a topology, so that a client cannot cause unbounded work for the coordinator. The topologies of
+ * real applications are far below these limits.
  */
 export const TOPOLOGY_LIMITS = { subtopologies: 1000, entries: 20_000, tasks: 100_000 } as const
 

@@ -46,8 +46,8 @@ export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
     const group = shard.streams(groupId)
     if (!group?.topology || group.isUnused) return NOTHING
     const { metadataHash, layout } = group.topology.configure(env.topics)
-    // Do not assign tasks if the topics have changed during the delay. The next heartbeat then starts a new group epoch
-    // and computes the assignment.
+    // Do not assign tasks if the metadata of the topology's topics has changed during the initial rebalance delay. In
+    // that case, the next heartbeat starts a new group epoch and computes the assignment.
     if (isRefusal(layout) || metadataHash !== group.header.get().metadataHash) return NOTHING
     const change = new StreamsChange(env, group)
     maybeAssign(change, group.topology, layout)
@@ -56,8 +56,9 @@ export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
 }
 
 /**
- * Computes a new target assignment if one is needed. If the initial rebalance delay or the assignment interval
- * postpones it, returns a status that tells the client why.
+ * Computes a new target assignment if the group needs one. The computation is postponed until the initial rebalance
+ * delay and the assignment interval have passed. While either causes a delay, the function returns a status that tells
+ * the client the reason.
  */
 export function maybeAssign(change: StreamsChange, topology: Topology, { taskCounts }: Layout): Status | undefined {
   const { env, group } = change

@@ -2,8 +2,8 @@ import { PartitionTally } from '../modern/tally.ts'
 import { type ByRole, byRole, type Member, ROLES, type Role } from './member.ts'
 
 /**
- * Counts the owners of each task, so that a heartbeat need not visit the other members. A member still counts as an
- * owner while it is giving the task up.
+ * Counts the owners of each task, so that the coordinator can tell whether a task is free without scanning all members
+ * on a heartbeat. A member still counts as an owner of a task that it is giving up.
  */
 export class TaskIndex {
   /** Member ids by instance id. */

@@ -17,8 +17,8 @@ import { shareSettings } from './settings.ts'
 import { ShareStateClient } from './state-client.ts'
 
 /**
- * When obsolete records are deleted from `__share_group_state`, this is how long the leader waits for the followers to
- * delete them too. A slower follower deletes them after its next fetch.
+ * How long the leader of a `__share_group_state` partition waits for its followers to delete the obsolete records that
+ * the leader has deleted. A follower that misses this deadline deletes the records after its next fetch.
  */
 const PRUNE_TIMEOUT_MS = 30_000
 

@@ -99,8 +99,9 @@ export class ShareStateClient implements ShareStates {
   }
 
   #isWorthRetrying(name: Name, { topicId }: ShareKey, result: StateResult): boolean {
-    // An initialize or delete request that got no response is not retried. If the first attempt arrived after the
-    // retry, it would undo what the group's members have done in between.
+    // An initialize or delete request that got no response is not retried, because the original request could still
+    // reach the coordinator after the retry. The original request would then undo what the group's members have done
+    // since the retry.
     if (result === NO_RESPONSE) return name !== 'initialize' && name !== 'delete'
     if (result.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return NOT_READY.has(result.errorCode)
     // The coordinator does not know the partition. Retry if this broker knows the topic, because the coordinator may
@@ -161,8 +162,9 @@ export class ShareStateClient implements ShareStates {
 }
 
 /**
- * Takes the waiting operations that have the same API and group as the first operation. A request names each partition
- * only once, because its response identifies a result only by the partition.
+ * Splits the waiting operations into the batch for the next request and the rest. All operations in the batch have the
+ * same API and group as the first waiting operation. The batch has at most one operation for each partition, because
+ * the response identifies a result only by the partition.
  */
 function nextBatch(waiting: readonly Waiting[]): [batch: Waiting[], rest: Waiting[]] {
   const first = waiting[0]!
@@ -179,8 +181,8 @@ function nextBatch(waiting: readonly Waiting[]): [batch: Waiting[], rest: Waitin
 }
 
 /**
- * Merges two queued writes of the same share partition if possible, so that the group members that caused them do not
- * wait for one round trip each.
+ * Merges two queued writes of the same share partition into one write, or returns undefined if they cannot be merged.
+ * The group members that wait for the two writes are then answered after one round trip instead of two.
  */
 function mergeWrites(earlier: Waiting, later: Waiting): Waiting | undefined {
   if (later.name !== 'write') return undefined

@@ -14,8 +14,8 @@ export interface Decimal {
 }
 
 /**
- * Returns a decimal type's precision and scale. Returns undefined for other types, and for an invalid decimal, which
- * the specification says to ignore.
+ * Returns a decimal type's precision and scale. Returns undefined if the type is not a decimal, or if its precision or
+ * scale is invalid. The Avro specification says to treat an invalid decimal as its underlying type.
  */
 export function decimalOf(type: AvroType): Decimal | undefined {
   if ((type.kind !== 'bytes' && type.kind !== 'fixed') || type.properties.logicalType !== 'decimal') return undefined

@@ -4,8 +4,8 @@ import { fullName, namespaceOf } from './types.ts'
 
 const NAMED_TYPES: readonly unknown[] = ['record', 'error', 'enum', 'fixed']
 /**
- * The maximum length of an Avro name or namespace. It is checked early, because a long namespace would be copied into
- * the full name of every type that it contains.
+ * The maximum length of an Avro name or namespace. The length is checked before the types inside a namespace are read,
+ * because a long namespace would be copied into the full name of each of those types.
  */
 export const MAX_NAME_LENGTH = 1000
 
@@ -15,13 +15,16 @@ export interface Declaration {
   readonly namespace: string
 }
 
-/** Parses the JSON of an Avro schema. Apache Avro for Java allows comments, so many `.avsc` files have them. */
+/**
+ * Parses the JSON of an Avro schema. Comments are accepted, because Apache Avro for Java allows them and many `.avsc`
+ * files have them.
+ */
 export const parseAvroJson = (text: string, lines?: Map<Json, number>): Json =>
   parseJson(text, (problem) => new SchemaError(`the schema ${problem}`), { allowsComments: true, lines })
 
 /**
- * Returns the type names that a schema uses, and the types that it declares, keyed by their full names. Invalid parts
- * of the schema are skipped.
+ * Finds the type names in a schema. `used` holds the names that the schema uses, as they are written. `declared` maps
+ * the full name of each declared type to its declaration. Invalid parts of the schema are skipped.
  */
 export function typeNamesIn(schema: Json): { used: Set<string>; declared: Map<string, Declaration> } {
   const [used, declared] = [new Set<string>(), new Map<string, Declaration>()]

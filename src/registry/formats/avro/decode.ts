@@ -117,8 +117,8 @@ class Decoder {
   #blocks<T>(item: (index: number) => T): T[] {
     const items: T[] = []
     for (let count = this.#int(); count !== 0; count = this.#int()) {
-      // Avro writes arrays and maps in blocks. A negative item count means that the block's size in bytes follows,
-      // which is skipped here.
+      // Avro writes arrays and maps in blocks. A negative item count is followed by the block's size in bytes. The
+      // decoder does not need the size, so it reads and discards that number.
       if (count < 0) this.#long()
       for (let left = Math.abs(count); left > 0; left--) items.push(item(items.length))
     }

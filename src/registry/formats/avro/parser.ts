@@ -37,9 +37,9 @@ const invalid = ({ path, line }: Place, problem: string) =>
 
 /**
  * Parses Avro schemas, following the section "Schema Declaration" of the Avro specification. A schema may use types
- * from the schemas that this parser has parsed earlier. As in Apache Avro 1.12 for Java, it may also use a type that it
- * declares further down. Default values are not checked against their types, because other registries have accepted
- * schemas with wrong defaults.
+ * from the schemas that this parser has parsed earlier. As in Apache Avro 1.12 for Java, a schema may also use a type
+ * before declaring that type. Default values are not checked against their types, because other registries have
+ * accepted schemas with wrong defaults.
  */
 export class AvroParser {
   readonly #types = new Map<string, NamedType>()
@@ -52,8 +52,8 @@ export class AvroParser {
    */
   readonly #parsedEarly = new Map<Json, AvroType>()
   /**
-   * The type names that the schema being parsed has declared so far. They are tracked per schema, because two schemas
-   * may declare the same type.
+   * The type names that the schema being parsed has declared so far. The set starts empty for each schema: one schema
+   * must not declare a type twice, but two schemas may declare the same type.
    */
   #declared = new Set<string>()
   /** All named types that the schema being parsed declares, by full name. */

@@ -72,8 +72,8 @@ export function printAvro(root: AvroType, declared: ReadonlySet<string>, sorted:
 }
 
 /**
- * Returns a name as it is written inside `namespace`. A name that has no namespace of its own gets the prefix
- * `noNamespace`.
+ * Returns the form in which the full name `name` is written inside `namespace`. The namespace is left out if it equals
+ * `namespace`. Otherwise, if `name` has no namespace, the string passed as `noNamespace` is put in front of `name`.
  */
 function relative(name: string, namespace: string, noNamespace = ''): string {
   if (namespaceOf(name) === namespace) return simpleName(name)

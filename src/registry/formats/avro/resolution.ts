@@ -79,8 +79,8 @@ class Resolution {
   }
 
   /**
-   * Compares each pair of named types only once. In a recursive type, the same pair comes up again while it is still
-   * being compared. It then counts as compatible, since the comparison that is under way reports any problems.
+   * Compares each pair of named types only once. In a recursive type, a pair comes up again before its first comparison
+   * has finished. The repeated pair counts as compatible, because the first comparison will report any problems.
    */
   #once(reader: NamedType, writer: NamedType): Problems {
     const byWriter = this.#known.get(reader) ?? new Map<NamedType, Problems>()

@@ -3,7 +3,8 @@ import type { Json } from '../json.ts'
 export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
 
 /**
- * The properties of an Avro declaration that are not standard attributes of the declared type, such as `logicalType`.
+ * The extra properties of an Avro declaration, such as `logicalType`. A property is extra if it is not a standard
+ * attribute of the declared type.
  */
 export type Properties = Readonly<Record<string, Json>>
 

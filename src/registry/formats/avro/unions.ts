@@ -21,8 +21,8 @@ const JSON_KINDS: Record<AvroType['kind'], string> = {
 export const jsonKindOf = (type: AvroType): string => JSON_KINDS[type.kind]
 
 /**
- * Returns whether two branches of a union look alike in JSON. A value of such a union is written as `{"branch":
- * value}`, as in Avro's JSON encoding.
+ * Returns whether a union has several branches of the same JSON kind, such as `int` and `long`, which are both numbers.
+ * A value of such a union is written as `{"branch": value}`, as in Avro's JSON encoding.
  */
 export const isAmbiguous = ({ branches }: UnionType): boolean =>
   branches.length > 6 || new Set(branches.map(jsonKindOf)).size < branches.length

@@ -5,8 +5,9 @@ import { isMultiple, isWithin, type Side, wholeBound } from './numbers.ts'
 import type { Validator } from './validator.ts'
 
 /**
- * How many levels of nested required properties are examined when trying to prove that no value can match a set of
- * subschemas. One level is enough in the usual case, where a single property distinguishes the branches of a union.
+ * The maximum number of levels of nested required properties that `isEmpty` examines to prove that no value can match a
+ * set of subschemas. The limit can be low: usually a single property distinguishes the branches of a union, and that
+ * proof needs only one level.
  */
 const MAX_EMPTY_DEPTH = 3
 
@@ -33,8 +34,9 @@ export function boundsOf({ type, parts }: Case, side: Side): Bound[] {
 }
 
 /**
- * Returns true if the subschema has no keyword, such as `allOf` or `if`, that applies further subschemas to the same
- * value, and no `contains`. In such a subschema, `unevaluatedProperties` means the same as `additionalProperties`.
+ * Returns false if the subschema has `contains`, or a keyword such as `allOf` or `if` that applies further subschemas
+ * to the same value. Returns true otherwise, and then the subschema's `unevaluatedProperties` means the same as
+ * `additionalProperties`.
  */
 export const standsAlone = (node: Node): boolean =>
   !(node.allOf ?? node.anyOf ?? node.oneOf ?? node.condition ?? node.dependentSchemas ?? node.contains)

@@ -13,7 +13,10 @@ const VOCABULARY = /^https?:\/\/json-schema\.org\/draft\/[\d-]+\/meta\//
 interface Context {
   readonly base: string
   readonly draft: Draft
-  /** The name of the referenced schema that contains this subschema. It is empty within the main schema. */
+  /**
+   * The name of the referenced schema that contains this subschema, or an empty string if the subschema is part of the
+   * main schema.
+   */
   readonly document: string
 }
 
@@ -87,7 +90,7 @@ class Documents {
     this.#nodes.set(json, node)
     for (const keyword of draft < 2019 ? ['$ref'] : ['$ref', '$recursiveRef', '$dynamicRef']) {
       // Since draft 2019-09, the meta-schema is split into parts called vocabularies. Inside such a part, `$dynamicRef`
-      // and `$recursiveRef` point to the draft's complete meta-schema.
+      // and `$recursiveRef` point to the draft's complete meta-schema, whose relative URL is `../schema`.
       const url = keyword !== '$ref' && json[keyword] && VOCABULARY.test(base) ? '../schema' : json[keyword]
       if (typeof url === 'string') this.#references.push({ ...context, node, url, json })
     }

@@ -5,8 +5,8 @@ import { isObject, type Json, type JsonObject, shortened, withNumbers } from '..
 export type Draft = 4 | 6 | 7 | 2019 | 2020
 
 /**
- * For each JSON Schema draft, the module of the validator library Ajv that implements it, and the id of its
- * meta-schema. Draft 7 is a superset of draft 6.
+ * Maps each JSON Schema draft to a module of the validator library Ajv and to the id of a meta-schema. Draft 6 uses the
+ * module and the meta-schema of draft 7, because draft 7 is a superset of draft 6.
  */
 const DRAFTS: Record<Draft, readonly [module: string, id: string]> = {
   4: ['ajv-draft-04', 'http://json-schema.org/draft-04/schema'],
@@ -29,8 +29,9 @@ export function draftOf(schema: Json): Draft {
 }
 
 /**
- * Validates a schema against the meta-schema of its draft, and returns the first problem with a JSON Pointer to its
- * location. The validator library Ajv compiles only the meta-schema, and treats the user's schema as plain data.
+ * Validates a schema against the meta-schema of its draft. Returns the first problem, together with a JSON Pointer to
+ * the problem's location. The user's schema is never compiled: the validator library Ajv compiles only the meta-schema,
+ * and checks the user's schema as plain data.
  */
 export function draftProblem(schema: Json, draft: Draft): { pointer: string; message: string } | undefined {
   const check = ajvOf(draft).getSchema(DRAFTS[draft][1])!

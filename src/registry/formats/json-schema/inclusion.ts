@@ -18,9 +18,10 @@ import { Validator } from './validator.ts'
 const STRINGS: Node = { types: ['string'] }
 
 /**
- * Tries to prove that the reader's schema accepts every value that the writer's schema allows. Whatever it cannot prove
- * is reported as incompatible. So an accepted change is safe, but a few safe changes, such as a wider pattern, are
- * refused.
+ * Tries to prove that the reader's schema accepts every value that the writer's schema allows. Returns an
+ * incompatibility wherever the proof fails. An empty result therefore means that the schemas are compatible. However, a
+ * few compatible schemas are reported too, such as a reader's schema whose `pattern` matches more strings than the
+ * writer's `pattern`.
  */
 export function inclusionProblems(reader: Node, writer: Node, budget: Budget): Problems {
   return below('$', new Inclusion(budget, new Validator(budget)).problems(reader, [writer]))
@@ -114,9 +115,10 @@ class Inclusion {
     return (
       overlaps.length === 0 ||
       writer.excluded.some((excluded) => this.problems(excluded, [node]).length === 0) ||
-      // Values that seem to match both the writer's schema and `node` are harmless if the writer's schema excludes them
-      // in another way. For example, two object branches of a `oneOf` may both allow `{}`. That value is never written,
-      // because `oneOf` rejects a value that matches both branches.
+      // `overlaps` holds the values that may match both the writer's subschemas and `node`. The writer cannot produce
+      // those values if they also match a subschema in `writer.excluded`. For example, two object branches of a `oneOf`
+      // may both allow `{}`. The writer never produces `{}`, because `oneOf` rejects a value that matches both
+      // branches.
       overlaps.every(isExcluded)
     )
   }

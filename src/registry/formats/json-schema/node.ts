@@ -43,7 +43,8 @@ export interface Node {
   propertyNames?: Node
   required?: ReadonlySet<string>
   /**
-   * The keyword `dependentSchemas`. `dependentRequired` is converted to this form too, as subschemas with `required`.
+   * The entries of the keyword `dependentSchemas`. Each entry of `dependentRequired` is stored here too, converted to a
+   * subschema with the keyword `required`.
    */
   dependentSchemas?: ReadonlyMap<string, Node>
   minProperties?: number

@@ -62,7 +62,8 @@ const TEXTS = new Map<string, string>([
   ...Object.entries(GOOGLE_TYPES).map(
     ([name, text]) => [`google/type/${name}.proto`, `package google.type; ${text}`] as const,
   ),
-  // Confluent's Java client imports this file under a different path than its other clients do.
+  // decimal.proto is listed under two paths, because Confluent's Java client imports one path and Confluent's other
+  // clients import the other.
   ['confluent/type/decimal.proto', DECIMAL],
   ['confluent/types/decimal.proto', DECIMAL],
   [

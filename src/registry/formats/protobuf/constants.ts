@@ -7,8 +7,9 @@ import { escapedBytes, type Tokens } from './tokens.ts'
 const FLOAT = /^(?:inf|nan|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?)$/
 
 /**
- * Parses a field's default value, and returns it in the text form that a FieldDescriptorProto stores. `type` is
- * undefined if the field's type is a message or an enum.
+ * Parses a field's default value, and returns it in the text form that a FieldDescriptorProto stores. `type` is the
+ * number of the field's scalar type in `FieldDescriptorProto.Type`, or undefined if the field holds a message or an
+ * enum.
  */
 export function readDefault(tokens: Tokens, type: number | undefined): string {
   const scalar = SCALAR_NAMES.get(type ?? 0)

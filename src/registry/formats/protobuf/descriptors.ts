@@ -37,7 +37,10 @@ export interface OptionStatement {
   readonly owner: HasOptions
   /** The message type of the options that this statement sets, such as FieldOptions for an option of a field. */
   readonly schema: DescMessage
-  /** The full name, without the package, of the scope that contains the declaration with this option. */
+  /**
+   * The option belongs to a declaration, such as a field. This is the full name of the scope around that declaration,
+   * without the package.
+   */
   readonly scope: string
   /** The parts of the option's dotted name. The name of an extension is in parentheses. */
   readonly name: readonly string[]
@@ -88,8 +91,8 @@ export const isMapEntry = (message: DescriptorProto): boolean => message.options
 export const mapEntryName = (field: string): string => `${jsonNameOf(`_${field}`)}Entry`
 
 /**
- * Returns whether a property of a field descriptor is set. Protobuf-ES keeps the defaults of unset properties in the
- * prototype.
+ * Returns whether a property of a field descriptor is set. Reading the property would not tell, because Protobuf-ES
+ * makes an unset property inherit its default from the prototype.
  */
 export const has = (field: FieldDescriptorProto, key: keyof FieldDescriptorProto): boolean => Object.hasOwn(field, key)
 

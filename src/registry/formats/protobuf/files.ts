@@ -49,8 +49,8 @@ export function loadFile(text: string, dependencies: readonly Dependency[]): Loa
 }
 
 /**
- * Returns whether a schema uses the custom options of confluent/meta.proto. The imports do not show this, because Kafka
- * Connect's converter uses the options without importing that file.
+ * Returns whether a schema uses the custom options of confluent/meta.proto. Looking for an import of that file would
+ * not be enough, because Kafka Connect's converter uses the options without importing the file.
  */
 const usesMetaOptions = (text: string, { options }: ParsedFile): boolean =>
   isSerialized(text)
@@ -79,7 +79,10 @@ class Files {
     return this.#declarations.of(new Set(files))
   }
 
-  /** Returns the file that declares Confluent's options. Loads the built-in file if no other file declares them. */
+  /**
+   * Returns the path of the file that declares Confluent's custom options. If no loaded file declares the options, this
+   * method loads the built-in confluent/meta.proto.
+   */
   metaFile(): string {
     const loaded = this.#declarations.fileOf('confluent.field_meta') ?? this.#declarations.fileOf('confluent.Meta')
     return loaded ?? this.#import(META_FILE, [])[0]!

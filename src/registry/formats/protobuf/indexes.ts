@@ -24,8 +24,8 @@ export function indexesOf(type: DescMessage, counting: IndexCounting): number[] 
 }
 
 /**
- * Returns whether any nested message is declared after a map field. Its index then depends on whether a serializer
- * counts the hidden entry type that Protobuf generates for the map.
+ * Returns whether any nested message is declared after a map field. The index of such a message depends on whether a
+ * serializer counts the hidden entry type that Protobuf generates for the map field.
  */
 export const hasShiftedIndexes = (messages: readonly DescMessage[]): boolean =>
   messages.some(
@@ -63,9 +63,9 @@ export function readIndexes(payload: Buffer): { indexes: number[]; bytes: Buffer
 
 /**
  * Returns all message types that a record's message indexes could refer to. There can be several, because an index may
- * count none, some or all of the hidden entry types that Protobuf generates for map fields. The Go serializer can
- * appear to count only some of them: it computes indexes from its descriptor, but registers a schema text that declares
- * the types in a different order.
+ * count none, some or all of the hidden entry types that Protobuf generates for map fields. The case "some" comes from
+ * the Go serializer. That serializer computes indexes from its descriptor, but registers a schema text that declares
+ * the types in a different order. Compared with that text, its indexes can appear to count only some entry types.
  */
 export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]): DescMessage[] {
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {

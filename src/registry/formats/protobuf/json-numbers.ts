@@ -23,8 +23,8 @@ const FREE_FORM = /^google\.protobuf\.(?:Struct|Value|ListValue)$/
 const WRAPPER = /^google\.protobuf\.(?:Double|Float|U?Int\d\d)Value$/
 
 /**
- * Returns whether a JSON value is a number in quotes, which Protobuf's JSON allows. The size of the number is limited,
- * so that exact arithmetic on it stays cheap.
+ * Returns whether a JSON value is a number in quotes, which Protobuf's JSON allows. Only a number with a limited count
+ * of digits and within the range of a double is accepted, so that exact arithmetic on the number stays cheap.
  */
 const isQuotedNumber = (json: Json): json is string =>
   typeof json === 'string' &&
@@ -33,7 +33,10 @@ const isQuotedNumber = (json: Json): json is string =>
 
 const fieldsByName = new WeakMap<DescMessage, ReadonlyMap<string, DescField>>()
 
-/** Returns a copy of a message in Protobuf's JSON, in which each number is replaced according to the type of its field. */
+/**
+ * Takes a message in Protobuf's JSON form, and returns a copy in which each number is replaced with the result of
+ * `replace`. `replace` receives the number and the scalar type of the number's field.
+ */
 export function withFieldNumbers(json: Json, type: DescMessage, registry: Registry, replace: Replace): Json {
   const untyped = (value: Json, scalar: string) => withNumbers(value, (number) => replace(number, scalar))
 

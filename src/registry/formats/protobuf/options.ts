@@ -5,8 +5,8 @@ import { inScope, type OptionStatement } from './descriptors.ts'
 import { pb } from './library.ts'
 import type { Names } from './names.ts'
 
-// Options are parsed and printed with the text format support of the library Protobuf-ES. For example, the option
-// `(a).b = 1` is written as `[a] { b: 1 }` in that format.
+// This file parses and prints options by way of Protobuf's text format, which the library Protobuf-ES supports. For
+// example, the option `(a).b = 1` becomes `[a] { b: 1 }` in the text format.
 
 export const isCustom = ({ name, value }: OptionStatement): boolean =>
   name.some((part) => part.startsWith('(')) || (value.startsWith('{') && value.includes('['))

@@ -112,8 +112,8 @@ class Parser {
   #declared(what: string, scope: string): string {
     this.#budget.spend()
     const { current, line } = this.#tokens
-    // Line numbers are not recorded inside a scope whose name is too long, since every key that is added to `#lines`
-    // would repeat that name. The name is refused later.
+    // Every key in `#lines` contains the full name of its scope. To avoid many copies of a huge name, no line numbers
+    // are recorded inside a scope whose name is too long. A later check refuses a schema with such a name.
     if (scope.length <= MAX_NAME_LENGTH) this.#lines.set(inScope(scope, current), line)
     return this.#tokens.identifier(`the name of ${what}`)
   }
@@ -255,7 +255,10 @@ class Parser {
     })
   }
 
-  /** Reads a `reserved` statement: adds its names to `names`, or returns its ranges of numbers. */
+  /**
+   * Reads a `reserved` statement. If the statement lists numbers, their ranges are returned. If it lists names, they
+   * are added to `names` and the result is empty.
+   */
   #reserved(names: string[], least: number, most: number): { start: number; end: number }[] {
     const tokens = this.#tokens
     const hasNumbers = tokens.isInteger || tokens.current === '-'

@@ -54,7 +54,8 @@ const block = (head: string, body: Lines): Lines =>
 
 /**
  * Hands out the nested messages of one scope for printing, in their original order. A map or group field implicitly
- * declares a message. All messages that precede this implicit message must therefore be printed before the field.
+ * declares a message at the place where the field is printed. To keep the order, all messages that precede the implicit
+ * message must be printed before that field.
  */
 class Messages {
   readonly #all: readonly DescriptorProto[]

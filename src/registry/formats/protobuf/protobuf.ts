@@ -31,8 +31,8 @@ export class ProtobufSchema implements Schema {
     // stores that text and it must be valid.
     const text = isSerialized(source) ? print(loadFile(source, dependencies)) : source
     const linked = loadFile(text, dependencies)
-    // If the client sent a binary descriptor, errors omit line numbers. They would refer to generated text that the
-    // client has never seen.
+    // If the client sent a binary descriptor, errors omit line numbers. The line numbers would refer to generated text
+    // that the client has never seen.
     this.#linked = text === source ? linked : { ...linked, lines: new Map() }
     this.#file = linked.registry.getFile(linked.file.name)!
     this.text = print(linked)

@@ -18,7 +18,8 @@ export function protocObjection(file: DescFile): DeclarationError | undefined {
 
 /**
  * Yields the errors that protoc would report for the messages, enums and extensions of one scope and its nested scopes.
- * `extensionNames` holds the extensions seen so far, by extended message and field number.
+ * `extensionNames` holds the names of the extensions seen so far. Each key combines the message that an extension
+ * extends and the extension's field number.
  */
 function* scopeProblems(
   file: DescFile,
@@ -53,7 +54,8 @@ function* messageProblems({ typeName, proto }: DescMessage, isProto2: boolean): 
   yield* reservationProblems(typeName, ranges, proto.reservedName)
   if (proto.options?.deprecatedLegacyJsonFieldConflicts) return
   const defaultName = ({ name }: FieldDescriptorProto) => jsonNameOf(name)
-  // In proto2, two fields with the same JSON name are an error only if both set it with json_name.
+  // In proto2, two fields with the same JSON name are an error only if both fields get that name from the option
+  // `json_name`. Fields that have their default JSON name are therefore left out.
   const fields = proto.field.filter((field) => !isProto2 || field.jsonName !== defaultName(field))
   for (const nameOf of [({ jsonName }: FieldDescriptorProto) => jsonName, ...(isProto2 ? [] : [defaultName])]) {
     for (const [first, second] of collisions(fields, nameOf))

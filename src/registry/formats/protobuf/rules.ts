@@ -88,8 +88,8 @@ class Update {
   }
 
   /**
-   * Checks a reader's oneof. It is incompatible if a writer may set several of its fields, since the reader would keep
-   * only one.
+   * Checks a oneof of the reader's schema. The oneof is incompatible if the writer's schema allows several of the
+   * oneof's fields to be set at once, since the reader would keep only one of those fields.
    */
   #oneof(oneof: DescOneof, written: ReadonlyMap<number, DescField>, existed: boolean): void {
     const known = oneof.fields.flatMap((field) => written.get(field.number) ?? [])

@@ -12,7 +12,7 @@ const WELL_KNOWN: Readonly<Record<string, Json>> = {
   'google.protobuf.Duration': '1s',
 }
 
-/** Returns an example of a message in Protobuf's JSON form, with the first field of each oneof. */
+/** Returns an example of a message in Protobuf's JSON form. The example sets only the first field of each oneof. */
 export function protobufSample(root: DescMessage | undefined): Json {
   const budget = sampleBudget()
   const ofMessage = (message: DescMessage, open: readonly DescMessage[]): Json => {

@@ -109,8 +109,8 @@ class Walk {
    */
   message(layout: Layout, end: number, group?: number): void {
     if (this.#path.length > MAX_NESTING) throw this.#error(`messages nest more than ${MAX_NESTING} levels deep`)
-    // Every declared field counts against the limit on work, since decoding creates even the fields that are absent
-    // from the bytes.
+    // Every declared field counts against the limit on work, even a field that is absent from the bytes, since the
+    // decoder also creates a property for an absent field.
     this.#budget.spend(4 + layout.slots.size)
     const starts = new Map<number, number>()
     while (this.#at < end || group !== undefined) {

@@ -14,7 +14,8 @@ export interface Subscriber {
 }
 
 /**
- * Gives each partition of each subscribed topic to exactly one of its subscribers.
+ * Gives each partition of each subscribed topic to exactly one of the members that subscribe to the topic.
+ *
  * @param partitionCounts the number of partitions of each topic, keyed by topic id
  * @returns the target assignment of each member, in the order of `members`
  */
@@ -28,7 +29,7 @@ export function subscribersByTopic(members: readonly Subscriber[]): Map<string, 
   for (const [subscription, topicIds] of [...bySubscription.keys()].entries()) {
     for (const topicId of topicIds) append(subscriptionsByTopic, topicId, subscription)
   }
-  // Topics that have the same subscribers share one array of subscriber indexes, which saves time and memory.
+  // To save time and memory, topics that have the same subscribers share one array of indexes into `members`.
   const membersOf = [...bySubscription.values()]
   const lists = new Map<string, readonly number[]>()
   const subscribers = new Map<string, readonly number[]>()

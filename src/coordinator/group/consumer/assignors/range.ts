@@ -20,7 +20,10 @@ export const rangeAssignor: Assignor = (members, partitionCounts) => {
   return [...targets.values()]
 }
 
-/** Static members come first, by instance id, so that they keep their ranges when they restart with new member ids. */
+/**
+ * Sorts static members before dynamic members. Static members are sorted by instance id, so that they keep their
+ * partition ranges when they restart with new member ids.
+ */
 function byIdentity(one: Subscriber, other: Subscriber): number {
   if ((one.instanceId === null) !== (other.instanceId === null)) return one.instanceId === null ? 1 : -1
   return (one.instanceId ?? one.memberId) < (other.instanceId ?? other.memberId) ? -1 : 1

@@ -73,8 +73,8 @@ function assignByQuota(topics: readonly Topic[], loads: readonly number[]): void
 }
 
 /**
- * Assigns the partitions if the members subscribe to different topics. The topics with the most partitions per
- * subscriber are assigned first, since they leave the least choice.
+ * Assigns the partitions when the members subscribe to different topics. The topics with the most partitions per
+ * subscriber are assigned first, because those topics offer the least choice of owners for their partitions.
  */
 function assignByLoad(topics: readonly Topic[], loads: number[]): void {
   const share = ({ owners, subscribers }: Topic) => owners.length / subscribers.length
@@ -132,8 +132,9 @@ function* leastLoaded(members: readonly number[], loads: readonly number[]): Gen
 }
 
 /**
- * Keeps a counter (the level) for each member, which starts at `levelOf`. Repeatedly yields the member with the lowest
- * counter, and then increments that counter. A member drops out when `canGoOn` returns false for it.
+ * Keeps a counter, called the level, for each member. `levelOf` returns a member's initial level. The generator
+ * repeatedly yields the member with the lowest level, and then increments that member's level. A member is no longer
+ * yielded once `canGoOn` has returned false for that member.
  */
 function* byLevel(
   members: readonly number[],
