@@ -132,8 +132,9 @@ t.test('IncrementalAlterConfigs', async (t) => {
     )
   })
 
+  // This test covers scenario F39 of the list in test/scenarios/README.md.
   t.test(
-    'a topic config overrides a broker config, which overrides the cluster-wide default, which overrides the properties file (scenario F39)',
+    'a topic config overrides a broker config, which overrides the cluster-wide default, which overrides the properties file',
     async (t) => {
       const steps: [type: number, name: string, key: string, value: string, source: number][] = [
         [BROKER, '', 'log.segment.bytes', '3145728', 3],
@@ -277,7 +278,8 @@ t.test('IncrementalAlterConfigs', async (t) => {
  */
 const dataDir = join(t.testdir(), 'configs')
 
-t.test('dynamic configs survive a restart (scenario F39)', async (t) => {
+// This test covers scenario F39 of the list in test/scenarios/README.md.
+t.test('dynamic configs survive a restart', async (t) => {
   const first = await TestBroker.start(t, { dataDir, topics: { t: {} } })
   const { alter } = clientOf(first)
   await alter(BROKER, '', ['log.retention.ms', SET, '111'])

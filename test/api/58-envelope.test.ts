@@ -128,7 +128,8 @@ t.test(
   },
 )
 
-t.test('the controller sees the principal and address of the client, not of the broker (scenario F38)', async (t) => {
+// This test covers scenario F38 of the list in test/scenarios/README.md.
+t.test('the controller sees the principal and address of the client, not of the broker', async (t) => {
   const api = node('controller', { isActiveController: () => true, controller: deletes as never })
   const seen: unknown[] = []
   const handleForwarded = api.handleForwarded.bind(api)

@@ -47,17 +47,15 @@ t.test('configs, quotas, credentials and features in a cluster of three nodes', 
     t.equal(await set(3, TOPIC, 't', 'retention.ms', null), ErrorCode.NONE)
   })
 
-  t.test(
-    'a change of a per-broker config must be sent to that broker, and applies only to that broker (scenario F39)',
-    async (t) => {
-      t.equal(await set(1, BROKER, '', 'log.retention.ms', '50'), ErrorCode.NONE)
-      t.equal(await set(1, BROKER, '2', 'log.retention.ms', '60'), ErrorCode.INVALID_REQUEST)
-      t.equal(await set(2, BROKER, '2', 'log.retention.ms', '60'), ErrorCode.NONE)
-      await sees(1, config(TOPIC, 't', 'retention.ms'), ['50', 3], 'the default of all brokers')
-      await sees(2, config(TOPIC, 't', 'retention.ms'), ['60', 2], 'its own')
-      await sees(3, config(TOPIC, 't', 'retention.ms'), ['50', 3], 'the default of all brokers')
-    },
-  )
+  // This test covers scenario F39 of the list in test/scenarios/README.md.
+  t.test('a change of a per-broker config must be sent to that broker, and applies only to that broker', async (t) => {
+    t.equal(await set(1, BROKER, '', 'log.retention.ms', '50'), ErrorCode.NONE)
+    t.equal(await set(1, BROKER, '2', 'log.retention.ms', '60'), ErrorCode.INVALID_REQUEST)
+    t.equal(await set(2, BROKER, '2', 'log.retention.ms', '60'), ErrorCode.NONE)
+    await sees(1, config(TOPIC, 't', 'retention.ms'), ['50', 3], 'the default of all brokers')
+    await sees(2, config(TOPIC, 't', 'retention.ms'), ['60', 2], 'its own')
+    await sees(3, config(TOPIC, 't', 'retention.ms'), ['50', 3], 'the default of all brokers')
+  })
 
   t.test('quotas and SCRAM credentials reach every node', async (t) => {
     const entity = [{ entityType: 'user', entityName: 'u' }]

@@ -64,7 +64,8 @@ t.test('topics have three replicas, and all three nodes return the same metadata
   }
 })
 
-t.test('after a leader is killed, the new leader has all acknowledged records (scenario F1)', async (t) => {
+// This test covers scenario F1 of the list in test/scenarios/README.md.
+t.test('after a leader is killed, the new leader has all acknowledged records', async (t) => {
   const { node } = await cluster(t, { config: { 'min.insync.replicas': '2' }, topics: { orders: { partitions: 1 } } })
   const before = await partition(node(1).port, 'orders')
   const leader = node(before.leaderId)
@@ -87,8 +88,9 @@ t.test('after a leader is killed, the new leader has all acknowledged records (s
   )
 })
 
+// This test covers scenario F3 of the list in test/scenarios/README.md.
 t.test(
-  'a leader that has lost all its followers fails writes with acks=all, and consumers do not see the records written with acks=1 (scenario F3)',
+  'a leader that has lost all its followers fails writes with acks=all, and consumers do not see the records written with acks=1',
   async (t) => {
     const config = {
       'min.insync.replicas': '2',

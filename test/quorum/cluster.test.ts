@@ -53,7 +53,8 @@ t.test('a record that the leader appends is committed, and the logs of all nodes
   }
 })
 
-t.test('a new leader has all committed records and starts its epoch with a control batch (scenario F12)', async (t) => {
+// This test covers scenario F12 of the list in test/scenarios/README.md.
+t.test('a new leader has all committed records and starts its epoch with a control batch', async (t) => {
   const cluster = new QuorumCluster()
   cluster.startAll()
   const first = await cluster.elected()
@@ -82,7 +83,8 @@ t.test('a new leader has all committed records and starts its epoch with a contr
   t.equal(first.claimed, undefined)
 })
 
-t.test('an isolated leader resigns, and its uncommitted records are truncated (scenario F13)', async (t) => {
+// This test covers scenario F13 of the list in test/scenarios/README.md.
+t.test('an isolated leader resigns, and its uncommitted records are truncated', async (t) => {
   const cluster = new QuorumCluster()
   cluster.startAll()
   const first = await cluster.elected()

@@ -29,39 +29,38 @@ async function write(cluster: QuorumCluster, name: string): Promise<void> {
 
 const idsOf = (node: QuorumNode) => node.quorum.voters.map(({ id }) => id)
 
-t.test(
-  'an observer becomes a voter, and a leader that is removed from the voters resigns (scenario F19)',
-  async (t) => {
-    const cluster = new QuorumCluster({ joiners: [4], dynamic: true })
-    cluster.startAll()
-    const first = await cluster.elected()
-    await write(cluster, 'a')
-    await cluster.settled()
-    await cluster.time.run(1000)
-    t.equal(await request(cluster, 80, cluster.node(4)), ErrorCode.NONE)
-    t.strictSame(first.quorum.voters, [1, 2, 3, 4].map(voterOf))
-    t.equal(await request(cluster, 80, cluster.node(4)), ErrorCode.DUPLICATE_VOTER)
-    t.equal(await request(cluster, 81, first), ErrorCode.NONE)
-    const second = await cluster.elected(first)
-    t.not(second, first)
-    await write(cluster, 'b')
-    await cluster.settled()
-    const others = cluster.nodes.filter((node) => node !== first)
-    for (const node of cluster.nodes) {
-      t.strictSame(
-        idsOf(node),
-        others.map(({ id }) => id),
-      )
-      t.strictSame(node.names, ['a', 'b'], 'the removed voter is an observer')
-    }
-    for (const node of cluster.nodes) node.kill('synced')
-    for (const node of others) node.start()
-    await cluster.elected()
-    for (const node of others) t.equal(node.quorum.voters.length, 3, 'voters of the log')
-  },
-)
+// This test covers scenario F19 of the list in test/scenarios/README.md.
+t.test('an observer becomes a voter, and a leader that is removed from the voters resigns', async (t) => {
+  const cluster = new QuorumCluster({ joiners: [4], dynamic: true })
+  cluster.startAll()
+  const first = await cluster.elected()
+  await write(cluster, 'a')
+  await cluster.settled()
+  await cluster.time.run(1000)
+  t.equal(await request(cluster, 80, cluster.node(4)), ErrorCode.NONE)
+  t.strictSame(first.quorum.voters, [1, 2, 3, 4].map(voterOf))
+  t.equal(await request(cluster, 80, cluster.node(4)), ErrorCode.DUPLICATE_VOTER)
+  t.equal(await request(cluster, 81, first), ErrorCode.NONE)
+  const second = await cluster.elected(first)
+  t.not(second, first)
+  await write(cluster, 'b')
+  await cluster.settled()
+  const others = cluster.nodes.filter((node) => node !== first)
+  for (const node of cluster.nodes) {
+    t.strictSame(
+      idsOf(node),
+      others.map(({ id }) => id),
+    )
+    t.strictSame(node.names, ['a', 'b'], 'the removed voter is an observer')
+  }
+  for (const node of cluster.nodes) node.kill('synced')
+  for (const node of others) node.start()
+  await cluster.elected()
+  for (const node of others) t.equal(node.quorum.voters.length, 3, 'voters of the log')
+})
 
-t.test('a voter with a new disk does not vote until it is removed and added again (scenario F18)', async (t) => {
+// This test covers scenario F18 of the list in test/scenarios/README.md.
+t.test('a voter with a new disk does not vote until it is removed and added again', async (t) => {
   const cluster = new QuorumCluster({ dynamic: true })
   cluster.startAll()
   await cluster.elected()

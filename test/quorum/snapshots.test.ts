@@ -117,8 +117,9 @@ t.test(
   },
 )
 
+// This test covers scenario F16 of the list in test/scenarios/README.md.
 t.test(
-  "a node that is too far behind gets the leader's snapshot, and then the log records that follow it (scenario F16)",
+  "a node that is too far behind gets the leader's snapshot, and then the log records that follow it",
   async (t) => {
     const cluster = new QuorumCluster({
       observers: [4],

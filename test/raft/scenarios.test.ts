@@ -11,7 +11,8 @@ const quorum = (count: number, kraftVersion: 0 | 1 = 1) => {
   return sim
 }
 
-t.test('an isolated leader resigns, and its uncommitted records are truncated (scenario F13)', async (t) => {
+// This test covers scenario F13 of the list in test/scenarios/README.md.
+t.test('an isolated leader resigns, and its uncommitted records are truncated', async (t) => {
   const sim = quorum(3)
   const old = sim.leader!
   sim.isolate(old.id)
@@ -25,7 +26,8 @@ t.test('an isolated leader resigns, and its uncommitted records are truncated (s
   t.same(old.log.entries, sim.leader!.log.entries)
 })
 
-t.test('a voter remembers its vote after a crash (scenario F14)', async (t) => {
+// This test covers scenario F14 of the list in test/scenarios/README.md.
+t.test('a voter remembers its vote after a crash', async (t) => {
   const sim = quorum(3)
   const [one, two, three] = sim.nodes as [TestNode, TestNode, TestNode]
   for (const node of [two, three]) node.crash()
@@ -39,7 +41,8 @@ t.test('a voter remembers its vote after a crash (scenario F14)', async (t) => {
   t.match(again, { errorCode: 0, voteGranted: true }, 'the same candidate gets it again')
 })
 
-t.test('a voter whose log is behind loses the pre-vote and does not raise the epoch (scenario F15)', async (t) => {
+// This test covers scenario F15 of the list in test/scenarios/README.md.
+t.test('a voter whose log is behind loses the pre-vote and does not raise the epoch', async (t) => {
   const sim = quorum(3)
   const leader = sim.leader!
   const [behind, ahead] = sim.nodes.filter((node) => node !== leader) as [TestNode, TestNode]
@@ -56,7 +59,8 @@ t.test('a voter whose log is behind loses the pre-vote and does not raise the ep
   t.equal(ahead.raft.leadership.epoch, epoch + 1)
 })
 
-t.test('a voter with a new empty disk does not vote until it is added again (scenario F18)', async (t) => {
+// This test covers scenario F18 of the list in test/scenarios/README.md.
+t.test('a voter with a new empty disk does not vote until it is added again', async (t) => {
   const sim = quorum(3)
   const third = sim.nodes.find((node) => !node.leads)!
   third.crash()
@@ -82,7 +86,8 @@ t.test('a voter with a new empty disk does not vote until it is added again (sce
   sim.until('a voter again', () => wiped.raft.isVoter)
 })
 
-t.test('an observer becomes a voter, and a leader that removes itself resigns (scenario F19)', async (t) => {
+// This test covers scenario F19 of the list in test/scenarios/README.md.
+t.test('an observer becomes a voter, and a leader that removes itself resigns', async (t) => {
   const sim = quorum(3)
   const first = sim.leader!
   const fourth = sim.add({ id: 4, log: new MemoryLog(), bootstrapServers: [1, 2, 3] })
@@ -103,7 +108,8 @@ t.test('an observer becomes a voter, and a leader that removes itself resigns (s
   )
 })
 
-t.test('a node of another cluster is refused and changes nothing (scenario F20)', async (t) => {
+// This test covers scenario F20 of the list in test/scenarios/README.md.
+t.test('a node of another cluster is refused and changes nothing', async (t) => {
   const sim = quorum(3)
   const before = sim.nodes.map(({ stored }) => stored as ElectionState)
   const stranger = sim.add({ ...sim.node(1).options, id: 9, clusterId: 'other', log: new MemoryLog() })

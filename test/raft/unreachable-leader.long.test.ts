@@ -22,7 +22,8 @@ function quorum({ seed = 7, count = 3, observers = 0 } = {}): { sim: Simulation;
 const followersOf = (sim: Simulation): TestNode[] => sim.nodes.filter((node) => node.isUp && !node.leads)
 
 for (const count of [3, 4, 5]) {
-  t.test(`${count} voters replace a killed leader within the election timeout (scenario F12)`, async (t) => {
+  // This test covers scenario F12 of the list in test/scenarios/README.md.
+  t.test(`${count} voters replace a killed leader within the election timeout`, async (t) => {
     const late: string[] = []
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { sim, leader } = quorum({ seed, count })
@@ -37,7 +38,8 @@ for (const count of [3, 4, 5]) {
   })
 }
 
-t.test('five voters replace a leader that was killed together with a follower (scenario F12)', async (t) => {
+// This test covers scenario F12 of the list in test/scenarios/README.md.
+t.test('five voters replace a leader that was killed together with a follower', async (t) => {
   const { sim, leader } = quorum({ count: 5 })
   const atMs = sim.time.monotonicMs()
   followersOf(sim)[0]!.crash()

@@ -20,7 +20,8 @@ function remove(c: Cluster, offset: number, timeoutMs = 60_000) {
   return outcome
 }
 
-t.test('DeleteRecords completes when all live followers have the new log start (scenario F32)', async (t) => {
+// This test covers scenario F32 of the list in test/scenarios/README.md.
+t.test('DeleteRecords completes when all live followers have the new log start', async (t) => {
   const c = await withRecords()
   c.pause(3)
   const deletion = remove(c, 3)

@@ -20,7 +20,8 @@ async function behind(config: Record<string, string>, rates: Record<string, numb
 const fetched = (c: Cluster): number => c.node(3).partition().log.sizeBytes
 
 for (const side of ['leader', 'follower'] as const) {
-  t.test(`replication throttled by the ${side} stays near its rate and completes (scenario F29)`, async (t) => {
+  // This test covers scenario F29 of the list in test/scenarios/README.md.
+  t.test(`replication throttled by the ${side} stays near its rate and completes`, async (t) => {
     const rates = { [`${side}.replication.throttled.rate`]: RATE }
     const c = await behind({ [`${side}.replication.throttled.replicas`]: side === 'leader' ? '0:1' : '0:3' }, rates)
     await c.run(5_000)

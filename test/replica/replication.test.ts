@@ -26,65 +26,61 @@ t.test("followers copy the leader's log byte for byte, and acks=all waits for th
   }
 })
 
-t.test(
-  'a former leader truncates records that only it had, and its log equals the new leader’s (scenario F2)',
-  async (t) => {
-    const c = await clusterWithTopic()
-    const acked = c.append(['a', 'b', 'c'])
-    await c.run(ROUNDS_MS)
-    t.equal((await acked).errorCode, ErrorCode.NONE)
-    c.pause(2, 3)
-    for (let i = 0; i < 100; i++) t.equal((await c.settled(c.append([`lost ${i}`], { acks: 1 }))).baseOffset, 3 + i)
-    c.kill(1)
-    c.fence(1)
-    c.change({ leader: 2, isr: [2, 3] })
-    c.resume(2, 3)
-    await c.run(ROUNDS_MS)
-    t.equal(c.node(2).partition().log.logEndOffset, 3, 'broker 2 leads without these records')
-    const next = c.append(['d'])
-    await c.run(ROUNDS_MS)
-    t.equal((await next).baseOffset, 3, 'their offsets are reused')
-    await c.start(1)
-    t.equal(c.node(1).partition().log.logEndOffset, 103)
-    await c.run(10_000)
-    t.same(c.node(1).partition().log.epochs.entries, [
-      { epoch: 0, startOffset: 0 },
-      { epoch: 1, startOffset: 3 },
-    ])
-    t.same(c.bytes(1), c.bytes(2))
-    t.same(c.bytes(3), c.bytes(2))
-    t.same(c.registration().isr, [2, 3, 1], 'broker 1 is in sync again')
-  },
-)
+// This test covers scenario F2 of the list in test/scenarios/README.md.
+t.test('a former leader truncates records that only it had, and its log equals the new leader’s', async (t) => {
+  const c = await clusterWithTopic()
+  const acked = c.append(['a', 'b', 'c'])
+  await c.run(ROUNDS_MS)
+  t.equal((await acked).errorCode, ErrorCode.NONE)
+  c.pause(2, 3)
+  for (let i = 0; i < 100; i++) t.equal((await c.settled(c.append([`lost ${i}`], { acks: 1 }))).baseOffset, 3 + i)
+  c.kill(1)
+  c.fence(1)
+  c.change({ leader: 2, isr: [2, 3] })
+  c.resume(2, 3)
+  await c.run(ROUNDS_MS)
+  t.equal(c.node(2).partition().log.logEndOffset, 3, 'broker 2 leads without these records')
+  const next = c.append(['d'])
+  await c.run(ROUNDS_MS)
+  t.equal((await next).baseOffset, 3, 'their offsets are reused')
+  await c.start(1)
+  t.equal(c.node(1).partition().log.logEndOffset, 103)
+  await c.run(10_000)
+  t.same(c.node(1).partition().log.epochs.entries, [
+    { epoch: 0, startOffset: 0 },
+    { epoch: 1, startOffset: 3 },
+  ])
+  t.same(c.bytes(1), c.bytes(2))
+  t.same(c.bytes(3), c.bytes(2))
+  t.same(c.registration().isr, [2, 3, 1], 'broker 1 is in sync again')
+})
 
-t.test(
-  'a diverged log is truncated correctly after several leader epochs in which nothing was written (scenario F11)',
-  async (t) => {
-    const c = await clusterWithTopic()
-    await c.settled(c.append(['a'], { acks: 1 }))
-    await c.run(ROUNDS_MS)
-    // Only broker 3 gets records of leader epoch 1. That broker then stays offline until epoch 4.
-    c.change({ leader: 3 })
-    c.pause(1, 2)
-    await c.settled(c.append(['of epoch 1'], { acks: 1 }))
-    c.kill(3)
-    c.fence(3)
-    for (const leader of [2, 1, 2]) c.change({ leader, isr: [1, 2] })
-    c.resume(1, 2)
-    await c.run(ROUNDS_MS)
-    await c.start(3)
-    await c.run(ROUNDS_MS)
-    t.same(c.node(2).partition().log.epochs.entries, [
-      { epoch: 0, startOffset: 0 },
-      { epoch: 4, startOffset: 1 },
-    ])
-    const next = c.append(['b'])
-    await c.run(ROUNDS_MS)
-    t.match(await next, { errorCode: ErrorCode.NONE, baseOffset: 1 })
-    t.same(c.bytes(3), c.bytes(2))
-    t.same(c.bytes(1), c.bytes(2))
-  },
-)
+// This test covers scenario F11 of the list in test/scenarios/README.md.
+t.test('a diverged log is truncated correctly after several leader epochs in which nothing was written', async (t) => {
+  const c = await clusterWithTopic()
+  await c.settled(c.append(['a'], { acks: 1 }))
+  await c.run(ROUNDS_MS)
+  // Only broker 3 gets records of leader epoch 1. That broker then stays offline until epoch 4.
+  c.change({ leader: 3 })
+  c.pause(1, 2)
+  await c.settled(c.append(['of epoch 1'], { acks: 1 }))
+  c.kill(3)
+  c.fence(3)
+  for (const leader of [2, 1, 2]) c.change({ leader, isr: [1, 2] })
+  c.resume(1, 2)
+  await c.run(ROUNDS_MS)
+  await c.start(3)
+  await c.run(ROUNDS_MS)
+  t.same(c.node(2).partition().log.epochs.entries, [
+    { epoch: 0, startOffset: 0 },
+    { epoch: 4, startOffset: 1 },
+  ])
+  const next = c.append(['b'])
+  await c.run(ROUNDS_MS)
+  t.match(await next, { errorCode: ErrorCode.NONE, baseOffset: 1 })
+  t.same(c.bytes(3), c.bytes(2))
+  t.same(c.bytes(1), c.bytes(2))
+})
 
 t.test('after an unclean election a former leader truncates its log to that of the new leader', async (t) => {
   const c = await clusterWithTopic({ topic: { replicas: [1, 2], config: { 'min.insync.replicas': '1' } } })

@@ -20,7 +20,8 @@ const UPGRADE = 1
 const SAFE_DOWNGRADE = 2
 const SCRAM_SHA_256 = 1
 
-t.test('producer ids are unique across restarts of controllers and brokers (F37)', async (t) => {
+// This test covers scenario F37 of the list in test/scenarios/README.md.
+t.test('producer ids are unique across restarts of controllers and brokers', async (t) => {
   const c = await scenario(t)
   const ids: number[] = []
   const initialise = async (via: number) => {
@@ -47,7 +48,8 @@ t.test('producer ids are unique across restarts of controllers and brokers (F37)
   t.equal(new Set(ids).size, ids.length, ids.join(' '))
 })
 
-t.test('brokers forward requests to the active controller, also during a failover (F38)', async (t) => {
+// This test covers scenario F38 of the list in test/scenarios/README.md.
+t.test('brokers forward requests to the active controller, also during a failover', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   t.equal(await c.createTopic('through-b1', { replicationFactor: 3 }, 1), ErrorCode.NONE)
   const user = { name: 'alice', mechanism: SCRAM_SHA_256, iterations: 4096, salt: Buffer.alloc(16, 1) }
@@ -66,8 +68,9 @@ t.test('brokers forward requests to the active controller, also during a failove
 
 const SASL = saslCluster('PLAIN,SCRAM-SHA-256', 'admin')
 
+// This test covers scenario F38 of the list in test/scenarios/README.md.
 t.test(
-  'brokers forward the requests of SASL users, and a newly created SCRAM user can log in and send requests (F38)',
+  'brokers forward the requests of SASL users, and a newly created SCRAM user can log in and send requests',
   async (t) => {
     const random = new SeededRandom(1)
     const login = (mechanism: string, user: string, password: string) =>
@@ -126,7 +129,8 @@ function clientAt(c: ScenarioCluster, address: string, mechanism: string, user: 
   }
 }
 
-t.test('the controller authorizes forwarded requests by the principal and address of the client (F38)', async (t) => {
+// This test covers scenario F38 of the list in test/scenarios/README.md.
+t.test('the controller authorizes forwarded requests by the principal and address of the client', async (t) => {
   const config = { ...SASL, 'authorizer.class.name': STANDARD_AUTHORIZER, 'super.users': 'User:node;User:admin' }
   const admin = saslClient({ mechanism: 'PLAIN', user: 'admin', password: 'admin-secret' }, new SeededRandom(1))
   const c = await scenario(t, { controllers: 3, config, login: admin })
@@ -178,8 +182,9 @@ async function valueAt(c: ScenarioCluster, id: number): Promise<[string | null, 
   return [config!.value, config!.configSource]
 }
 
+// This test covers scenario F39 of the list in test/scenarios/README.md.
 t.test(
-  'a topic config overrides a broker config, which overrides the cluster default, which overrides the config file, both before and after a restart (F39)',
+  'a topic config overrides a broker config, which overrides the cluster default, which overrides the config file, both before and after a restart',
   async (t) => {
     const config = {
       'log.segment.bytes': '2097152',
@@ -239,8 +244,9 @@ async function update(c: ScenarioCluster, feature: string, maxVersionLevel: numb
 const lacking = (feature: string, max: number) =>
   new Map([...SUPPORTED_FEATURES].map(([name, range]) => [name, name === feature ? { ...range, max } : range]))
 
+// This test covers scenario F40 of the list in test/scenarios/README.md.
 t.test(
-  'a node cannot join if it does not support an enabled feature level, and a registered node blocks an upgrade to a level that it does not support (F40)',
+  'a node cannot join if it does not support an enabled feature level, and a registered node blocks an upgrade to a level that it does not support',
   async (t) => {
     const c = await scenario(t)
     t.equal(await update(c, GROUP_VERSION, 1, UPGRADE), ErrorCode.NONE)
@@ -261,8 +267,9 @@ t.test(
   },
 )
 
+// This test covers scenario F40 of the list in test/scenarios/README.md.
 t.test(
-  'the controller refuses a registration or a feature upgrade that would leave a node with a feature level it does not support (F40)',
+  'the controller refuses a registration or a feature upgrade that would leave a node with a feature level it does not support',
   async (t) => {
     const c = await scenario(t)
     const levels = () => new Map(c.image.features.levels)

@@ -16,7 +16,8 @@ async function latest(c: ScenarioCluster, id: number) {
   return answer.topics[0]!.partitions[0]!
 }
 
-t.test('after a leader is killed, the new leader has all acknowledged records (F1)', async (t) => {
+// This test covers scenario F1 of the list in test/scenarios/README.md.
+t.test('after a leader is killed, the new leader has all acknowledged records', async (t) => {
   const c = await scenario(t)
   const before = c.partition()
   t.equal(before.leader, 1)
@@ -38,8 +39,9 @@ t.test('after a leader is killed, the new leader has all acknowledged records (F
   t.equal(c.bytes(1), c.bytes(2))
 })
 
+// This test covers scenario F2 of the list in test/scenarios/README.md.
 t.test(
-  'a former leader removes its unreplicated records by truncating its log to the start offset of the new epoch (F2)',
+  'a former leader removes its unreplicated records by truncating its log to the start offset of the new epoch',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     t.equal((await c.outcome(c.produce(1, ['a', 'b']))).errorCode, ErrorCode.NONE)
@@ -61,8 +63,9 @@ t.test(
   },
 )
 
+// This test covers scenario F10 of the list in test/scenarios/README.md.
 t.test(
-  'a new leader returns the latest offset only once its high watermark has reached the start offset of its epoch (F10)',
+  'a new leader returns the latest offset only once its high watermark has reached the start offset of its epoch',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     c.cut(3, [1])
@@ -81,8 +84,9 @@ t.test(
   },
 )
 
+// This test covers scenario F11 of the list in test/scenarios/README.md.
 t.test(
-  'a former leader that returns after several leader changes truncates the records that no other replica has (F11)',
+  'a former leader that returns after several leader changes truncates the records that no other replica has',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
@@ -110,8 +114,9 @@ t.test(
   },
 )
 
+// This test covers scenario F25 of the list in test/scenarios/README.md.
 t.test(
-  'a partition that loses its last in-sync replica stays offline unless an unclean leader is elected (F25)',
+  'a partition that loses its last in-sync replica stays offline unless an unclean leader is elected',
   async (t) => {
     const topics = { t: { replicas: [[1, 2, 3]], configs: { 'min.insync.replicas': '1' } } }
     const c = await scenario(t, { controllers: 1, isChecked: false, topics })
@@ -158,7 +163,8 @@ t.test(
   },
 )
 
-t.test('replicas that leave an ISR below min.insync.replicas stay eligible to lead (F26)', async (t) => {
+// This test covers scenario F26 of the list in test/scenarios/README.md.
+t.test('replicas that leave an ISR below min.insync.replicas stay eligible to lead', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
   await c.stop(3)
@@ -191,7 +197,8 @@ t.test('replicas that leave an ISR below min.insync.replicas stay eligible to le
   t.same(await c.read(2), ['a'])
 })
 
-t.test('a restarted preferred leader gets its leadership back automatically within about 300 s (F30)', async (t) => {
+// This test covers scenario F30 of the list in test/scenarios/README.md.
+t.test('a restarted preferred leader gets its leadership back automatically within about 300 s', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   await c.stop(1)
   t.equal(c.partition().leader, 2)

@@ -19,8 +19,9 @@ function watched(c: ScenarioCluster, values: string[], timeoutMs = 120_000) {
   return answer
 }
 
+// This test covers scenario F3 of the list in test/scenarios/README.md.
 t.test(
-  'a leader that is the only in-sync replica refuses acks=all, and hides records written with acks=1 from consumers (F3)',
+  'a leader that is the only in-sync replica refuses acks=all, and hides records written with acks=1 from consumers',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     t.equal((await c.outcome(c.produce(1, ['committed']))).errorCode, ErrorCode.NONE)
@@ -40,7 +41,8 @@ t.test(
   },
 )
 
-t.test('a waiting append with acks=all fails if the ISR shrinks below min.insync.replicas (F4)', async (t) => {
+// This test covers scenario F4 of the list in test/scenarios/README.md.
+t.test('a waiting append with acks=all fails if the ISR shrinks below min.insync.replicas', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.node(2).kill('written')
   c.node(3).pause()
@@ -54,7 +56,8 @@ t.test('a waiting append with acks=all fails if the ISR shrinks below min.insync
   c.node(3).resume()
 })
 
-t.test('a slow follower delays acks=all until it catches up or leaves the ISR (F5)', async (t) => {
+// This test covers scenario F5 of the list in test/scenarios/README.md.
+t.test('a slow follower delays acks=all until it catches up or leaves the ISR', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   const now = () => c.world.time.monotonicMs()
   // Only the link to the leader is cut, so broker 3 stops fetching but keeps sending heartbeats. Pausing its process
@@ -84,7 +87,8 @@ t.test('a slow follower delays acks=all until it catches up or leaves the ISR (F
   await c.allInSync()
 })
 
-t.test('a follower that has caught up joins the ISR with a single partition change (F6)', async (t) => {
+// This test covers scenario F6 of the list in test/scenarios/README.md.
+t.test('a follower that has caught up joins the ISR with a single partition change', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.node(3).kill('written')
   await c.until(() => c.partition().isr.length === 2, 'b3 is out')
@@ -100,7 +104,8 @@ t.test('a follower that has caught up joins the ISR with a single partition chan
   t.same(last.isr, [1, 2, 3])
 })
 
-t.test('acks=all waits for a follower as soon as the leader has proposed adding it to the ISR (F6)', async (t) => {
+// This test covers scenario F6 of the list in test/scenarios/README.md.
+t.test('acks=all waits for a follower as soon as the leader has proposed adding it to the ISR', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.node(3).kill('written')
   await c.until(() => c.partition().isr.length === 2, 'b3 is out')
@@ -124,8 +129,9 @@ t.test('acks=all waits for a follower as soon as the leader has proposed adding 
   await c.allInSync()
 })
 
+// This test covers scenario F7 of the list in test/scenarios/README.md.
 t.test(
-  "a fetch with a broker epoch from before the broker's restart does not add the replica to the ISR (F7)",
+  "a fetch with a broker epoch from before the broker's restart does not add the replica to the ISR",
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     const old = c.image.cluster.brokers.get(3)!.epoch
@@ -172,7 +178,8 @@ t.test(
   },
 )
 
-t.test('a fenced broker that keeps fetching joins the ISR only when it is unfenced (F8)', async (t) => {
+// This test covers scenario F8 of the list in test/scenarios/README.md.
+t.test('a fenced broker that keeps fetching joins the ISR only when it is unfenced', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.cut(3, [CONTROLLER])
   await c.until(() => c.image.cluster.brokers.get(3)!.fenced, 'b3 is fenced')
@@ -186,28 +193,26 @@ t.test('a fenced broker that keeps fetching joins the ISR only when it is unfenc
   t.equal(c.node(3).bootCount, 1)
 })
 
-t.test(
-  'AlterPartition is refused if its leader epoch or its partition epoch is not the current one (F9)',
-  async (t) => {
-    const c = await scenario(t)
-    const before = c.partition()
-    const epochOf = (brokerId: number) => ({
-      brokerId,
-      brokerEpoch: BigInt(c.image.cluster.brokers.get(brokerId)!.epoch),
-    })
-    const alter = async (epochs: { leaderEpoch: number; partitionEpoch: number }) => {
-      const change = { partitionIndex: 0, newIsrWithEpochs: [1, 2].map(epochOf), ...epochs }
-      const body: ApiOf<typeof API_KEY.ALTER_PARTITION>['request']['Input'] = {
-        ...epochOf(1),
-        topics: [{ topicId: c.topic().id, partitions: [change] }],
-      }
-      const answer = await c.ask(c.active.id, API_KEY.ALTER_PARTITION, body, { port: CONTROLLER_PORT, version: 3 })
-      return answer.errorCode || answer.topics[0]!.partitions[0]!.errorCode
+// This test covers scenario F9 of the list in test/scenarios/README.md.
+t.test('AlterPartition is refused if its leader epoch or its partition epoch is not the current one', async (t) => {
+  const c = await scenario(t)
+  const before = c.partition()
+  const epochOf = (brokerId: number) => ({
+    brokerId,
+    brokerEpoch: BigInt(c.image.cluster.brokers.get(brokerId)!.epoch),
+  })
+  const alter = async (epochs: { leaderEpoch: number; partitionEpoch: number }) => {
+    const change = { partitionIndex: 0, newIsrWithEpochs: [1, 2].map(epochOf), ...epochs }
+    const body: ApiOf<typeof API_KEY.ALTER_PARTITION>['request']['Input'] = {
+      ...epochOf(1),
+      topics: [{ topicId: c.topic().id, partitions: [change] }],
     }
-    const { leaderEpoch, partitionEpoch } = before
-    t.equal(await alter({ leaderEpoch, partitionEpoch: partitionEpoch - 1 }), ErrorCode.INVALID_UPDATE_VERSION)
-    t.equal(await alter({ leaderEpoch: leaderEpoch - 1, partitionEpoch }), ErrorCode.FENCED_LEADER_EPOCH)
-    t.equal(await alter({ leaderEpoch: leaderEpoch + 1, partitionEpoch }), ErrorCode.NOT_CONTROLLER)
-    t.same(c.partition(), before)
-  },
-)
+    const answer = await c.ask(c.active.id, API_KEY.ALTER_PARTITION, body, { port: CONTROLLER_PORT, version: 3 })
+    return answer.errorCode || answer.topics[0]!.partitions[0]!.errorCode
+  }
+  const { leaderEpoch, partitionEpoch } = before
+  t.equal(await alter({ leaderEpoch, partitionEpoch: partitionEpoch - 1 }), ErrorCode.INVALID_UPDATE_VERSION)
+  t.equal(await alter({ leaderEpoch: leaderEpoch - 1, partitionEpoch }), ErrorCode.FENCED_LEADER_EPOCH)
+  t.equal(await alter({ leaderEpoch: leaderEpoch + 1, partitionEpoch }), ErrorCode.NOT_CONTROLLER)
+  t.same(c.partition(), before)
+})

@@ -7,7 +7,8 @@ import { heartbeat, register, registration } from './registrations.ts'
 
 const OTHER_CLUSTER_ID = 'YW5vdGhlci1jbHVzdGVyLQ'
 
-t.test('a node of another cluster is refused and changes nothing (F20)', async (t) => {
+// This test covers scenario F20 of the list in test/scenarios/README.md.
+t.test('a node of another cluster is refused and changes nothing', async (t) => {
   const c = await scenario(t)
   const { leader } = c.active.components!.quorum
   const before = c.image.offset
@@ -29,7 +30,8 @@ t.test('a node of another cluster is refused and changes nothing (F20)', async (
   t.equal(stranger.components?.loader.image.topics.byName.size ?? 0, 0)
 })
 
-t.test('a second process with the same node id waits until the session of the first ends (F21)', async (t) => {
+// This test covers scenario F21 of the list in test/scenarios/README.md.
+t.test('a second process with the same node id waits until the session of the first ends', async (t) => {
   const c = await scenario(t, { controllers: 1, config: { 'odradek.fast.failover.enable': 'false' } })
   const epoch = c.image.cluster.brokers.get(1)!.epoch
   const { errorCode } = await register(c, registration(1))
@@ -46,8 +48,9 @@ t.test('a second process with the same node id waits until the session of the fi
   t.ok(c.image.cluster.brokers.get(1)!.epoch > epoch)
 })
 
+// This test covers scenario F22 of the list in test/scenarios/README.md.
 t.test(
-  'the controller unfences a broker only after the broker has read its own registration from the metadata log (F22)',
+  'the controller unfences a broker only after the broker has read its own registration from the metadata log',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     const { errorCode, brokerEpoch } = await register(c, registration(9))
@@ -59,7 +62,8 @@ t.test(
   },
 )
 
-t.test('a broker with a long metadata log to read does not serve clients before it has caught up (F22)', async (t) => {
+// This test covers scenario F22 of the list in test/scenarios/README.md.
+t.test('a broker with a long metadata log to read does not serve clients before it has caught up', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   await c.stop(2)
   for (let i = 0; i < 30; i++) await c.createTopic(`topic-${i}`, { partitions: 3, replicationFactor: 2 })
@@ -88,7 +92,8 @@ t.test('a broker with a long metadata log to read does not serve clients before 
   t.notOk(c.image.cluster.brokers.get(2)!.fenced)
 })
 
-t.test('the only error that producers get during a controlled shutdown is NOT_LEADER_OR_FOLLOWER (F23)', async (t) => {
+// This test covers scenario F23 of the list in test/scenarios/README.md.
+t.test('the only error that producers get during a controlled shutdown is NOT_LEADER_OR_FOLLOWER', async (t) => {
   const c = await scenario(t)
   const codes = new Set<number>()
   let isLoaded = true
@@ -127,7 +132,8 @@ t.test('the only error that producers get during a controlled shutdown is NOT_LE
   t.equal(JSON.parse(file).brokerEpoch, Number(epoch))
 })
 
-t.test('a rolling restart neither loses nor duplicates records of idempotent producers (F24)', async (t) => {
+// This test covers scenario F24 of the list in test/scenarios/README.md.
+t.test('a rolling restart neither loses nor duplicates records of idempotent producers', async (t) => {
   const c = await scenario(t)
   const workload = new Workload(c.world, [{ name: 'orders', partitions: 2, replicationFactor: 3, configs: {} }])
   await c.outcome(workload.start())

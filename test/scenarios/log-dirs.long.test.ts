@@ -67,7 +67,8 @@ for (const [name, brokers, moving] of [
   ['a leader and a follower', 3, [1, 2]],
   ['a sole broker', 1, [1]],
 ] as const) {
-  t.test(`AlterReplicaLogDirs moves the replicas of ${name} under load without losing records (F36)`, async (t) => {
+  // This test covers scenario F36 of the list in test/scenarios/README.md.
+  t.test(`AlterReplicaLogDirs moves the replicas of ${name} under load without losing records`, async (t) => {
     const replicas = Array.from({ length: brokers }, (_, i) => i + 1)
     const topics = { t: { replicas: [replicas] } }
     const c = await scenario(t, { brokers, topics, config: { ...TWO_DIRS, 'min.insync.replicas': '1' } })
@@ -108,8 +109,9 @@ for (const [name, brokers, moving] of [
   })
 }
 
+// This test covers scenario F36 of the list in test/scenarios/README.md.
 t.test(
-  'a broker that is killed while it moves a replica to another log directory continues the move at its next start (F36)',
+  'a broker that is killed while it moves a replica to another log directory continues the move at its next start',
   async (t) => {
     const rate = 'replica.alter.log.dirs.io.max.bytes.per.second'
     const topics = { t: { replicas: [[1]], configs: { 'segment.bytes': '1048576' } } }

@@ -39,7 +39,8 @@ async function vote(c: ScenarioCluster, voter: number, candidate: number, epoch:
   return answer.topics[0]!.partitions[0]!.voteGranted
 }
 
-t.test('after the active controller is killed another one takes over, and no broker is fenced (F12)', async (t) => {
+// This test covers scenario F12 of the list in test/scenarios/README.md.
+t.test('after the active controller is killed another one takes over, and no broker is fenced', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   const first = c.active
   t.equal(await c.createTopic('committed'), ErrorCode.NONE)
@@ -70,7 +71,8 @@ t.test('after the active controller is killed another one takes over, and no bro
   for (const { fenced } of c.image.cluster.brokers.values()) t.notOk(fenced)
 })
 
-t.test('an isolated active controller resigns, and later truncates its uncommitted records (F13)', async (t) => {
+// This test covers scenario F13 of the list in test/scenarios/README.md.
+t.test('an isolated active controller resigns, and later truncates its uncommitted records', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   const first = c.active
   const { components } = first
@@ -100,7 +102,8 @@ t.test('an isolated active controller resigns, and later truncates its uncommitt
   t.same(names, ['t', 'kept'], 'the uncommitted topic is not in its log')
 })
 
-t.test('a voter that crashes right after voting remembers its vote (F14)', async (t) => {
+// This test covers scenario F14 of the list in test/scenarios/README.md.
+t.test('a voter that crashes right after voting remembers its vote', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   const voter = others(c.active.id)[0]!
   const [one, other] = others(voter) as [number, number]
@@ -116,7 +119,8 @@ t.test('a voter that crashes right after voting remembers its vote (F14)', async
   await c.allInSync()
 })
 
-t.test('a candidate whose log is behind does not win an election (F15)', async (t) => {
+// This test covers scenario F15 of the list in test/scenarios/README.md.
+t.test('a candidate whose log is behind does not win an election', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   const leader = c.active.id
   const [behind, upToDate] = others(leader) as [number, number]
@@ -136,8 +140,9 @@ t.test('a candidate whose log is behind does not win an election (F15)', async (
   t.ok(c.components(behind).quorum.leader.id === next.id || next.id === behind)
 })
 
+// This test covers scenario F16 of the list in test/scenarios/README.md.
 t.test(
-  'a new broker fetches the metadata snapshot and the log records that follow it, and then registers (F16)',
+  'a new broker fetches the metadata snapshot and the log records that follow it, and then registers',
   async (t) => {
     const config = {
       'metadata.log.max.record.bytes.between.snapshots': '2000',

@@ -8,7 +8,8 @@ const CONTROLLER = 101
 /** Idle time after which a fetch session may be evicted. */
 const EVICTION_MS = 120_000
 
-t.test('a consumer reads committed records from the replica in its rack (F33)', async (t) => {
+// This test covers scenario F33 of the list in test/scenarios/README.md.
+t.test('a consumer reads committed records from the replica in its rack', async (t) => {
   const nodeConfig = (id: number) => ({ 'broker.rack': `r${id}` })
   const config = { 'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector' }
   const c = await scenario(t, { controllers: 1, config, nodeConfig })
@@ -48,7 +49,8 @@ async function open(c: ScenarioCluster): Promise<Session> {
   return c.send(1, API_KEY.FETCH, body, { version: 12 })
 }
 
-t.test('new fetch sessions evict idle ones when all slots are used (F34)', async (t) => {
+// This test covers scenario F34 of the list in test/scenarios/README.md.
+t.test('new fetch sessions evict idle ones when all slots are used', async (t) => {
   // The fetch session cache has eight shards, so each shard gets two of these slots. The sessions of the two followers
   // occupy one slot each.
   const slots = 16

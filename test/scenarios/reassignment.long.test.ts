@@ -24,8 +24,9 @@ async function produceMany(c: ScenarioCluster, count: number, value: string): Pr
   for (const { errorCode } of answers) if (errorCode !== ErrorCode.NONE) throw new Error(`refused with ${errorCode}`)
 }
 
+// This test covers scenario F27 of the list in test/scenarios/README.md.
 t.test(
-  'a reassignment from brokers [1,2] to [3,1] completes when broker 3 is in sync, and broker 2 then deletes its log (F27)',
+  'a reassignment from brokers [1,2] to [3,1] completes when broker 3 is in sync, and broker 2 then deletes its log',
   async (t) => {
     const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })
     await produceMany(c, 20, 'kept')
@@ -46,7 +47,8 @@ t.test(
   },
 )
 
-t.test('cancelling a reassignment restores the replica list that the partition had before (F27)', async (t) => {
+// This test covers scenario F27 of the list in test/scenarios/README.md.
+t.test('cancelling a reassignment restores the replica list that the partition had before', async (t) => {
   const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })
   await produceMany(c, 5, 'kept')
   c.cut(3, [1])
@@ -62,7 +64,8 @@ t.test('cancelling a reassignment restores the replica list that the partition h
   t.same((await c.read(1)).length, 6)
 })
 
-t.test('if a reassignment removes the leader, leadership moves to one of the new replicas (F28)', async (t) => {
+// This test covers scenario F28 of the list in test/scenarios/README.md.
+t.test('if a reassignment removes the leader, leadership moves to one of the new replicas', async (t) => {
   const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })
   await produceMany(c, 5, 'kept')
   const before = c.partition()
@@ -80,8 +83,9 @@ t.test('if a reassignment removes the leader, leadership moves to one of the new
   t.same(await c.read(2), [...Array.from({ length: 5 }, () => 'kept'), 'after'])
 })
 
+// This test covers scenario F29 of the list in test/scenarios/README.md.
 t.test(
-  'a throttled reassignment copies at about the configured rate, and does not delay appends with acks=all (F29)',
+  'a throttled reassignment copies at about the configured rate, and does not delay appends with acks=all',
   async (t) => {
     const c = await scenario(t, {
       controllers: 1,

@@ -15,8 +15,9 @@ async function deleteTopic(c: ScenarioCluster, name: string): Promise<number> {
 const foldersOf = (c: ScenarioCluster, id: number): Set<string> =>
   new Set([...c.node(id).disk.files()].map(([path]) => path.split('/').slice(0, -1).join('/')))
 
+// This test covers scenario F31 of the list in test/scenarios/README.md.
 t.test(
-  'a broker that was down while a topic was deleted and created again does not bring back the records of the deleted topic (F31)',
+  'a broker that was down while a topic was deleted and created again does not bring back the records of the deleted topic',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     t.equal((await c.outcome(c.produce(1, ['old']))).errorCode, ErrorCode.NONE)
@@ -50,8 +51,9 @@ t.test(
   },
 )
 
+// This test covers scenario F32 of the list in test/scenarios/README.md.
 t.test(
-  'DeleteRecords is answered when all live replicas have the new log start offset, and that offset survives a restart (F32)',
+  'DeleteRecords is answered when all live replicas have the new log start offset, and that offset survives a restart',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     for (const value of ['a', 'b', 'c', 'd']) await c.outcome(c.produce(1, [value]))
@@ -80,37 +82,35 @@ t.test(
   },
 )
 
-t.test(
-  'when one of two log directories fails, only the partitions in that directory get a new leader (F35)',
-  async (t) => {
-    const topics = { t: { replicas: [[1, 2, 3]] }, u: { replicas: [[1, 2, 3]] } }
-    const config = { 'log.dirs': '/data,/more' }
-    const c = await scenario(t, { controllers: 1, topics, config })
-    for (const topic of ['t', 'u']) t.equal((await c.outcome(c.produce(1, ['a'], { topic }))).errorCode, ErrorCode.NONE)
-    const folders = [...foldersOf(c, 1)]
-    const failing = ['t', 'u'].find((topic) => folders.includes(`/more/${topic}-0`))!
-    const healthy = failing === 't' ? 'u' : 't'
-    t.ok(folders.includes(`/data/${healthy}-0`), 'the topics are in different directories')
-    c.node(1).disk.hook = ({ kind, path }) =>
-      kind === 'write' && path.startsWith('/more') ? new DiskError('EIO', `cannot write ${path}`, INJECTED) : undefined
-    const refused = c.produce(1, ['b'], { topic: failing })
-    t.equal((await c.outcome(refused)).errorCode, KAFKA_STORAGE_ERROR)
-    await c.until(() => c.partition(failing).leader !== 1, 'another broker leads')
-    t.notOk(c.partition(failing).isr.includes(1))
-    t.match(c.partition(healthy), { leader: 1, isr: [1, 2, 3] })
-    t.equal(c.node(1).components!.logs.dirs.filter(({ isOnline }) => !isOnline).length, 1)
-    await c.metadataApplied()
-    const { leader } = c.partition(failing)
-    t.equal((await c.outcome(c.produce(leader, ['b'], { topic: failing }))).errorCode, ErrorCode.NONE)
-    t.same(
-      (await c.read(leader, failing)).filter((value) => value === 'a'),
-      ['a'],
-    )
-    t.equal((await c.outcome(c.produce(1, ['b'], { topic: healthy }))).errorCode, ErrorCode.NONE)
-    t.match(await c.describePartition(2, failing), { offlineReplicas: [1] })
-    c.node(1).disk.hook = ({ kind, path }) =>
-      kind === 'write' && path.startsWith('/data') ? new DiskError('EIO', `cannot write ${path}`, INJECTED) : undefined
-    await c.createTopic('v', { replicas: [[2, 3]] }, 2)
-    await c.until(() => c.node(1).state === 'down', 'a node without its metadata directory halts')
-  },
-)
+// This test covers scenario F35 of the list in test/scenarios/README.md.
+t.test('when one of two log directories fails, only the partitions in that directory get a new leader', async (t) => {
+  const topics = { t: { replicas: [[1, 2, 3]] }, u: { replicas: [[1, 2, 3]] } }
+  const config = { 'log.dirs': '/data,/more' }
+  const c = await scenario(t, { controllers: 1, topics, config })
+  for (const topic of ['t', 'u']) t.equal((await c.outcome(c.produce(1, ['a'], { topic }))).errorCode, ErrorCode.NONE)
+  const folders = [...foldersOf(c, 1)]
+  const failing = ['t', 'u'].find((topic) => folders.includes(`/more/${topic}-0`))!
+  const healthy = failing === 't' ? 'u' : 't'
+  t.ok(folders.includes(`/data/${healthy}-0`), 'the topics are in different directories')
+  c.node(1).disk.hook = ({ kind, path }) =>
+    kind === 'write' && path.startsWith('/more') ? new DiskError('EIO', `cannot write ${path}`, INJECTED) : undefined
+  const refused = c.produce(1, ['b'], { topic: failing })
+  t.equal((await c.outcome(refused)).errorCode, KAFKA_STORAGE_ERROR)
+  await c.until(() => c.partition(failing).leader !== 1, 'another broker leads')
+  t.notOk(c.partition(failing).isr.includes(1))
+  t.match(c.partition(healthy), { leader: 1, isr: [1, 2, 3] })
+  t.equal(c.node(1).components!.logs.dirs.filter(({ isOnline }) => !isOnline).length, 1)
+  await c.metadataApplied()
+  const { leader } = c.partition(failing)
+  t.equal((await c.outcome(c.produce(leader, ['b'], { topic: failing }))).errorCode, ErrorCode.NONE)
+  t.same(
+    (await c.read(leader, failing)).filter((value) => value === 'a'),
+    ['a'],
+  )
+  t.equal((await c.outcome(c.produce(1, ['b'], { topic: healthy }))).errorCode, ErrorCode.NONE)
+  t.match(await c.describePartition(2, failing), { offlineReplicas: [1] })
+  c.node(1).disk.hook = ({ kind, path }) =>
+    kind === 'write' && path.startsWith('/data') ? new DiskError('EIO', `cannot write ${path}`, INJECTED) : undefined
+  await c.createTopic('v', { replicas: [[2, 3]] }, 2)
+  await c.until(() => c.node(1).state === 'down', 'a node without its metadata directory halts')
+})

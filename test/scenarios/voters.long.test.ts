@@ -47,7 +47,8 @@ function lastVoters(c: ScenarioCluster, node: SimNode): { offset: number; ids: n
 const others = (c: ScenarioCluster, ...without: number[]): SimNode[] =>
   c.world.nodes.filter(({ id, state }) => id > 100 && state === 'up' && !without.includes(id))
 
-t.test('a voter with an empty disk becomes an observer until it is removed and added again (F18)', async (t) => {
+// This test covers scenario F18 of the list in test/scenarios/README.md.
+t.test('a voter with an empty disk becomes an observer until it is removed and added again', async (t) => {
   const c = await scenario(t, { controllers: 3, dynamic: true })
   const first = c.active
   const [lost, third] = others(c, first.id) as [SimNode, SimNode]
@@ -91,7 +92,8 @@ t.test('a voter with an empty disk becomes an observer until it is removed and a
   t.equal(await c.createTopic('with-its-vote'), ErrorCode.NONE)
 })
 
-t.test('an observer can become a voter, and the leader can remove itself (F19)', async (t) => {
+// This test covers scenario F19 of the list in test/scenarios/README.md.
+t.test('an observer can become a voter, and the leader can remove itself', async (t) => {
   const c = await scenario(t, { controllers: 3, dynamic: true })
   const first = c.active
   const fourth = c.addNode(104)
@@ -123,7 +125,8 @@ t.test('an observer can become a voter, and the leader can remove itself (F19)',
   t.not(c.active, first)
 })
 
-t.test('adding a voter needs a majority of the enlarged voter set (F19)', async (t) => {
+// This test covers scenario F19 of the list in test/scenarios/README.md.
+t.test('adding a voter needs a majority of the enlarged voter set', async (t) => {
   const c = await scenario(t, { controllers: 2, dynamic: true })
   const first = c.active
   const third = c.addNode(103)
@@ -140,7 +143,8 @@ t.test('adding a voter needs a majority of the enlarged voter set (F19)', async 
   t.same(lastVoters(c, second)!.ids, [101, 102, 103])
 })
 
-t.test('removing a voter needs a majority of the remaining voters (F19)', async (t) => {
+// This test covers scenario F19 of the list in test/scenarios/README.md.
+t.test('removing a voter needs a majority of the remaining voters', async (t) => {
   const c = await scenario(t, { controllers: 3, dynamic: true })
   const first = c.active
   const [second, third] = others(c, first.id) as [SimNode, SimNode]

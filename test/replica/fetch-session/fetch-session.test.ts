@@ -191,7 +191,8 @@ t.test('partitions that returned records move to the end of the session’s part
   )
 })
 
-t.test('if the fetch session cache is full, a fetch succeeds without a session (scenario F34)', async (t) => {
+// This test covers scenario F34 of the list in test/scenarios/README.md.
+t.test('if the fetch session cache is full, a fetch succeeds without a session', async (t) => {
   const { cache } = cacheOf(8)
   for (let i = 0; i < 8; i++) t.ok(open(cache, [partition('a', i)]) > 0)
   t.equal(open(cache, [partition('b', 0)]), 0)

@@ -20,7 +20,8 @@ t.test(
   },
 )
 
-t.test('an append with acks=all does not succeed if the ISR shrinks while it waits (scenario F4)', async (t) => {
+// This test covers scenario F4 of the list in test/scenarios/README.md.
+t.test('an append with acks=all does not succeed if the ISR shrinks while it waits', async (t) => {
   const c = await clusterWithTopic()
   c.pause(2, 3)
   const waiting = c.append(['a'], { timeoutMs: 5_000 })
@@ -31,7 +32,8 @@ t.test('an append with acks=all does not succeed if the ISR shrinks while it wai
   t.equal(c.node(1).partition().log.logEndOffset, 1, 'the record stays in the log')
 })
 
-t.test('a slow follower delays acks=all, and leaves the ISR after 30 to 45 seconds (scenario F5)', async (t) => {
+// This test covers scenario F5 of the list in test/scenarios/README.md.
+t.test('a slow follower delays acks=all, and leaves the ISR after 30 to 45 seconds', async (t) => {
   const c = await clusterWithTopic()
   c.pause(3)
   let answered = 0
@@ -52,8 +54,9 @@ t.test('a slow follower delays acks=all, and leaves the ISR after 30 to 45 secon
   t.same(c.node(1).replicas.counts().underReplicatedPartitions, 1)
 })
 
+// This test covers scenario F6 of the list in test/scenarios/README.md.
 t.test(
-  'the leader adds a caught-up follower to the ISR with one AlterPartition request that includes the broker epochs (scenario F6)',
+  'the leader adds a caught-up follower to the ISR with one AlterPartition request that includes the broker epochs',
   async (t) => {
     const c = await clusterWithTopic()
     c.pause(3)
@@ -92,7 +95,8 @@ t.test(
   },
 )
 
-t.test('a fetch with an outdated broker epoch is refused and adds no replica to the ISR (scenario F7)', async (t) => {
+// This test covers scenario F7 of the list in test/scenarios/README.md.
+t.test('a fetch with an outdated broker epoch is refused and adds no replica to the ISR', async (t) => {
   const c = await clusterWithTopic()
   c.pause(3)
   c.change({ isr: [1, 2] })
@@ -111,7 +115,8 @@ t.test('a fetch with an outdated broker epoch is refused and adds no replica to 
   t.same(c.registration().isr, [1, 2, 3])
 })
 
-t.test('a fenced follower that keeps fetching is added to the ISR once it is unfenced (scenario F8)', async (t) => {
+// This test covers scenario F8 of the list in test/scenarios/README.md.
+t.test('a fenced follower that keeps fetching is added to the ISR once it is unfenced', async (t) => {
   const c = await clusterWithTopic()
   c.fence(3)
   c.change({ isr: [1, 2] })
@@ -122,8 +127,9 @@ t.test('a fenced follower that keeps fetching is added to the ISR once it is unf
   t.same(c.registration().isr, [1, 2, 3])
 })
 
+// This test covers scenario F9 of the list in test/scenarios/README.md.
 t.test(
-  'a leader with stale metadata keeps its ISR change pending until it receives the current metadata (scenario F9)',
+  'a leader with stale metadata keeps its ISR change pending until it receives the current metadata',
   async (t) => {
     const c = await clusterWithTopic()
     const leader = c.node(1)
@@ -143,7 +149,8 @@ t.test(
   },
 )
 
-t.test('after NEW_LEADER_ELECTED an ISR change is pending until the new leader is known (scenario F28)', async (t) => {
+// This test covers scenario F28 of the list in test/scenarios/README.md.
+t.test('after NEW_LEADER_ELECTED an ISR change is pending until the new leader is known', async (t) => {
   const c = await clusterWithTopic()
   c.pause(3)
   c.nextErrors.push({ partition: ErrorCode.NEW_LEADER_ELECTED })
@@ -224,8 +231,9 @@ t.test(
   },
 )
 
+// This test covers scenario F10 of the list in test/scenarios/README.md.
 t.test(
-  'a new leader does not report the latest offset until the high watermark reaches the start offset of its leader epoch (scenario F10)',
+  'a new leader does not report the latest offset until the high watermark reaches the start offset of its leader epoch',
   async (t) => {
     const c = await clusterWithTopic()
     for (let i = 0; i < 3; i++) await c.settled(c.append(['x'], { acks: 1 }))

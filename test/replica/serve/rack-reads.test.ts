@@ -16,8 +16,9 @@ async function clusterInRacks(): Promise<Cluster> {
   return c
 }
 
+// This test covers scenario F33 of the list in test/scenarios/README.md.
 t.test(
-  "the leader directs a consumer to the replica in the consumer's rack, and that replica serves the fetch (scenario F33)",
+  "the leader directs a consumer to the replica in the consumer's rack, and that replica serves the fetch",
   async (t) => {
     const c = await clusterInRacks()
     const first = await c.read(c.node(1), 0, { rackId: 'r2' })
