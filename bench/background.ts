@@ -28,19 +28,19 @@ const SAMPLE_MS = 200
 const SETTLE_MS = 500
 const IDLE_MS = 4000
 /**
- * The number of warm-up requests. It is enough for V8 to optimize the code that handles them, both in the broker and in
- * the producer.
+ * The number of warm-up requests. After this many requests, V8 has optimized the request path in the broker and in the
+ * producer.
  */
 const WARM_UP_REQUESTS = 30_000
 /** The bytes that a network of 1 Gbit/s carries in a second. */
 const GIGABIT_BYTES = 125 * MB
 
 /**
- * Measures the latency of a producer that sends at a constant rate, and the broker's memory, in five situations: (1)
- * the broker is otherwise idle, (2) a consumer reads old records from the page cache at full speed, (3) a consumer
- * reads them from the disk, (4) a consumer reads them at 1 Gbit/s, and (5) the broker compacts them. The first three
- * situations alternate for several rounds, and their percentiles cover all rounds. Finally, the benchmark compares how
- * well compaction keeps up with a busy producer in Odradek and in Apache Kafka.
+ * Measures the latency of a producer that sends at a constant rate, and the broker's memory, in five situations. In the
+ * first situation, the broker is otherwise idle. In the next three, a consumer reads old records: from the page cache
+ * at full speed, from the disk, and at 1 Gbit/s. In the fifth, the broker compacts the old records. The first three
+ * situations alternate for several rounds, and their latency percentiles cover all rounds. Finally, the benchmark
+ * compares how well compaction keeps up with a busy producer in Odradek and in Apache Kafka.
  */
 export async function background({ megabytes, perSecond, rounds }: Settings): Promise<object> {
   const measure = async (broker: StartedBroker, dir: string) => {

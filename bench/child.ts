@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /**
- * Starts the child processes of a measurement. The broker, the load generator and the consumer each run in a separate
- * process, so that the CPU time of each can be measured.
+ * The functions in this file start the child processes of a measurement. The broker, the load generator and the
+ * consumer each run in a separate process, so that the CPU time of each can be measured.
  */
 
 export const BINARY = fileURLToPath(new URL('../../bin/odradek.js', import.meta.url))
@@ -115,8 +115,8 @@ export interface Part<Answer> {
 }
 
 /**
- * Starts the load generator or the consumer in a child process. The process answers each message that it is sent, until
- * it is stopped.
+ * Starts the load generator or the consumer in a child process, which runs until `stop` is called. `ask` sends a
+ * message to the child process and returns the answer.
  */
 export function startPart<Answer>(name: 'load' | 'reader', options: object): Part<Answer> {
   const child = forkPart(name, options)

@@ -177,9 +177,9 @@ async function timeOf(work: () => Promise<unknown>): Promise<number> {
 }
 
 /**
- * Imitates an open page of the web console by polling each route, with the same pause between requests as in a browser.
- * After `endMs`, the current pause of each route is still completed, so that the ratio of request time to pause time
- * stays realistic.
+ * Imitates an open page of the web console by polling each HTTP route in `routes`. Each request is followed by the same
+ * pause as in a browser. At the time `endMs`, polling continues until every route has finished a pause, so that the
+ * ratio of request time to pause time stays realistic.
  */
 async function keepOpen(routes: readonly string[], load: (route: string) => Promise<unknown>, endMs: number) {
   const unfinished = new Set(routes)
@@ -221,8 +221,8 @@ async function besideProducer(
     perSecond,
     check: { apiKey: 0, version: PRODUCE_VERSION },
   })
-  // Wait until the load generator has written its first record, because it would lose a control message that arrived
-  // before it had started.
+  // Wait until the load generator has written its first record. A control message such as 'lap' would be lost if the
+  // message arrived before the load generator had started.
   while ((await endOffset()) === before) await sleep(100)
   await sleep(2000)
   for (let done = 0; done < rounds; done++) {
@@ -276,7 +276,8 @@ async function filledWithRecords({ address, output }: StartedBroker): Promise<Ca
   // measurement.
   spawnSync('sync')
   const call = routesAt(/^console: (\S+)/m.exec(output)![1]!)
-  // This unmeasured call loads Node's HTTP client. The real console page also requests this route first.
+  // This call loads Node's HTTP client, so that the loading time is not part of a measurement. The call uses the route
+  // `about`, because the real console page also requests that route first.
   await call('about')
   return call
 }

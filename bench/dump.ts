@@ -22,9 +22,9 @@ const MAX = { growth: 15, megabytes: 200, perKcat: 1 }
 const LOOK_AT_MEMORY_MS = 10
 
 /**
- * Copies two topics into files with `odradek dump`. One topic has `megabytes` MB, and the other is a tenth as large.
- * Also reads both topics into a file with `kcat -C`, and starts a new broker from the files of each topic. Exits with 1
- * if a limit in `MAX` is exceeded.
+ * Measures how long `odradek dump` takes to copy each of two topics into files, and how long a new broker takes to
+ * start from those files. One topic has `megabytes` MB, and the other is a tenth as large. As a baseline, `kcat -C`
+ * reads each topic into a file. Exits with 1 if a limit in `MAX` is exceeded.
  */
 export async function dump({ megabytes, rounds }: Settings): Promise<object> {
   const small = await measure(megabytes / 10, rounds)

@@ -20,7 +20,10 @@ const NOT_COMPACTING = ['-c', 'log.cleaner.enable=false']
 /** Compaction counts as finished once the size of the segment files has not changed for this long. */
 const STABLE_MS = 3000
 
-/** Measures a broker before and after compaction of an offsets topic in which every offset was committed many times. */
+/**
+ * Measures the size of a broker's logs and the broker's start time, before and after the offsets topic is compacted.
+ * Each offset in that topic has been committed many times.
+ */
 export async function groupOffsets(): Promise<object> {
   const dataDir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))
   try {

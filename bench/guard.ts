@@ -16,7 +16,10 @@ const SMALL_RECORD_BYTES = 1024
  * long, because one small request costs about as much as 100 KB of data in a large request.
  */
 const SMALL_SHARE = 0.01
-/** The batch size and batch count that imitate a Java producer's request: up to 1 MiB, in batches of 16 KiB. */
+/**
+ * The batch size and the number of batches per request that imitate a Java producer. By default, a Java producer sends
+ * batches of 16 KiB in requests of at most 1 MiB.
+ */
 const JAVA = { batchBytes: 16 * 1024, batches: 50 }
 
 type Workload = (broker: Target, settings: Settings) => Promise<Row>

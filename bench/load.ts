@@ -3,10 +3,10 @@ import { decodeResponse } from '../protocol/frame.ts'
 import { Connection } from './connection.ts'
 
 /**
- * The options of the load generator, which runs in its own process. It sends the same encoded request `requests` times,
- * and keeps `inFlight` requests pending on each connection. If `perSecond` is set, it instead sends at that constant
- * rate without waiting for responses, and measures the latency of each request. It answers each message from its parent
- * process with the measurements taken since the previous message.
+ * The options of the load generator, which runs in its own process. The generator sends the same encoded request
+ * `requests` times, and keeps `inFlight` requests pending on each connection. If `perSecond` is set, the generator
+ * instead sends at that constant rate without waiting for responses, and measures the latency of each request. When the
+ * parent process sends a message, the generator replies with the measurements taken since the previous message.
  */
 export interface LoadOptions {
   address: string
@@ -29,7 +29,10 @@ export interface LoadResult {
   seconds: number
   answers: number
   answerBytes: number
-  /** The latency of each request in ms, in the order in which they were sent. It is measured only with `perSecond`. */
+  /**
+   * The latencies of the requests in ms, in the order in which the requests were sent. Latencies are measured only if
+   * the option `perSecond` is set.
+   */
   latenciesMs: number[]
   /** The longest time in ms by which the generator has sent a request later than planned. */
   lateMs: number

@@ -14,7 +14,8 @@ const SIZE_BYTES = 4
 const [kind, json] = process.argv.slice(2)
 const options = JSON.parse(json!) as { dir?: string; files?: number; writeBytes?: number; answerBytes: number }
 
-// The buffer is filled, because Linux maps untouched pages to one page of zeros, which is copied faster than real data.
+// The buffer is filled with ones so that the baseline is not unrealistically fast. Linux maps all untouched pages to a
+// single page of zeros, and copying from that page is faster than copying real data.
 const answer = Buffer.alloc(SIZE_BYTES + options.answerBytes, 1)
 answer.writeInt32BE(options.answerBytes, 0)
 

@@ -4,10 +4,11 @@ import { hostAndPort } from './connection.ts'
 import { fetchRequest } from './workload.ts'
 
 /**
- * The options of the benchmark's consumer, which runs in its own process. Each message from the parent process holds a
- * rate limit in bytes per second, and makes the consumer read a topic's first partition from beginning to end. Real
- * consumers usually run on other machines, so this one must take little CPU time from the broker and the producer. It
- * therefore runs at the lowest priority and only counts bytes, which requires all batches to have the same size.
+ * The options of the benchmark's consumer, which runs in its own process. Each time the parent process sends a rate
+ * limit in bytes per second, the consumer reads the topic's first partition from beginning to end within that limit.
+ * The consumer must take little CPU time from the broker and the producer, because real consumers usually run on other
+ * machines. The consumer therefore runs at the lowest priority and does not decode responses. It computes the next
+ * offset from the size of each response, so all batches must have the same size.
  */
 export interface ReaderOptions {
   readonly address: string

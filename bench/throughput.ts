@@ -76,8 +76,9 @@ function summary(rows: readonly Row[]): object {
 }
 
 /**
- * Compares the broker with the baseline server in each round, and returns the median of these ratios. That is more
- * stable than the ratio of the medians, because the machine's speed changes little within a round.
+ * Divides the broker's throughput by the baseline server's throughput for each round, and returns the median of these
+ * ratios. The median of the ratios is more stable than the ratio of the two medians, because the machine's speed
+ * changes little within a round.
  */
 function ratio(ours: readonly Row[], raw: readonly Row[]): number | null {
   return round(median(ours.map((row, index) => row.mbPerSecond / raw[index]!.mbPerSecond)), 3)
@@ -89,8 +90,9 @@ async function ourTarget({ bootstrap, pid }: Settings, dir: string): Promise<Tar
 }
 
 /**
- * Warms up the page cache by writing a file as large as the data of a round. On a virtual machine the first use of a
- * memory page is slow, and the host may take free pages back within seconds.
+ * Warms up memory for the page cache by writing and deleting a file of `bytes` bytes, the amount of data in a round.
+ * The warm-up is needed because on a virtual machine the first use of a memory page is slow. The effect is brief,
+ * because the host may take free pages back within seconds.
  */
 export function touchPageCache(bytes: number): void {
   const path = join(tmpdir(), `odradek-bench-pages-${process.pid}`)

@@ -7,7 +7,7 @@ const PATH =
   /^[\w.-]+(?:\/[\w.-]+)*(?:\/|\.(?:ts|js|json|md))$|^(?:protocol|src|test|bench|compat|scripts|docs)\/[\w./-]+$/
 /**
  * Matches text in the documentation that looks like the name of a function, class or member. An all-lowercase word does
- * not match; such a word is treated as a name only if it directly follows a file path.
+ * not match. Directly after a file path, NAME_AFTER_PATH is used instead, which also matches all-lowercase words.
  */
 const NAME = /^(?:[A-Z][a-z]\w*(?:\.#?\w+)?|[a-z]+[A-Z]\w*)$/
 const NAME_AFTER_PATH = /^\w+(?:\.#?\w+)?$/
@@ -53,7 +53,7 @@ function wrongReferences(text: string): string[] {
 }
 
 t.test(
-  'every file that ARCHITECTURE.md names exists, and every function that it names is declared in the stated file',
+  'the files that ARCHITECTURE.md names exist, and declare the functions that ARCHITECTURE.md attributes to them',
   async (t) => {
     const text = read('ARCHITECTURE.md')
     t.ok([...text.matchAll(/\.ts`\s`/g)].length > 50, 'functions are named after their files')

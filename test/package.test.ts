@@ -13,8 +13,8 @@ const filesIn = (folder: string, ending: string): string[] =>
 const manifest: { files: string[]; devDependencies: Record<string, string> } = JSON.parse(read('package.json'))
 
 /**
- * Maps the name of each bundled package to a function that loads it. The files in dist/program/packages export these
- * functions.
+ * Maps the name of each lazily loaded npm package to a function that loads the bundled copy of that package. The build
+ * puts these loader functions into the files in dist/program/packages.
  */
 const lazyPackages: Record<string, () => object> = Object.assign(
   {},
@@ -39,7 +39,7 @@ t.test('each lazily loaded package exports the same names as the npm package tha
     t.same(Object.keys(load()).sort(), Object.keys(createRequire(import.meta.url)(name)).sort(), name)
 })
 
-t.test('the package has the licences of the bundled packages, and of the packages that those import', async (t) => {
+t.test('THIRD-PARTY-LICENSES.txt has the licences of the bundled npm packages and of their dependencies', async (t) => {
   const licenses = read('dist/program/THIRD-PARTY-LICENSES.txt')
   const listed = [...licenses.matchAll(/^={80}\n(\S+) \d.*\n={80}$/gm)].map(([, name]) => name)
   const lazy = Object.keys(lazyPackages).map((name) => /^(@[^/]+\/)?[^/]+/.exec(name)![0])
@@ -51,17 +51,20 @@ t.test('the package has the licences of the bundled packages, and of the package
   t.match(licenses, /Copyright \(c\) 2003-2005 +Tom Wu/, 'node-forge contains code under a licence of its own')
 })
 
-t.test('every relative link in the documents of the package leads to a file of the package', async (t) => {
-  const isPackaged = (path: string) => manifest.files.some((entry) => path === entry || path.startsWith(`${entry}/`))
-  const folders = manifest.files.filter((entry) => /^(docs|examples)$/.test(entry))
-  const pages = [...manifest.files, ...folders.flatMap((folder) => filesIn(folder, '.md'))]
-  t.ok(pages.includes('README.md') && pages.includes('docs/python.md'), 'the documents were found')
-  for (const page of pages.filter((file) => file.endsWith('.md'))) {
-    const targets = [...read(page).matchAll(/\]\((?!\w+:)([^)#]+)/g)].map(([, path]) => posix.join(page, '..', path!))
-    t.same(
-      targets.filter((target) => !isPackaged(target)),
-      [],
-      page,
-    )
-  }
-})
+t.test(
+  'every relative link in a document of the published npm package leads to a file that is also published',
+  async (t) => {
+    const isPackaged = (path: string) => manifest.files.some((entry) => path === entry || path.startsWith(`${entry}/`))
+    const folders = manifest.files.filter((entry) => /^(docs|examples)$/.test(entry))
+    const pages = [...manifest.files, ...folders.flatMap((folder) => filesIn(folder, '.md'))]
+    t.ok(pages.includes('README.md') && pages.includes('docs/python.md'), 'the documents were found')
+    for (const page of pages.filter((file) => file.endsWith('.md'))) {
+      const targets = [...read(page).matchAll(/\]\((?!\w+:)([^)#]+)/g)].map(([, path]) => posix.join(page, '..', path!))
+      t.same(
+        targets.filter((target) => !isPackaged(target)),
+        [],
+        page,
+      )
+    }
+  },
+)

@@ -21,8 +21,8 @@ interface Expected {
     Record<string, (readonly [key: string, value: string | null, n: string, timestamp: string])[]>
   >
   /**
-   * The records that a read_committed consumer must get from the transactional, compacted and truncated topics, each of
-   * which has one partition.
+   * The records that a read_committed consumer must get, keyed by topic. Each of these topics has one partition, and
+   * has been written with transactions, compacted, or truncated.
    */
   readonly committed?: Readonly<Record<string, (readonly [offset: number, key: string, value: string])[]>>
   /** The committed offsets for the partitions of the topic `orders`, keyed by group id. */
@@ -69,8 +69,8 @@ async function checkContents(t: Test, reader: Reader, expected: Expected, run: s
 }
 
 /**
- * Enables the consumer protocol as docs/groups.md describes. Then converts a classic group, which an earlier release
- * has stored, to a consumer group.
+ * Enables the consumer group protocol of KIP-848, as docs/groups.md describes. Then joins `groupId` with that protocol.
+ * The join converts the classic group that an earlier release has stored into a consumer group.
  */
 async function switchConsumerProtocolOn(t: Test, port: number, release: string, groupId: string): Promise<void> {
   const reader = new Reader(port)

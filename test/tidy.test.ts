@@ -7,8 +7,9 @@ const read = (path: string) => readFileSync(path, 'utf8')
 interface AllowedImports {
   imports: string[]
   /**
-   * The folders that may be imported only for their types. The importing folder declares the interfaces that it needs,
-   * and src/node passes the objects in.
+   * The folders from which only types may be imported. If the importing folder needs an object from such a folder at
+   * run time, the importing folder declares an interface, and src/node passes in an object that implements the
+   * interface.
    */
   types: string[]
 }
@@ -32,7 +33,7 @@ const ALLOWED_IMPORTS = importTable(read('ARCHITECTURE.md'))
 
 /**
  * Patterns that find direct access to the operating system. Code outside src/base must instead use the interfaces that
- * src/base provides for such access.
+ * src/base provides for such access. "Ports" here means those interfaces, not network ports.
  */
 const PORTS: readonly [what: string, pattern: RegExp][] = [
   ['the wall clock', /\bDate\s*\.\s*now\b|\bnew\s+Date\s*\(\s*\)|\bDate\s*\(\s*\)/],
@@ -49,8 +50,8 @@ const PROCESS_FOLDERS = /^src\/(?:dump|node|instruments|console|library|process|
 const PACKAGE_LOADERS = ['protocol/compression/packages.ts']
 
 /**
- * Matches the folders that must reach the cluster through the functions of src/client, because those functions protect
- * internal topics.
+ * Matches the folders that must reach the cluster through the functions of src/client, because those functions refuse
+ * changes that would damage an internal topic.
  */
 const CLIENT_USERS = /^src\/(?:cli|console|findings|instruments)\//
 /** Matches code that builds a Kafka request. Such code names an API key, either as a constant or as a number. */
@@ -179,14 +180,15 @@ const SCENARIOS = [...read('test/scenarios/README.md').matchAll(/^\| (F\d+) \|/g
 const DECISIONS = readdirSync('docs/adr').map((name) => `ADR ${Number.parseInt(name, 10)}`)
 
 /**
- * Technical terms that consist of a letter and a number, and so could be mistaken for the label of an item in a
- * numbered list.
+ * Technical terms that consist of a letter and a number. `unknownReferences` skips these terms, which it would
+ * otherwise mistake for references to numbered items.
  */
 const NO_REFERENCES = ['V8', 'S3']
 
 /**
- * Returns the labels in a file, each a letter and a number, that refer to nothing in the repository. A test scenario is
- * a valid target: it is cited as `scenario F1`, or just as `F1` within the scenarios' own folder.
+ * Returns a file's references to numbered items that do not exist in the repository. A reference is either `ADR` and a
+ * number, or a letter and a number. A letter and a number are valid only as the id of a test scenario, written as
+ * `scenario F1`, or just as `F1` within test/scenarios.
  */
 function unknownReferences(path: string, source: string): string[] {
   const citesScenario = (id: string, before: string) =>
@@ -289,88 +291,95 @@ t.test('every numbered reference, such as a scenario number, can be looked up in
   for (const path of texts) t.same(unknownReferences(path, read(path)), [], path)
 })
 
-t.test('the checks of this file report violations that were added on purpose', async (t) => {
-  const check = (path: string, source: string, expected: RegExp | undefined) => {
-    const found = violationsIn(path, source)
-    if (expected === undefined) t.same(found, [], `${path}: ${source}`)
-    else t.match(found, [expected], `${path}: ${source}`)
-  }
-  check('src/log/a.ts', "import { x } from '../replica/b.ts'", /src\/log may not import src\/replica\/b.ts/)
-  check('src/log/a.ts', "import type { X } from '../metadata/b.ts'", /may not import src\/metadata/)
-  check('src/log/a.ts', "import {\n  type X,\n  y,\n} from '../net/b.ts'", /may not import src\/net/)
-  check('src/log/a.ts', "export * from '../net/b.ts'", /may not import src\/net/)
-  check('src/log/a.ts', "import '../net/b.ts'", /may not import src\/net/)
-  check('src/log/a.ts', "const b = await import('../net/b.ts')", /may not import src\/net/)
-  check('src/log/a.ts', "let b: import('../net/b.ts').B", /may not import src\/net/)
-  check('src/log/deep/a.ts', "import { x } from '../../net/b.ts'", /may not import src\/net/)
-  check('protocol/wire/a.ts', "import { assert } from '../../src/base/assert.ts'", /protocol may not import src\/base/)
-  check('src/base/a.ts', "import { x } from '../../test/b.ts'", /may not import test\/b.ts/)
-  check('src/cli/a.ts', "import { x } from '../net/server.ts'", /may not import src\/net\/server.ts/)
-  check('src/cli/a.ts', "import { x } from '../controller/controller.ts'", /may not import src\/controller/)
-  check('src/attic/a.ts', '', /src\/attic is missing/)
-  check('src/api/a.ts', "import { x } from '../replica/b.ts'", /as a type only/)
-  check('src/api/a.ts', "import { type X, y } from '../replica/b.ts'", /as a type only/)
-  check('src/api/a.ts', "import type { X } from '../replica/b.ts'", undefined)
-  check('src/api/a.ts', "import { type X, type Y } from '../replica/b.ts'", undefined)
-  check('src/cli/a.ts', "import { x } from '../net/peer.ts'", undefined)
-  check('src/cli/a.ts', "import { x } from '../controller/balance/plan.ts'", undefined)
-  check(
-    'src/log/a.ts',
-    "import { x } from './b.ts'\nimport { y } from '../base/c.ts'\nimport '../../protocol/d.ts'",
-    undefined,
-  )
-  check('src/log/a.ts', "// import { x } from '../net/b.ts'\n/* import '../net/b.ts' */", undefined)
+t.test(
+  'the checks in tidy.test.ts report the violations in sample code that breaks the rules on purpose',
+  async (t) => {
+    const check = (path: string, source: string, expected: RegExp | undefined) => {
+      const found = violationsIn(path, source)
+      if (expected === undefined) t.same(found, [], `${path}: ${source}`)
+      else t.match(found, [expected], `${path}: ${source}`)
+    }
+    check('src/log/a.ts', "import { x } from '../replica/b.ts'", /src\/log may not import src\/replica\/b.ts/)
+    check('src/log/a.ts', "import type { X } from '../metadata/b.ts'", /may not import src\/metadata/)
+    check('src/log/a.ts', "import {\n  type X,\n  y,\n} from '../net/b.ts'", /may not import src\/net/)
+    check('src/log/a.ts', "export * from '../net/b.ts'", /may not import src\/net/)
+    check('src/log/a.ts', "import '../net/b.ts'", /may not import src\/net/)
+    check('src/log/a.ts', "const b = await import('../net/b.ts')", /may not import src\/net/)
+    check('src/log/a.ts', "let b: import('../net/b.ts').B", /may not import src\/net/)
+    check('src/log/deep/a.ts', "import { x } from '../../net/b.ts'", /may not import src\/net/)
+    check(
+      'protocol/wire/a.ts',
+      "import { assert } from '../../src/base/assert.ts'",
+      /protocol may not import src\/base/,
+    )
+    check('src/base/a.ts', "import { x } from '../../test/b.ts'", /may not import test\/b.ts/)
+    check('src/cli/a.ts', "import { x } from '../net/server.ts'", /may not import src\/net\/server.ts/)
+    check('src/cli/a.ts', "import { x } from '../controller/controller.ts'", /may not import src\/controller/)
+    check('src/attic/a.ts', '', /src\/attic is missing/)
+    check('src/api/a.ts', "import { x } from '../replica/b.ts'", /as a type only/)
+    check('src/api/a.ts', "import { type X, y } from '../replica/b.ts'", /as a type only/)
+    check('src/api/a.ts', "import type { X } from '../replica/b.ts'", undefined)
+    check('src/api/a.ts', "import { type X, type Y } from '../replica/b.ts'", undefined)
+    check('src/cli/a.ts', "import { x } from '../net/peer.ts'", undefined)
+    check('src/cli/a.ts', "import { x } from '../controller/balance/plan.ts'", undefined)
+    check(
+      'src/log/a.ts',
+      "import { x } from './b.ts'\nimport { y } from '../base/c.ts'\nimport '../../protocol/d.ts'",
+      undefined,
+    )
+    check('src/log/a.ts', "// import { x } from '../net/b.ts'\n/* import '../net/b.ts' */", undefined)
 
-  check('src/log/a.ts', "import fs from 'node:fs'", /node:fs must be reached through a port/)
-  check('src/log/a.ts', "import { open } from 'fs/promises'", /fs\/promises must be reached through a port/)
-  check('src/net/a.ts', "import type { Socket } from 'node:net'", /node:net must be reached through a port/)
-  check('src/log/a.ts', "const fs = require('node:fs')", /node:fs must be reached through a port/)
-  check('src/log/a.ts', "process.getBuiltinModule('fs')", /fs must be reached through a port/)
-  check('src/log/a.ts', 'const now = Date.now()', /the wall clock/)
-  check('src/log/a.ts', 'const now = new Date()', /the wall clock/)
-  check('src/log/a.ts', 'const day = new Date(ms)', undefined)
-  check('src/log/a.ts', 'const now = performance.now()', /the monotonic clock/)
-  check('src/log/a.ts', 'setTimeout(go, 1)', /timers/)
-  check('src/log/a.ts', 'setImmediate(go)', /timers/)
-  check('src/log/a.ts', 'const x = Math.random()', /random numbers/)
-  check('src/log/a.ts', "import { randomBytes } from 'node:crypto'", /random numbers/)
-  check('src/log/a.ts', 'const id = crypto.randomUUID()', /random numbers/)
-  check('src/log/a.ts', "throw new Error('no Date.now here') // setTimeout", undefined)
-  check('src/log/a.ts', "process.on('exit', go)", /may use the process/)
-  check('src/log/a.ts', 'console.log(1)', /may use the process/)
-  check('src/base/system/disk.ts', "import fs from 'node:fs'\nsetTimeout(go, 1)", undefined)
-  check('src/testing/memory-disk.ts', "import fs from 'node:fs'", /node:fs/)
-  check('src/node/a.ts', "process.on('SIGTERM', stop)", undefined)
+    check('src/log/a.ts', "import fs from 'node:fs'", /node:fs must be reached through a port/)
+    check('src/log/a.ts', "import { open } from 'fs/promises'", /fs\/promises must be reached through a port/)
+    check('src/net/a.ts', "import type { Socket } from 'node:net'", /node:net must be reached through a port/)
+    check('src/log/a.ts', "const fs = require('node:fs')", /node:fs must be reached through a port/)
+    check('src/log/a.ts', "process.getBuiltinModule('fs')", /fs must be reached through a port/)
+    check('src/log/a.ts', 'const now = Date.now()', /the wall clock/)
+    check('src/log/a.ts', 'const now = new Date()', /the wall clock/)
+    check('src/log/a.ts', 'const day = new Date(ms)', undefined)
+    check('src/log/a.ts', 'const now = performance.now()', /the monotonic clock/)
+    check('src/log/a.ts', 'setTimeout(go, 1)', /timers/)
+    check('src/log/a.ts', 'setImmediate(go)', /timers/)
+    check('src/log/a.ts', 'const x = Math.random()', /random numbers/)
+    check('src/log/a.ts', "import { randomBytes } from 'node:crypto'", /random numbers/)
+    check('src/log/a.ts', 'const id = crypto.randomUUID()', /random numbers/)
+    check('src/log/a.ts', "throw new Error('no Date.now here') // setTimeout", undefined)
+    check('src/log/a.ts', "process.on('exit', go)", /may use the process/)
+    check('src/log/a.ts', 'console.log(1)', /may use the process/)
+    check('src/base/system/disk.ts', "import fs from 'node:fs'\nsetTimeout(go, 1)", undefined)
+    check('src/testing/memory-disk.ts', "import fs from 'node:fs'", /node:fs/)
+    check('src/node/a.ts', "process.on('SIGTERM', stop)", undefined)
 
-  check('src/cli/a.ts', 'client.send(API_KEY.DELETE_TOPICS, request)', /only src\/client may build requests/)
-  check('src/instruments/a.ts', 'broker.call(20, request)', /only src\/client may build requests/)
-  check('src/client/a.ts', 'client.send(API_KEY.DELETE_TOPICS, request)', undefined)
+    check('src/cli/a.ts', 'client.send(API_KEY.DELETE_TOPICS, request)', /only src\/client may build requests/)
+    check('src/instruments/a.ts', 'broker.call(20, request)', /only src\/client may build requests/)
+    check('src/client/a.ts', 'client.send(API_KEY.DELETE_TOPICS, request)', undefined)
 
-  check('src/log/a.ts', 'export enum Color { Red }', /an enum/)
-  check('src/log/a.ts', 'const enum Color { Red }', /an enum/)
-  check('src/log/a.ts', 'namespace N { }', /a namespace/)
-  check('src/log/a.ts', 'class A { constructor(private readonly x: number) {} }', /a parameter property/)
-  check('src/log/a.ts', 'class A { constructor(x: readonly number[], y: readonly X[]) {} }', undefined)
-  check('src/log/a.ts', "eval('1')", /eval/)
-  check('src/api/00-produce.ts', '\n'.repeat(MAX_HANDLER_LINES + 1), /a handler of 161 lines/)
-  check('src/api/00-produce.ts', '\n'.repeat(MAX_HANDLER_LINES), undefined)
+    check('src/log/a.ts', 'export enum Color { Red }', /an enum/)
+    check('src/log/a.ts', 'const enum Color { Red }', /an enum/)
+    check('src/log/a.ts', 'namespace N { }', /a namespace/)
+    check('src/log/a.ts', 'class A { constructor(private readonly x: number) {} }', /a parameter property/)
+    check('src/log/a.ts', 'class A { constructor(x: readonly number[], y: readonly X[]) {} }', undefined)
+    check('src/log/a.ts', "eval('1')", /eval/)
+    check('src/api/00-produce.ts', '\n'.repeat(MAX_HANDLER_LINES + 1), /a handler of 161 lines/)
+    check('src/api/00-produce.ts', '\n'.repeat(MAX_HANDLER_LINES), undefined)
 
-  t.ok(generatesCode("return new Function('a', body)"))
-  t.ok(generatesCode("const f = Function('a', body)"))
-  t.notOk(generatesCode('// new Function\nconst f: Function'))
-  t.ok(namesMachine(`const path = '${['', 'work', 'main'].join('/')}'`))
-  t.ok(namesMachine(`see ${['', 'home', 'me', 'x'].join('/')}`))
-  t.notOk(namesMachine("'../data/kafka' and src/work/a and http://host/root"))
+    t.ok(generatesCode("return new Function('a', body)"))
+    t.ok(generatesCode("const f = Function('a', body)"))
+    t.notOk(generatesCode('// new Function\nconst f: Function'))
+    t.ok(namesMachine(`const path = '${['', 'work', 'main'].join('/')}'`))
+    t.ok(namesMachine(`see ${['', 'home', 'me', 'x'].join('/')}`))
+    t.notOk(namesMachine("'../data/kafka' and src/work/a and http://host/root"))
 
-  const cites = (source: string, expected: string[], path = 'src/log/a.ts') =>
-    t.same(unknownReferences(path, source), expected, `${path}: ${source}`)
-  cites('/** Keeps the order (fact B92). */', ['B92'])
-  cites('// see C25, N-A39 and R-C2', ['C25', 'N-A39', 'R-C2'])
-  cites("t.test('H33, H34: append and subtract', async () => {})", ['H33', 'H34'], 'test/log/a.test.ts')
-  cites('a vote survives a restart (scenario F14)', [])
-  cites('a vote survives a restart (scenario F99)', ['F99'])
-  cites('a vote survives a restart (F14)', ['F14'])
-  cites('a vote survives a restart (F14)', [], 'test/scenarios/quorum.test.ts')
-  cites('starts an election soon (ADR 10); see ADR 99', ['ADR 99'])
-  cites('KIP-966, V8, LZ4, /[a-zA-Z0-9]/, 2026-01-01T00:00Z, 0xF12', [])
-})
+    const cites = (source: string, expected: string[], path = 'src/log/a.ts') =>
+      t.same(unknownReferences(path, source), expected, `${path}: ${source}`)
+    cites('/** Keeps the order (fact B92). */', ['B92'])
+    cites('// see C25, N-A39 and R-C2', ['C25', 'N-A39', 'R-C2'])
+    cites("t.test('H33, H34: append and subtract', async () => {})", ['H33', 'H34'], 'test/log/a.test.ts')
+    cites('a vote survives a restart (scenario F14)', [])
+    cites('a vote survives a restart (scenario F99)', ['F99'])
+    cites('a vote survives a restart (F14)', ['F14'])
+    cites('a vote survives a restart (F14)', [], 'test/scenarios/quorum.test.ts')
+    cites('starts an election soon (ADR 10); see ADR 99', ['ADR 99'])
+    cites('KIP-966, V8, LZ4, /[a-zA-Z0-9]/, 2026-01-01T00:00Z, 0xF12', [])
+  },
+)

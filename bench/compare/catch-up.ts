@@ -11,7 +11,10 @@ const LEADER = 1
 const FOLLOWER = 2
 const POLL_MS = 20
 const TIMEOUT_MS = 120_000
-/** How long to wait for the follower to learn that its replicas were taken away, and to start removing their files. */
+/**
+ * After each measurement, a reassignment removes the follower's replicas again. This is how long to wait for the
+ * follower to learn of that reassignment and to start deleting the files of those replicas.
+ */
 const REMOVAL_MS = 500
 
 /**

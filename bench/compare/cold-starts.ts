@@ -18,7 +18,10 @@ const FIRST_REQUESTS = 1000
 /** The number of rounds is multiplied by this factor for the cold-start measurements, because they are short. */
 const ROUNDS_FACTOR = 3
 
-/** Measures Produce requests of one record each. A request is sent when the previous request has its response. */
+/**
+ * Measures Produce requests of one record each. Each request is sent after the response to the previous request has
+ * arrived.
+ */
 async function firstRequests(address: string): Promise<Figures> {
   await createTopic(address, 'first', 1)
   const request = produceRequest('first', 1, batchOf(RECORD_BYTES, RECORD_BYTES))

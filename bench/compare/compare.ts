@@ -13,9 +13,9 @@ const ROW_WITHIN_MS = 1_200_000
 
 /**
  * Runs each workload alternately on Odradek and on another broker, with the same load generators, and prints one table
- * row of results for each. If all workloads are run, the results replace the table in docs/performance.md. With
- * `--merge`, they are merged into the existing table. If a workload fails, the others still run, and the exit code is
- * 1.
+ * row of results for each workload. If all workloads are run, the results replace the table in docs/performance.md.
+ * With `--merge`, the results are merged into that table instead. If a workload fails, the other workloads still run,
+ * and the exit code is 1.
  */
 export async function compare(settings: Settings): Promise<object> {
   const [first, ...parts] = settings.workloads

@@ -72,8 +72,9 @@ export const manySmallRequests: Workload = {
 }
 
 /**
- * Reads old records with thousands of Fetch requests. Their responses are just large enough for Odradek to send them
- * with sendfile, so this warms up that path in both brokers. Smaller responses would warm it up only in Apache Kafka.
+ * A workload that warms up the sendfile code of both brokers by reading old records with thousands of Fetch requests.
+ * The responses are just large enough for Odradek to use sendfile. With smaller responses, only Apache Kafka would use
+ * sendfile.
  */
 export const manyOldFetches: Workload = {
   ...javaConsume(1, 0.25),
@@ -102,14 +103,14 @@ export async function startFromEarliest(address: string, groupId: string): Promi
 }
 
 /**
- * Returns a workload in which one Java producer sends at a steady rate. By default, a record waits in the client for up
- * to 5 ms.
+ * Returns a workload that measures the latency of one Java producer that sends at a steady rate. `config` holds
+ * producer settings. With the default settings, the latency includes up to 5 ms that a record waits in the producer.
  */
 export const javaLatency = (...config: string[]): Workload => ({
   partitions: 1,
   share: 0.01,
-  // This function is empty, but its presence makes all rounds of the workload share one topic. The rounds write too
-  // little to need a topic each.
+  // `prepare` is defined, although empty, because all rounds of a workload with `prepare` share one topic. One topic is
+  // enough here, because the rounds write little data.
   prepare: async () => {},
   async measure({ contender, java, files, settings, topic }) {
     const perSecond = 1000

@@ -10,15 +10,16 @@ const METADATA_BYTES = 100
 
 /**
  * Returns the median time of a rebalance of a classic group, from the first JoinGroup to the last SyncGroup response.
- * All members join at once. Real members would wait for their next heartbeat, and that wait says nothing about the
- * broker.
+ * All members send JoinGroup at once. Real members would learn of the rebalance only at their next heartbeat. The
+ * benchmark leaves out that delay, because the delay does not depend on the broker.
  */
 export async function rebalanceMs(address: string, groupId: string, count: number): Promise<number> {
   const members = (await Connection.openMany(address, count)).map((connection) => new Member(connection, groupId))
   const [first, ...others] = members
   await until(TIMEOUT_MS, 'the group had no coordinator', () => first!.askForId(), Boolean)
-  // One member creates the group before the measurement starts. A group's very first rebalance cannot be measured,
-  // because in that rebalance the coordinator does not wait for members that have an id but have not joined yet.
+  // One member completes the group's first rebalance alone, before the measurement starts. The first rebalance is
+  // unsuitable for measuring, because it may finish without some members. In a first rebalance, the coordinator does
+  // not wait for members that have a member id but have not joined yet.
   await first!.rebalance(REBALANCES)
   for (const member of others) await member.askForId()
   const times: number[] = []
@@ -42,8 +43,8 @@ class Member {
   }
 
   /**
-   * Requests a member id, after which a rebalance waits for this member (KIP-394). Returns false if the coordinator is
-   * not ready.
+   * Requests a member id (KIP-394). Once the coordinator has issued the id, a rebalance waits for this member to join.
+   * Returns false if the coordinator is not ready.
    */
   async askForId(): Promise<boolean> {
     await this.connection.call(API_KEY.FIND_COORDINATOR, 2, { key: this.#groupId, keyType: 0 })
@@ -60,7 +61,8 @@ class Member {
   }
 
   /**
-   * Sends JoinGroup. The member's metadata changes with each round, so that the join of any member starts a rebalance.
+   * Sends JoinGroup with metadata that is different for each value of `round`. Because the metadata has changed, the
+   * request starts a rebalance even if this member is not the group's leader.
    */
   #join(round: number) {
     return this.connection.call(API_KEY.JOIN_GROUP, 5, {

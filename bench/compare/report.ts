@@ -11,7 +11,8 @@ const TABLE = /(<!-- Written by npm run bench -- compare\. -->\n)(.*)(<!-- End o
 
 /**
  * Maps each unit of measurement to three table cells: Odradek's result, the other broker's result, and the ratio of the
- * two results from the same round.
+ * two results. The ratio is computed separately for each round. Each cell shows the median and the range over all
+ * rounds.
  */
 export type Summary = Readonly<Record<string, readonly string[]>>
 

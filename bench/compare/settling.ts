@@ -33,7 +33,8 @@ export async function settling(contender: Contender, topic: string, group: strin
       settled += Number(member.partitions === 1) - Number(before === 1)
       if (settled === count)
         figures ??= { ms: performance.now() - startedMs, 'CPU s': cpuSecondsOf(contender) - cpuBefore }
-      // A member skips the pause if its assignment has changed, because real clients confirm a new assignment at once.
+      // If a member's assignment has changed, the member sends its next heartbeat without waiting, because real clients
+      // confirm a new assignment at once.
       if (member.partitions === before) await sleep(untilNextMs() + 1)
     }
     await member.leave()

@@ -1,6 +1,6 @@
 // Runs a small kafkajs test twice, and prints the duration of each run. Usage: `node small-test.js [KFAKE]`. KFAKE is
-// the path of a program that runs franz-go's fake broker. Without it the test starts Odradek with `startBroker`, and
-// the first duration includes loading the package.
+// the path of a program that runs franz-go's fake broker. If KFAKE is omitted, the test starts Odradek with
+// `startBroker`, and the duration of the first run includes loading the Odradek package.
 import { strict as assert } from 'node:assert'
 import { createRequire } from 'node:module'
 import kafkajs from 'kafkajs'

@@ -9,7 +9,8 @@ import { ValueFiles } from './values.ts'
 import { type Clients, type Workload, warmUpWith } from './workload.ts'
 
 /**
- * Settings for both kinds of broker. A deleted topic's files are removed at once, and not during a later measurement.
+ * Broker settings for both Odradek and Apache Kafka. The two `log.*` settings make a broker remove a deleted topic's
+ * files almost at once, so that the removal does not disturb a later measurement.
  */
 export const CONFIG = {
   'group.initial.rebalance.delay.ms': '0',

@@ -4,7 +4,10 @@ import { join } from 'node:path'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 
 export const RECORD_BYTES = 1000
-/** Values repeat after this many bytes. That is more than a batch holds, so no codec sees a repetition. */
+/**
+ * The total size of the distinct record values, which producers send over and over. The size is larger than a batch, so
+ * no batch contains a value twice, and compression gains nothing from the repetition.
+ */
 const DISTINCT_BYTES = 8_000_000
 
 const STATES = ['created', 'paid', 'packed', 'shipped', 'delivered', 'returned']

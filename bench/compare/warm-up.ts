@@ -3,8 +3,8 @@ import { type Contender, cpuSecondsOf, type Figures, jitSecondsOf } from './cont
 /** A measured value counts as improved if it beats the value of every earlier round by more than this fraction. */
 const IMPROVEMENT = 0.03
 /**
- * The next two thresholds apply to the share of a JVM's CPU time that its JIT compiler threads use. Below the lower
- * threshold, the compiler counts as idle. Below the higher one, it counts as nearly done.
+ * The next two constants are thresholds for the share of a JVM's CPU time that the JIT compiler threads use. Up to
+ * `IDLE_JIT_SHARE`, the compiler counts as idle. Up to `LOW_JIT_SHARE`, the compiler counts as nearly done.
  */
 const IDLE_JIT_SHARE = 0.02
 const LOW_JIT_SHARE = 0.1

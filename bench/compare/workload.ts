@@ -18,7 +18,7 @@ const JAVA_BATCH_BYTES = 16 * 1024
  * partition only after its pending Fetch has returned, which takes up to 500 ms.
  */
 const FOLLOWER_START_MS = 1500
-/** How long after a topic is deleted Odradek and Apache Kafka begin to remove its files. */
+/** The time from the deletion of a topic until Odradek and Apache Kafka begin to remove the topic's files. */
 const DELETION_MS = 150
 const SERVED_WITHIN_MS = 300_000
 
@@ -46,9 +46,10 @@ export interface Workload {
   /** The fraction of `--megabytes` that the workload writes or reads in one round. */
   readonly share: number
   /**
-   * Runs once on each broker, for example to write the records that the rounds read. If a workload has this function,
-   * all its rounds use the same topic. Otherwise each round gets a new topic. That topic is deleted after the round, so
-   * that the kernel does not have to write its data to the disk.
+   * Prepares a broker for the workload, for example by writing the records that the rounds will read. It is called once
+   * for each broker. If a workload defines `prepare`, all rounds use the same topic. Otherwise each round gets a new
+   * topic, which is deleted after the round. The deletion saves the kernel from flushing the topic's records to the
+   * disk.
    */
   prepare?(run: Run): Promise<unknown>
   measure(run: Run): Promise<Figures>
@@ -57,9 +58,9 @@ export interface Workload {
 let names = 0
 
 /**
- * Waits until each partition's leader answers ListOffsets. Apache Kafka reports a leader before that broker has created
- * the log, so an early batch can fail. If the producer's second batch then succeeds, every retry of the first batch is
- * refused.
+ * Waits until each partition's leader answers ListOffsets, which shows that a producer can safely start. Apache Kafka
+ * reports a broker as leader before that broker has created the partition's log. If a producer starts that early, its
+ * first batch can fail while its second batch succeeds. The broker then refuses every retry of the first batch.
  */
 export async function untilServed({ bootstrap }: Contender, topic: string, partitions: number): Promise<void> {
   const ask = () => Promise.all(bootstrap.map((address) => endOffsets(address, topic, partitions)))

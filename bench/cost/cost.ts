@@ -55,7 +55,10 @@ async function measure(broker: StartedBroker, load: Load): Promise<Result> {
   return { ...stall, ...ending, peakMiB: round(residentMiB(broker.pid, { peak: true }), 0) }
 }
 
-/** Formats a result as a table row. If the case has failed, it also sets a nonzero exit code for the process. */
+/**
+ * Formats the result of a case as a table row. If the case has failed, this function also sets the exit code of the
+ * process to 1.
+ */
 function judge({ isServed, hasFailed, waitMs, cpuMs, peakMiB, outcome }: Result): string {
   const verdict = !isServed ? 'BROKER ENDED' : hasFailed ? 'LOAD FAILED' : waitMs > LONGEST_WAIT_MS ? 'STALLED' : 'ok'
   if (verdict !== 'ok') process.exitCode = 1

@@ -5,9 +5,9 @@ import { cpuSeconds } from '../child.ts'
 import { Connection } from '../connection.ts'
 
 /**
- * This client measures how long the broker keeps it waiting. It sends ApiVersions every few milliseconds, until the
- * parent thread tells it to stop. It runs in its own thread, so that the time that the parent spends building expensive
- * requests does not count as a stall of the broker.
+ * This module is a client that measures how long the broker takes to respond. The client sends ApiVersions every few
+ * milliseconds, until the parent thread stops the client. The parent thread spends time building expensive requests.
+ * The client runs in its own thread so that this time does not count as a stall of the broker.
  */
 
 export interface Stall {

@@ -1,5 +1,6 @@
-// Tests that Apache Kafka and Odradek compact the same records in the same way. Each broker starts with its own data
-// directory. After half of the records have been written, the two brokers swap directories and continue.
+// Writes the same records to Apache Kafka and to Odradek, and tests that both brokers keep the same records after
+// compaction. Each broker starts with its own data directory. After half of the records have been written, the brokers
+// swap directories, so that each broker also compacts a log that the other broker has written.
 import assert from 'node:assert/strict'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { java, SharedNode } from './node.js'

@@ -36,8 +36,8 @@ async function ratesOf(program) {
       `producer_byte_rate=${QUOTA}`,
       `consumer_byte_rate=${QUOTA}`,
     )
-    // The batches are small to keep the measured rate accurate. A Fetch response may end in a truncated batch, which
-    // counts against the quota although the consumer discards it.
+    // A Fetch response may end in a truncated batch, which counts against the quota although the consumer discards the
+    // batch. Small batches keep the discarded bytes few, and thus keep the measured rate accurate.
     await kcat('free', ['-P', '-t', 'read', '-X', 'batch.size=16384'], LINES)
     return await Promise.all([
       kcat('limited', ['-P', '-t', 'written'], LINES),

@@ -91,7 +91,8 @@ scenario(
   { deadlineMs: 300_000 },
 )
 
-// kcat uses an unsigned token, because Debian builds librdkafka without support for an OAuth token endpoint.
+// kcat cannot fetch a signed token from an OAuth token endpoint, because Debian builds librdkafka without that feature.
+// This scenario therefore uses an unsigned token.
 scenario(
   'kcat logs in to both with an unsigned token',
   async () => {

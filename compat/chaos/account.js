@@ -22,15 +22,16 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // The report may omit a record that got no response, because the record may have been sent to a broker that was
-    // already dead.
+    // If the application got no response for a record, the report need not list the record under 'gave up'. The record
+    // may have been sent to a broker that was already dead.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // The report need not list every unprocessed order as skipped. The client may have prefetched an order, and then
-    // dropped it when it was killed or lost its partitions.
+    // The report need not list every unprocessed order as skipped, because the broker may have delivered the order. The
+    // client library may have prefetched the order, and then dropped it when the application was killed or the consumer
+    // lost its partitions.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
-    // The report need not list an order as processed twice if the order itself is stored twice, because two invoices
-    // are then correct.
+    // If the topic `orders` holds two copies of an order, two invoices for that order are correct. The report therefore
+    // need not list that order as processed twice.
     twice: { certain: without(billedAgain, extraCopies(ordered)), possible: billedAgain },
   }
 }

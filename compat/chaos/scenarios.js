@@ -73,8 +73,8 @@ async function runShop(command, flags, seed, kinds) {
 async function readTopics(dataDir) {
   const cluster = await startCluster({ dataDir, config: { 'broker.session.timeout.ms': 60_000 } })
   const read = async (topic) => {
-    // Write one more record to each partition. After a restart, the high watermark may lag until a write with acks=all
-    // has succeeded.
+    // After a restart, the high watermark may lag until a write with acks=all has succeeded. Write one more record to
+    // each partition, so that all earlier records can be read.
     await cluster.produce(
       topic,
       [0, 1, 2].map((partition) => ({ partition, value: 'the end' })),

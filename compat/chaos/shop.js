@@ -35,8 +35,8 @@ async function placeOrders() {
 }
 
 /**
- * Starts a consumer that commits the offsets of each batch of orders before it writes their invoices. Resolves with the
- * consumer once it is running.
+ * Starts a consumer with the deliberate bug `early-commit`: the consumer commits the offsets of each batch of orders
+ * before writing the invoices for those orders. Resolves with the consumer once it is running.
  */
 async function billAfterCommit() {
   const producer = await connectedProducer('billing', { idempotent: true })

@@ -102,7 +102,8 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
 
   scenario('transactions: an open one is shown and aborted, and its record is marked', async () => {
     await (await shop.pay('payments-1', 'settled')).commit()
-    // The transaction marker is written after the response to the commit, so the test waits for the end offsets.
+    // The broker writes the transaction marker after responding to the commit. The test therefore waits until a
+    // partition has the end offset 2, which counts the payment and the marker.
     const ends = async () => (await shop.admin.fetchTopicOffsets('payments')).map(({ high }) => high)
     await eventually('the marker is written', async () => (await ends()).includes('2'))
     await shop.pay('payments-2', 'forgotten')
@@ -156,7 +157,7 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
     await shop.producer.send({ topic: 'invoices', messages })
     const partitions = [0, 1].map((partition) => ({ partition, offset: '0' }))
     await shop.admin.setOffsets({ groupId: 'invoicing', topic: 'invoices', partitions })
-    // The first consumer makes no progress, like a consumer whose handler keeps failing.
+    // This consumer never commits an offset, so the group is stuck as if the consumer's message handler kept failing.
     const stuck = await shop.consume('invoicing', 'invoicing-1', 'invoices', { autoCommit: false })
     await open('group', { id: 'invoicing' })
     await page.getByTitle('Skip the next record of invoices-1').click()

@@ -10,8 +10,8 @@ const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['lig
 const SEND_MS = 50
 
 /**
- * Produces with acks=1 until `signal` is aborted. With acks=1, acknowledged records are lost when their leader is cut
- * off from the other nodes.
+ * Produces with acks=1 until `signal` is aborted, so that the chaos run has lost records to report. With acks=1,
+ * acknowledged records are lost when the partition's leader is cut off from the other nodes.
  */
 async function produceCarelessly(bootstrap, signal) {
   const kafka = new kafkajs.Kafka({

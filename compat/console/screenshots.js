@@ -1,7 +1,7 @@
-// Saves each page as FOLDER/NAME-light.png, -dark.png and -phone.png, and again with one and with two
-// of the three nodes killed. The dialogs are saved while all nodes are up. Further arguments choose pages and dialogs
-// by name. The argument --skip-one-down leaves out the pictures with one node killed.
-// docs/console.png is the upper part of overview-light.png.
+// Saves screenshots of each console page as FOLDER/NAME-light.png, -dark.png and -phone.png. FOLDER is the first
+// argument. Any further arguments name the pages and dialogs to save. Each page is saved with all three nodes up, with
+// one node killed, and with two nodes killed. Dialogs are saved only with all nodes up. The flag --skip-one-down leaves
+// out the screenshots with one node killed. docs/console.png is the upper part of overview-light.png.
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DESKTOP, openTab, PHONE } from './browser.js'

@@ -1,4 +1,5 @@
-// Each client reads what the others have written, with every codec. The batches on disk must keep the producer's codec.
+// Tests that each client library can read the records that the other client libraries have written, with every
+// compression codec. Also tests that the broker stores each batch with the codec that its producer used.
 import assert from 'node:assert/strict'
 import * as kafkajs from '../kafkajs/client.js'
 import * as kcat from '../kcat/client.js'

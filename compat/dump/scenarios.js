@@ -103,8 +103,8 @@ scenario(
       await java('Incident', 'fill', source.bootstrapServers, String(ORDER_ID))
       const expected = await recordsAt(source.bootstrapServers)
       const resumed = await java('Incident', 'resume', source.bootstrapServers)
-      // Make `odradek dump` depend on node 2. That node becomes the leader of the largest topic, and it is the only
-      // bootstrap server.
+      // The test kills node 2 while `odradek dump` runs. To make sure that the kill affects the dump, node 2 is made
+      // the leader of all partitions of the largest topic, and is the dump's only bootstrap server.
       for (const partition of PARTITIONS) await source.moveLeader('truncated', partition, 2)
       const args = ['--rate', '100K', '--schema-registry', source.schemaRegistryUrl]
       const dumping = dump(source.node(2).bootstrapServers, 'odradek', ...args)

@@ -17,7 +17,7 @@ import { CLIENTS, readOutput, Transformer } from './clients.js'
 
 const KILLS = Number(process.env.KILLS)
 const PARTITIONS = 3
-/** After a transaction is committed, the test waits at most this long before it kills the next process. */
+/** The upper limit of the random pause between the commit of a transaction and the next kill of a process. */
 const PAUSE_MS = 200
 /**
  * On average, one round in this many kills all processes at once. The other rounds kill a single process, and the
@@ -66,8 +66,8 @@ async function transformAndKill(client, size, { note }) {
     transformer.start()
     note(await killAround(transformer, nodes, random))
     await load.stop()
-    // The input producer must have had no errors. After an error kafkajs reuses sequence numbers, and the broker would
-    // then drop new records as duplicates.
+    // The test's input is reliable only if the producer that wrote the input had no errors. After an error kafkajs
+    // reuses sequence numbers, and the broker would then drop new input records as duplicates.
     assert.deepEqual(load.errors, [], 'errors of the producer that writes the input')
     const input = await readInput(cluster, ledger)
     await commitsReach(nodes.bootstrap, input)

@@ -17,8 +17,8 @@ function fail(error) {
 }
 
 /**
- * Starts a consumer. The process exits if the consumer crashes, if `eachBatch` fails, or if the consumer joins its
- * group a second time.
+ * Starts a consumer that passes each batch of `topic` to `eachBatch`. The whole process exits if the consumer crashes,
+ * if `eachBatch` fails, or if the consumer rejoins its group, as it does in a rebalance.
  */
 async function consume(groupId, topic, eachBatch) {
   const consumer = kafka.consumer({ groupId, sessionTimeout: 1000, heartbeatInterval: 200, maxWaitTimeInMs: 100 })
@@ -44,9 +44,9 @@ async function transform() {
     transactionTimeout: 3000,
   })
   await producer.connect()
-  // The transaction begins before the consumer starts, because `producer.transaction()` waits until any transaction of
-  // an earlier process has ended. Until then, the committed offsets may still change, and kafkajs cannot ask the broker
-  // for stable offsets (KIP-447).
+  // The consumer must not read the group's committed offsets while a transaction of an earlier process may still change
+  // them. kafkajs cannot ask the broker for stable offsets (KIP-447). The new transaction therefore begins before the
+  // consumer starts: `producer.transaction()` waits until any earlier transaction has ended.
   let transaction = await producer.transaction()
   await consume('transformers', 'input', async ({ batch: { topic, partition, messages } }) => {
     const transformed = messages.map(({ offset, value }) => {

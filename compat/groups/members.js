@@ -52,12 +52,15 @@ export class Members {
     return new Set(this.#lines('read').map(({ words }) => words[1]))
   }
 
-  /** Returns the names of the client libraries with which at least one record has been read. */
+  /** Returns the name of the client library of each member that has read at least one record. */
   readers() {
     return new Set(this.#lines('read').map(({ member }) => member.client))
   }
 
-  /** Fails if a member got a partition before its previous owner gave it up. Returns the number of assignments. */
+  /**
+   * Fails if a member got a partition while another member still owned that partition. Returns how many times in total
+   * a member got a partition.
+   */
   checkOwners() {
     const byTime = (one, other) => one.words[2] - other.words[2]
     const owners = new Map()

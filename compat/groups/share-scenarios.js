@@ -117,7 +117,10 @@ class Queue {
     return eventually('stable groups', describe, STEP_MS)
   }
 
-  /** Writes a record that each group rejects, and waits for its copies in the dead-letter topic. */
+  /**
+   * Writes a record that each group rejects. Then waits until the dead-letter topic has one copy of the record per
+   * group.
+   */
   async reject() {
     const value = await this.write('reject')
     const copies = async () => (await this.cluster.readAll(DEAD_LETTERS, 0)).filter((one) => one.value === value).length
@@ -135,9 +138,9 @@ class Queue {
     await this.delivered(value, [1, 2, 3])
     await change()
     const later = (workers) => workers.deliveries(value).slice(3)
-    // After a delay, the share consumers are told to accept the record that they hold. Clients prefetch, so the record
-    // may be redelivered to the very consumer that is holding it. That consumer would otherwise never report the new
-    // delivery.
+    // Clients prefetch, so the record may be redelivered to the consumer that is still holding it. That consumer
+    // reports the new delivery only after it has accepted the held record. All consumers are therefore told to accept
+    // their held records after HOLD_MS.
     const resumeAt = Date.now() + HOLD_MS
     const hasReturned = () => {
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
@@ -145,8 +148,9 @@ class Queue {
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // Two deliveries may both have the delivery count 3. The former leader persists that count only if the client has
-    // closed its share session. Otherwise the new leader loads the count 2, and numbers the next delivery 3 again.
+    // Two deliveries may both have the delivery count 3 if `change` replaces the partition's leader. The old leader
+    // persists the count 3 only if the client has closed its share session. Otherwise the new leader loads the count 2,
+    // and gives the next delivery the count 3 again.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)
@@ -228,8 +232,9 @@ shareScenario('a share group moves to Apache Kafka and back with its state', MIX
     [APACHE, ODRADEK],
     [ODRADEK, APACHE],
   ]) {
-    // Moves the coordinators and the leader from Odradek to Apache Kafka, or the other way round. The new broker must
-    // load and use the share state that the other program has written.
+    // Moves the group coordinator, the share coordinator and the leader of `jobs` from Odradek to Apache Kafka, or the
+    // other way round. The broker that takes over must load and use the share state that the previous broker has
+    // written.
     await queue.holdDuring(() => move(to, OFFSETS, STATE, 'jobs'))
     assert.deepEqual(await queue.describe(), before)
     // An Odradek leader now writes to a share coordinator of Apache Kafka, or the other way round.

@@ -50,7 +50,8 @@ class Application {
   }
 
   /**
-   * Starts an instance of the application. A stream thread whose transaction times out leaves the group and rejoins.
+   * Starts an instance of the word count application. If a transaction lasts longer than `transactionTimeoutMs`, its
+   * stream thread leaves the group and rejoins.
    */
   startInstance(transactionTimeoutMs = 10_000) {
     const number = this.instances.length + 1
@@ -61,14 +62,17 @@ class Application {
       `localhost:${number}`,
       transactionTimeoutMs,
     ]
-    // The JVM gets the scenario's folder as its temporary directory, because RocksDB unpacks its library there and a
-    // killed instance does not remove it.
+    // RocksDB unpacks its library into the JVM's temporary directory, and a killed instance leaves that library behind.
+    // The scenario's folder is therefore used as the temporary directory.
     const command = [...JAVA, `-Djava.io.tmpdir=${this.#folder}`, '-cp', CLASSES, 'Counter', ...args.map(String)]
     this.instances.push(new Program({ command }))
     return this.instances.at(-1)
   }
 
-  /** Writes words continuously. A failed write may still be stored, so `checkCounts` reads the input topic itself. */
+  /**
+   * Writes words to the input topic continuously. A write that reports a failure may still be stored, so `checkCounts`
+   * takes the expected counts from the input topic and not from this writer.
+   */
   startWriting() {
     const write = async (index) => {
       const { leader } = await this.cluster.partition('words', index)
@@ -80,8 +84,8 @@ class Application {
   }
 
   /**
-   * Waits until the group is stable with these instances, and each instance counts words. Returns the group's
-   * description.
+   * Waits until the group is stable with `instances` as its members, and then until each instance has counted more
+   * words. Returns the group's description.
    */
   async settle(...instances) {
     let group
@@ -89,8 +93,8 @@ class Application {
       const peer = await this.cluster.peer((await this.cluster.partition(OFFSETS)).leader)
       const request = { groupIds: ['counter'], includeAuthorizedOperations: false }
       group = (await peer.send(API_KEY.STREAMS_GROUP_DESCRIBE, request)).groups[0]
-      // The test also waits for the partition count of the repartition topic. Apache Kafka reports it only after the
-      // current coordinator has received a heartbeat.
+      // The test also waits until the group's description has the partition count of the repartition topic. Apache
+      // Kafka includes that count only after the current coordinator has received a heartbeat.
       const internal = group.topology?.subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
       return internal?.[0].partitions > 0 && group.groupState === 'Stable' && group.members.length === instances.length
     }

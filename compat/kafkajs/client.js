@@ -10,7 +10,10 @@ const { CompressionCodecs, CompressionTypes, Kafka, logLevel } = kafkajs
 const require = createRequire(import.meta.url)
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1'
 
-/** The reason why the LZ4 plug-in could not be loaded, or null if it was loaded. Installing it needs a compiler. */
+/**
+ * The reason why the LZ4 plug-in could not be loaded, or null if it was loaded. The plug-in may be missing because it
+ * cannot be installed without a compiler.
+ */
 export let lz4Missing = null
 
 CompressionCodecs[CompressionTypes.Snappy] = SnappyCodec

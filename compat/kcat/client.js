@@ -46,7 +46,10 @@ export async function kcat(bootstrap, args, options) {
   return stdout.toString()
 }
 
-/** Writes `content` to a temporary file, and calls `use` with its path. Given a file, kcat sends it as one message. */
+/**
+ * Writes `content` to a temporary file, and calls `use` with the file's path. A test can pass that path to kcat, which
+ * sends the whole file as one message.
+ */
 export async function withFile(content, use) {
   const dir = mkdtempSync(join(tmpdir(), 'compat-kcat-'))
   try {

@@ -8,8 +8,8 @@ import { eventually, run, scenario } from '../lib/runner.js'
 import { startKcat } from './client.js'
 
 /**
- * Runs kcat until the broker has diagnosed a problem, and returns these diagnoses (findings). `step` is called each
- * time before the broker is polled for them.
+ * Runs kcat, and polls the broker until the broker has diagnosed at least one problem. Returns the broker's diagnoses,
+ * which are called findings. `step` is called before each poll.
  */
 async function findingsOf(options, { at, args, input }, step) {
   const broker = await startBroker(options)

@@ -50,8 +50,8 @@ for (const codec of codecs) {
         const messages = Array.from({ length: 40 }, (_, i) => `${acks}:${i}:${text}`)
         await produce(bootstrap, topic, messages, ['-z', codec, '-X', `topic.acks=${acks}`, '-X', 'linger.ms=300'])
         expected.push(...messages)
-        // The test must wait for the records, because with acks=0 kcat exits as soon as it has written them to the
-        // socket.
+        // With acks=0, kcat exits as soon as it has written the records to the socket. The test must therefore wait
+        // until the broker has appended the records to the log.
         await eventually('the records are in the log', async () =>
           (await kcat(bootstrap, ['-Q', '-t', `${topic}:0:-1`])).includes(`offset ${expected.length}`),
         )

@@ -120,8 +120,8 @@ async function ownBroker(config, scramUsers) {
     })
   }
 
-  // `odradek doctor` runs only if the broker needs no login. It does not run before a kill, because scenarios want the
-  // kill to hit a busy broker without delay.
+  // `odradek doctor` runs only if the broker needs no login. The check is also skipped before a SIGKILL, because
+  // scenarios need that signal to arrive at once, while the broker is still busy.
   const isOpen = !Object.keys(config).some((key) => /listener|sasl|ssl|authorizer/.test(key))
   let findings = ''
 

@@ -9,8 +9,8 @@ import { createServer } from 'node:net'
 import { startBroker } from './broker.js'
 
 /**
- * Starts a server that restarts the broker on request. A client sends one line with the name of the signal that stops
- * the broker, and receives `ok` or an error.
+ * Starts a TCP server that restarts the broker on request. A request is one line with a signal name, such as SIGKILL.
+ * The server stops the broker with that signal, starts the broker again, and answers with `ok` or an error message.
  */
 async function serveRestarts(broker) {
   const server = createServer((socket) => {

@@ -1,5 +1,5 @@
-// @platformatic/kafka uses zstd from node:zlib, which Node 20 does not have. A WebAssembly package replaces it there,
-// so that all codecs are tested with every version of Node.
+// @platformatic/kafka takes its zstd codec from node:zlib, but node:zlib has no zstd in Node 20. If the codec is
+// missing, this file supplies one from a WebAssembly package, so that all codecs are tested with every version of Node.
 import { randomBytes } from 'node:crypto'
 import { Admin, Consumer, compressionsAlgorithms, Producer, stringDeserializers } from '@platformatic/kafka'
 

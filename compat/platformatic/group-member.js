@@ -16,8 +16,9 @@ const consumer = new Consumer({
   retryDelay: 200,
 })
 
-// The client has no callback for newly assigned partitions, so this code watches its `assignments` field. The client
-// sets that field before it reports the partitions to the coordinator.
+// The client has no callback for newly assigned partitions, so this code watches the consumer's `assignments` field.
+// The client sets that field first and reports its partitions to the coordinator afterwards, so this code sees each
+// change before the coordinator gets the report.
 let assignments = null
 const owned = () => (assignments ?? []).flatMap(({ partitions }) => partitions)
 function assign(next) {

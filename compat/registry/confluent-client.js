@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 
-// The client is CommonJS, and this file must use the same copy of the Protobuf library, so both are loaded by require.
+// This file must use the same copy of the Protobuf library as Confluent's client does. The client is a CommonJS module,
+// so this file loads both the client and the library with `require`.
 const require = createRequire(import.meta.url)
 const confluent = require('@confluentinc/schemaregistry')
 const { create, createFileRegistry, fromBinary } = require('@bufbuild/protobuf')

@@ -12,8 +12,8 @@ export async function encode({ type, extension, reference, topic, version }, ord
   const { id } = await registry().register(schema, { subject: `${topic}-value` })
   // Each record uses a new registry client, whose empty cache makes it fetch the schema.
   const value = await registry().encode(id, order)
-  // Other clients expect a Protobuf message index after the schema id, which says which message type is meant. This
-  // client omits the index, so it is inserted here.
+  // In a Protobuf value, other clients expect a message index after the schema id. The index says which message type of
+  // the schema the value has. This client omits the index, so the next line inserts it.
   return type === 'PROTOBUF' ? Buffer.concat([value.subarray(0, 5), Buffer.of(0), value.subarray(5)]) : value
 }
 

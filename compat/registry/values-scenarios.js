@@ -1,7 +1,8 @@
-// Tests that Odradek's commands and Confluent's serializers can decode each other's values. Each serializer is a
-// program that gets a list of cases as JSON, and prints a list of results. For a case with `bytes` the result is the
-// decoded value. For any other case the program registers the schema, and the result is the encoded value in Base64.
-// Each program adds its own name to the Protobuf file, so that the two programs get different schema ids.
+// Tests that Odradek's commands and Confluent's serializers can decode each other's values. The Python serializer and
+// the JavaScript serializer each run in a program that gets a list of cases as JSON, and prints a list of results. If a
+// case has the field `bytes`, the result is the decoded value. Otherwise the program registers the case's schema, and
+// the result is the encoded value in Base64. Each program adds its own name to the Protobuf file that it registers, so
+// that the two programs get different schema ids.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -18,8 +18,8 @@ const CONFIG = {
   'log.segment.delete.delay.ms': 500,
 }
 /**
- * The topics under test. `written` is the size of a replica before retention, and `maxBytes` its largest allowed size
- * afterwards.
+ * The topics under test. `written` is the size of a replica in bytes before retention deletes records. `maxBytes` is
+ * the largest size that the test accepts for the replica after the deletion.
  */
 const TOPICS = {
   'by-size': { config: { 'retention.bytes': 2 * MIB, 'segment.bytes': MIB }, maxBytes: 3 * MIB, written: 8 * MIB },

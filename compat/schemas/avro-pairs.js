@@ -6,8 +6,8 @@ const KINDS = ['primitive', 'primitive', 'known', 'enum', 'fixed', 'array', 'map
 const KINDS_BY_DEPTH = [[...KINDS, ...Array(30).fill('record')], KINDS, KINDS]
 
 /**
- * Generates a random schema. Each random choice depends only on its position in the schema, so that changing one choice
- * leaves the rest of the schema as it was.
+ * Generates a random schema from `seed`. If `isChanged` is set, a few of the random choices are made differently. Each
+ * choice is seeded separately with its path in the schema, so changing one choice does not affect the other choices.
  */
 function schemaOf(seed, isChanged) {
   const declared = new Set()
@@ -42,8 +42,8 @@ function schemaOf(seed, isChanged) {
 
   function union(place, depth) {
     const keys = new Set()
-    // A branch is dropped if the union already has a branch of that type. The named types that the dropped branch
-    // declared are unregistered, so that nothing refers to them later.
+    // A new branch is dropped if an earlier branch of the union has the same type. Any named types that the dropped
+    // branch declared are removed from `declared`, so that the rest of the schema does not refer to those types.
     return some(place, ['0', '1', '2', '3']).flatMap((index) => {
       const before = new Set(declared)
       const branch = type(`${place}|${index}`, depth + 1, true)

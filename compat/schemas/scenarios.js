@@ -32,8 +32,8 @@ scenario(
       counts.compatible += Number(isCompatible)
       // Long values are skipped, because a random value of a recursive type may exceed the registry's limits.
       if (hex === '-' || hex.length > 1000) continue
-      // If the whole schema is "bytes", a value is encoded without a length prefix, as in Confluent's serializers. With
-      // that schema, any input therefore survives decoding and encoding unchanged.
+      // Decoding the value and encoding it again must give the original bytes. If the whole schema is "bytes", this is
+      // true for any input, because such a value is encoded without a length prefix, as in Confluent's serializers.
       assert.equal(writer.encode(writer.decode(Buffer.from(hex, 'hex'))).toString('hex'), hex, printed)
       counts.values++
     }
@@ -59,8 +59,8 @@ scenario(
 )
 
 scenario('Protobuf: the registry objects to the schemas that protoc refuses', async () => {
-  // Debian 12 has protoc 3.21. That version does not detect that a field's json_name conflicts with the name of another
-  // field.
+  // protoc 3.21, which Debian 12 has, does not detect that a field's json_name conflicts with the name of another
+  // field. The test case for that conflict is therefore skipped with protoc 3.x.
   const isOld = execFileSync('protoc', ['--version'], { encoding: 'utf8' }).startsWith('libprotoc 3.')
   const cases = PROTOC_CASES.filter(([, objection]) => !isOld || objection !== 'a has the JSON name b too')
   const disagreements = cases.filter(([text, objection]) => compiles(text) !== (objection === 'none'))

@@ -25,7 +25,9 @@ const keysUrl = pathToFileURL(ca.write('jwks.json', JSON.stringify({ keys }))).h
 const CLAIMS = { sub: 'alice', iss: 'issuer', aud: 'kafka', scope: 'all' }
 const withTimes = (token) => token.setIssuedAt().setExpirationTime('1h')
 
-/** Returns a signed JWT, and the URL of a file from which the Java client reads it. */
+/**
+ * Returns a signed JWT, and the URL of a file that contains the JWT. The Java client reads its token from that file.
+ */
 async function signed(name, { privateKey }) {
   const jwt = await withTimes(new SignJWT(CLAIMS)).setProtectedHeader({ alg: 'ES256', kid: 'key' }).sign(privateKey)
   return { jwt, tokenUrl: pathToFileURL(ca.write(name, jwt)).href }
@@ -149,9 +151,9 @@ async function checkJava(program, clients) {
 }
 
 async function checkOthers(program, [name, client]) {
-  // kcat is skipped in two cases. It cannot use SCRAM with Apache Kafka 4, which refuses the repeated nonce that
-  // librdkafka before 2.6.1 sends (Odradek accepts it). It also cannot use signed OAuth tokens, because Debian's build
-  // only makes unsigned ones.
+  // kcat is skipped in two cases. The first is SCRAM with Apache Kafka 4: librdkafka before 2.6.1 repeats the nonce,
+  // which Apache Kafka 4 refuses and Odradek accepts. The second is signed OAuth tokens: Debian's build of kcat makes
+  // only unsigned tokens.
   const kcat = (program === 'apache' && name === 'SCRAM') || client.tokenUrl ? [] : [withKcat]
   const trying = [withKafkajs, ...kcat, withFranzGo].map(async (use) => {
     const failure = await use(client).then(() => undefined, String)

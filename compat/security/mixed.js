@@ -121,8 +121,8 @@ scenario(
         for (const id of ids) oldCa.write(`${store}-${id}.pem`, textOf())
         await reloadApacheKafka(ports[2], store)
         for (const port of ports) await until(() => isDoneAt(port))
-        // Apache Kafka updates its connections to other nodes a little later. That cannot be observed, so the test
-        // pauses.
+        // Apache Kafka applies the new store to its listener first, and to its connections to other nodes a little
+        // later. The test cannot observe the second step, so it waits for a fixed time.
         await pause(3000)
         console.log(`# all nodes have a new ${store}`)
         await recovers()
@@ -142,8 +142,8 @@ scenario(
         () => newCa.cert,
         (port) => issuerAt(port, oldIdentity).then(() => false, Boolean),
       )
-      // Restart the nodes one by one, to check that each can connect to peers that replaced their certificates without
-      // a restart.
+      // The nodes have replaced their certificates while running. Restart the nodes one by one, to check that a
+      // restarted node can connect to peers that have kept running since the replacement.
       for (const [place, node] of nodes.entries()) {
         await node.kill()
         await node.start(PROGRAMS[place])

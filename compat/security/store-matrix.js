@@ -37,7 +37,8 @@ function certify(name, { key, subject = name, by, extensions = LEAF, days = 36_5
   if (key === undefined) makeKey(name)
   else concatenate(`${name}.key`, `${key}.key`)
   openssl(`req -new -key ${name}.key -subj /CN=${subject} -out ${name}.csr`)
-  // Later versions of OpenSSL add key identifiers unless they are turned off.
+  // If `extensions` is empty, key identifiers are turned off explicitly, because OpenSSL versions later than 3.0 add
+  // key identifiers by default.
   writeFileSync(`${name}.ext`, extensions || 'subjectKeyIdentifier=none\nauthorityKeyIdentifier=none')
   const signer = by === undefined ? `-signkey ${name}.key` : `-CA ${by}.crt -CAkey ${by}.key`
   openssl(`x509 -req -in ${name}.csr ${signer} -days ${days} -extfile ${name}.ext ${options} -out ${name}.crt`)
@@ -64,8 +65,8 @@ function pkcs12(name, leaf, issuers, { options = '', password = PASSWORD } = {})
 }
 
 /**
- * Returns the settings of each key store by name, and the commands with which Stores.java makes the stores that need
- * keytool.
+ * Returns `stores`, which maps the name of each key store to its settings, and `commands`. Stores.java runs these
+ * commands to create the key stores that need keytool.
  */
 export function keyStores() {
   const commands = []

@@ -25,7 +25,9 @@ const ONLY_ODRADEK_LOADS = [
   'pbes2-pem',
   'scrypt-pem',
 ]
-/** Key stores from which Odradek and Apache Kafka present different certificates to a client. */
+/**
+ * Key stores for which the certificates that Odradek presents to a client differ from those that Apache Kafka presents.
+ */
 const OTHER_CERTIFICATES = ['with-trust-store-pem', 'former-issuer-p12', 'two-keys-p12']
 /**
  * True if the running version of Node refuses certificates with short keys. Node 24.5 and later do, because their
@@ -54,8 +56,8 @@ const dir = mkdtempSync(join(tmpdir(), 'odradek-stores-'))
 process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
 
 /**
- * Some stores can only be created with keytool, and this function runs a Java program to create them. Returns the names
- * of the stores that Apache Kafka cannot load.
+ * Runs Stores.java, which first creates the stores that need keytool, and then tries to load each of `stores`. Returns
+ * the names of the stores that Apache Kafka cannot load.
  */
 function runJava({ stores, commands }) {
   const loads = Object.entries(stores).map(([name, settings]) => [
@@ -108,8 +110,8 @@ function nameJaasFile() {
     `KafkaServer { ${module} user_bob="b"; };\nsasl.KafkaServer { ${module} user_alice="a"; };\n`,
   )
   process.env.KAFKA_OPTS = `-Djava.security.auth.login.config=${resolve('jaas.conf')}`
-  // KAFKA_OPTS is copied to a variable that the JVM reads itself, because this suite does not use Apache Kafka's start
-  // script, which normally passes it on.
+  // Apache Kafka's start script normally passes KAFKA_OPTS to the JVM, but this suite does not use that script. The
+  // options are therefore copied to JAVA_TOOL_OPTIONS, which the JVM reads directly.
   process.env.JAVA_TOOL_OPTIONS = `${process.env.KAFKA_OPTS} -XX:TieredStopAtLevel=1`
 }
 

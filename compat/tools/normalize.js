@@ -17,8 +17,8 @@ const withoutIds = (text) =>
     .replace(/(CreateTime|LogAppendTime):\d+/g, '$1:TIME')
 
 /**
- * Sorts the ACLs in a tool's output. Apache Kafka's order depends on object addresses, so it changes from one JVM to
- * the next.
+ * Sorts the ACLs in a tool's output. Apache Kafka's tool prints ACLs in an order that depends on the memory addresses
+ * of Java objects, so the order differs from one JVM to the next.
  */
 const sortedAcls = (text) =>
   text
@@ -27,7 +27,10 @@ const sortedAcls = (text) =>
     .sort()
     .join('\n\n')
 
-/** Sorts a list of options in a message. Apache Kafka takes them from a set, whose order changes from one JVM to the next. */
+/**
+ * Sorts the option names that an error message lists. Apache Kafka's tools take the names from a set, so the order of
+ * the names differs from one JVM to the next.
+ */
 const sortedOptions = (line) =>
   line.replace(/(?<=one of these options: ).*/, (list) => list.split(', ').sort().join(', '))
 

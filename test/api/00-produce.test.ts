@@ -60,7 +60,7 @@ t.test('Produce: acks, topics and partitions', async (t) => {
   })
 
   t.test(
-    'a write to an unknown topic or partition fails, does not create it, and does not affect the rest of the request',
+    'a write to an unknown topic or partition fails, creates no topic or partition, and does not affect the other writes of the request',
     async (t) => {
       const topicData = [
         { name: 'missing', partitionData: [{ index: 0, records: batchOf(['v']) }] },
@@ -249,7 +249,7 @@ t.test('Produce: validation of batches', async (t) => {
     t.test(name, async (t) => t.equal(await codeOf(records(), options), code))
   }
 
-  t.test('v0 to v2 accept a truncated message and append nothing', async (t) => {
+  t.test('Produce v0 to v2 ignore a truncated message: nothing is appended and no error is returned', async (t) => {
     const half = oldSet(1, 'value').subarray(0, 20)
     t.match(await broker.produce('plain', 0, half, { version: 2 }), { errorCode: 0, baseOffset: -1 })
   })

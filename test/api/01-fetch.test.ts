@@ -47,7 +47,7 @@ t.test('Fetch: sizes and waiting', async (t) => {
   const one = batchOf(['a'.repeat(1000)]).length
 
   t.test(
-    'the first partition returns one whole batch, even if the batch exceeds the size limits of the request',
+    'a fetch returns one whole batch for the first requested partition, even if the batch exceeds the size limits of the request',
     async (t) => {
       const { records } = await broker.fetch('t', 0, 0, { maxBytes: 1 })
       t.equal(records?.length, one)

@@ -49,7 +49,7 @@ t.test('ListOffsets', async (t) => {
   })
 
   t.test(
-    'without tiered storage, the earliest local offset is the log start offset, and the latest tiered offset and the earliest offset pending upload are -1',
+    'without tiered storage, EARLIEST_LOCAL returns the log start offset, while LATEST_TIERED and EARLIEST_PENDING_UPLOAD return -1',
     async (t) => {
       t.match(await ask(8, EARLIEST_LOCAL), { errorCode: 0, offset: 0 })
       t.match(await ask(9, LATEST_TIERED), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
@@ -57,13 +57,13 @@ t.test('ListOffsets', async (t) => {
     },
   )
 
-  t.test('the offset of the largest timestamp is found', async (t) => {
+  t.test('MAX_TIMESTAMP returns the offset of the record with the largest timestamp', async (t) => {
     t.match(await ask(7, MAX_TIMESTAMP), { errorCode: 0, offset: 1, timestamp: base + 2000 })
     t.match(await ask(7, MAX_TIMESTAMP, { topic: 'empty' }), { errorCode: 0, offset: -1, timestamp: -1 })
   })
 
   t.test(
-    'a request with a special timestamp, such as MAX_TIMESTAMP, fails if its version does not define that timestamp',
+    'a special timestamp, such as MAX_TIMESTAMP, is refused in API versions that do not define that timestamp',
     async (t) => {
       const { UNSUPPORTED_VERSION } = ErrorCode
       t.equal((await ask(6, MAX_TIMESTAMP)).errorCode, UNSUPPORTED_VERSION)

@@ -51,7 +51,7 @@ t.test('Metadata', async (t) => {
     }
   })
 
-  t.test('without an authorizer all operations are authorized (KIP-430)', async (t) => {
+  t.test('without an authorizer, the response lists all operations as authorized (KIP-430)', async (t) => {
     const wanted = { includeTopicAuthorizedOperations: true, includeClusterAuthorizedOperations: true }
     const answer = await broker.send(API_KEY.METADATA, 10, { topics: [{ name: 'known' }], ...wanted })
     t.equal(answer.clusterAuthorizedOperations, 8096)
@@ -61,7 +61,7 @@ t.test('Metadata', async (t) => {
     t.equal(unasked.topics[0]?.topicAuthorizedOperations, -2147483648)
   })
 
-  t.test('all topics are requested with an empty topic list in v0, but only with a null list from v1 on', async (t) => {
+  t.test('an empty topic list means all topics in v0, but from v1 on only a null list means all topics', async (t) => {
     const names = async (version: number, topics: [] | null) =>
       (await broker.send(API_KEY.METADATA, version, { topics })).topics.map(({ name }) => name)
     t.strictSame(await names(0, []), ['known'])
@@ -71,7 +71,7 @@ t.test('Metadata', async (t) => {
   })
 
   t.test(
-    'a request for a missing topic creates it, and the response already names the leader of its partition',
+    'a request for a missing topic creates the topic, and the same response names the leader of the new partition',
     async (t) => {
       for (const version of versionsOf(API_KEY.METADATA)) {
         const topic = await ask(version, `created-by-v${version}`)
@@ -84,7 +84,7 @@ t.test('Metadata', async (t) => {
     },
   )
 
-  t.test('simultaneous requests for a missing topic all return it', async (t) => {
+  t.test('simultaneous requests for the same missing topic all get the newly created topic', async (t) => {
     const wires = await Promise.all(Array.from({ length: 5 }, () => broker.connect()))
     const answers = await Promise.all(
       wires.map((wire) => wire.send(API_KEY.METADATA, 9, { topics: [{ name: 'at-once' }] })),

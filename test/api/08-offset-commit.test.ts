@@ -33,7 +33,7 @@ t.test('OffsetCommit', async (t) => {
     return (await broker.send(API_KEY.OFFSET_FETCH, 8, { groups })).groups[0]!.topics[0]!.partitions[0]!
   }
 
-  t.test('every version but v0 commits offsets', async (t) => {
+  t.test('v0 fails with UNSUPPORTED_VERSION, and every later version commits offsets', async (t) => {
     for (const version of versionsOf(API_KEY.OFFSET_COMMIT)) {
       const errorCode = await commit(version, 'g', { offset: 100 + version, metadata: `v${version}` })
       t.equal(errorCode, version === 0 ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.NONE, `v${version}`)
@@ -41,31 +41,34 @@ t.test('OffsetCommit', async (t) => {
     }
   })
 
-  t.test('each partition has its own error code', async (t) => {
-    const partitions = [0, 9].map((partitionIndex) => ({
-      partitionIndex,
-      committedOffset: 5,
-      committedMetadata: null,
-    }))
-    const topics = [
-      { name: 't', partitions },
-      { name: 'missing', partitions },
-    ]
-    const answer = await broker.send(API_KEY.OFFSET_COMMIT, 8, { groupId: 'alone', memberId: '', topics })
-    const { NONE, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode
-    t.strictSame(
-      answer.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode)),
-      [NONE, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_OR_PARTITION],
-    )
-    t.equal((await committed('alone')).committedOffset, 5)
-  })
+  t.test(
+    'an unknown topic or partition gets an error, but the other offsets of the request are committed',
+    async (t) => {
+      const partitions = [0, 9].map((partitionIndex) => ({
+        partitionIndex,
+        committedOffset: 5,
+        committedMetadata: null,
+      }))
+      const topics = [
+        { name: 't', partitions },
+        { name: 'missing', partitions },
+      ]
+      const answer = await broker.send(API_KEY.OFFSET_COMMIT, 8, { groupId: 'alone', memberId: '', topics })
+      const { NONE, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode
+      t.strictSame(
+        answer.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode)),
+        [NONE, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_OR_PARTITION],
+      )
+      t.equal((await committed('alone')).committedOffset, 5)
+    },
+  )
 
   t.test('a commit fails if its metadata is longer than offset.metadata.max.bytes', async (t) => {
     t.equal(await commit(8, 'm', { metadata: 'x'.repeat(4097) }), ErrorCode.OFFSET_METADATA_TOO_LARGE)
     t.equal(await commit(8, 'm', { metadata: 'x'.repeat(4096) }), ErrorCode.NONE)
   })
 
-  t.test('a commit with a generation fails for a group that does not exist', async (t) => {
+  t.test('a commit that specifies a generation id fails if the group does not exist', async (t) => {
     t.equal(await commit(8, 'new', { generationIdOrMemberEpoch: 3 }), ErrorCode.ILLEGAL_GENERATION)
     t.equal(await commit(9, 'new', { generationIdOrMemberEpoch: 3 }), ErrorCode.GROUP_ID_NOT_FOUND)
   })

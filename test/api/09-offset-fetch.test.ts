@@ -25,7 +25,7 @@ t.test('OffsetFetch', async (t) => {
     return (await broker.send(API_KEY.OFFSET_FETCH, version, { groups: [{ groupId, topics }] })).groups[0]!
   }
 
-  t.test('every version but v0 returns committed offsets', async (t) => {
+  t.test('v0 fails with UNSUPPORTED_VERSION, and every later version returns committed offsets', async (t) => {
     for (const version of versionsOf(API_KEY.OFFSET_FETCH)) {
       const { topics, errorCode } = await ask(version, 'g', [0, 1, 2])
       t.equal(errorCode, 0)

@@ -13,21 +13,26 @@ t.test('FindCoordinator', async (t) => {
     return Object.fromEntries(own.map(({ name, value }) => [name, value]))
   }
 
-  t.test('the first request creates __consumer_offsets, with at most one replica per broker', async (t) => {
-    const { topics: before } = await broker.send(API_KEY.METADATA, 9, { topics: null })
-    t.strictSame(before, [])
-    const { coordinators } = await broker.send(API_KEY.FIND_COORDINATOR, 4, { coordinatorKeys: ['g'] })
-    t.match(coordinators, [{ key: 'g', errorCode: 0, nodeId, host: '127.0.0.1', port }])
-    const { topics } = await broker.send(API_KEY.METADATA, 9, { topics: null })
-    t.match(topics, [{ name: '__consumer_offsets', isInternal: true }])
-    t.equal(topics[0]?.partitions.length, 7)
-    t.ok(topics[0]?.partitions.every(({ leaderId, replicaNodes }) => leaderId === nodeId && replicaNodes.length === 1))
-    t.strictSame(await topicConfigs('__consumer_offsets'), {
-      'cleanup.policy': 'compact',
-      'compression.type': 'producer',
-      'segment.bytes': '104857600',
-    })
-  })
+  t.test(
+    'the first request for a group creates __consumer_offsets, with a replication factor of 1 if the cluster has only one broker',
+    async (t) => {
+      const { topics: before } = await broker.send(API_KEY.METADATA, 9, { topics: null })
+      t.strictSame(before, [])
+      const { coordinators } = await broker.send(API_KEY.FIND_COORDINATOR, 4, { coordinatorKeys: ['g'] })
+      t.match(coordinators, [{ key: 'g', errorCode: 0, nodeId, host: '127.0.0.1', port }])
+      const { topics } = await broker.send(API_KEY.METADATA, 9, { topics: null })
+      t.match(topics, [{ name: '__consumer_offsets', isInternal: true }])
+      t.equal(topics[0]?.partitions.length, 7)
+      t.ok(
+        topics[0]?.partitions.every(({ leaderId, replicaNodes }) => leaderId === nodeId && replicaNodes.length === 1),
+      )
+      t.strictSame(await topicConfigs('__consumer_offsets'), {
+        'cleanup.policy': 'compact',
+        'compression.type': 'producer',
+        'segment.bytes': '104857600',
+      })
+    },
+  )
 
   t.test('every version returns the coordinator', async (t) => {
     for (const version of versionsOf(API_KEY.FIND_COORDINATOR)) {
@@ -83,7 +88,7 @@ t.test('FindCoordinator', async (t) => {
   )
 
   t.test(
-    'a successful response has the error message "NONE" in v3 and an empty message in v4, as in Apache Kafka',
+    'on success, the errorMessage field is the string "NONE" in v3 and is empty in v4, as in Apache Kafka',
     async (t) => {
       t.equal((await broker.send(API_KEY.FIND_COORDINATOR, 3, { key: 'g' })).errorMessage, 'NONE')
       const { coordinators } = await broker.send(API_KEY.FIND_COORDINATOR, 4, { coordinatorKeys: ['g'] })

@@ -32,8 +32,8 @@ t.test('JoinGroup', async (t) => {
       // string.
       tooLong.write(rawRequest(API_KEY.JOIN_GROUP, 9, 1, Buffer.from(`00818002${'78'.repeat(32768)}`, 'hex')))
       await tooLong.closed
-      // The member id would consist of this instance id and a UUID. Such a member id is too long for a string field in
-      // the group's metadata record or in a response.
+      // The broker builds a member id by appending a UUID to the instance id. With this instance id, the member id is
+      // too long for a string field, both in the group's metadata record and in a response.
       const body = { ...JOIN, groupId: 'long', groupInstanceId: 'x'.repeat(32767) }
       for (const metadata of ['one', 'other']) {
         const wire = await broker.connect()
@@ -66,36 +66,43 @@ t.test('JoinGroup', async (t) => {
     t.equal((await ask(7)).protocolName, null)
   })
 
-  t.test('a second member makes the first one rejoin, and both get their assignments', async (t) => {
-    const [one, two] = await Promise.all([broker.connect(), broker.connect()])
-    const first = await joined(broker, 'pair', one)
-    const pending = await two.send(API_KEY.JOIN_GROUP, 5, { ...JOIN, groupId: 'pair' })
-    const waiting = two.send(API_KEY.JOIN_GROUP, 5, { ...JOIN, groupId: 'pair', memberId: pending.memberId })
-    let heartbeat = 0
-    while (heartbeat === 0) heartbeat = (await one.send(API_KEY.HEARTBEAT, 3, { groupId: 'pair', ...first })).errorCode
-    t.equal(heartbeat, ErrorCode.REBALANCE_IN_PROGRESS)
-    const leader = await one.send(API_KEY.JOIN_GROUP, 5, { ...JOIN, groupId: 'pair', memberId: first.memberId })
-    const follower = await waiting
-    t.strictSame([leader.generationId, follower.generationId], [2, 2])
-    t.equal(leader.leader, first.memberId)
-    t.equal(leader.members.length, 2)
-    t.strictSame(follower.members, [])
-    const parked = two.send(API_KEY.SYNC_GROUP, 3, {
-      groupId: 'pair',
-      generationId: 2,
-      memberId: follower.memberId,
-      assignments: [],
-    })
-    const assignments = leader.members.map(({ memberId }) => ({ memberId, assignment: Buffer.from(`of ${memberId}`) }))
-    const synced = await one.send(API_KEY.SYNC_GROUP, 3, {
-      groupId: 'pair',
-      generationId: 2,
-      memberId: leader.memberId,
-      assignments,
-    })
-    t.equal(synced.assignment.toString(), `of ${leader.memberId}`)
-    t.equal((await parked).assignment.toString(), `of ${follower.memberId}`)
-  })
+  t.test(
+    'when a second member joins, the first member must rejoin, and then both members get their assignments',
+    async (t) => {
+      const [one, two] = await Promise.all([broker.connect(), broker.connect()])
+      const first = await joined(broker, 'pair', one)
+      const pending = await two.send(API_KEY.JOIN_GROUP, 5, { ...JOIN, groupId: 'pair' })
+      const waiting = two.send(API_KEY.JOIN_GROUP, 5, { ...JOIN, groupId: 'pair', memberId: pending.memberId })
+      let heartbeat = 0
+      while (heartbeat === 0)
+        heartbeat = (await one.send(API_KEY.HEARTBEAT, 3, { groupId: 'pair', ...first })).errorCode
+      t.equal(heartbeat, ErrorCode.REBALANCE_IN_PROGRESS)
+      const leader = await one.send(API_KEY.JOIN_GROUP, 5, { ...JOIN, groupId: 'pair', memberId: first.memberId })
+      const follower = await waiting
+      t.strictSame([leader.generationId, follower.generationId], [2, 2])
+      t.equal(leader.leader, first.memberId)
+      t.equal(leader.members.length, 2)
+      t.strictSame(follower.members, [])
+      const parked = two.send(API_KEY.SYNC_GROUP, 3, {
+        groupId: 'pair',
+        generationId: 2,
+        memberId: follower.memberId,
+        assignments: [],
+      })
+      const assignments = leader.members.map(({ memberId }) => ({
+        memberId,
+        assignment: Buffer.from(`of ${memberId}`),
+      }))
+      const synced = await one.send(API_KEY.SYNC_GROUP, 3, {
+        groupId: 'pair',
+        generationId: 2,
+        memberId: leader.memberId,
+        assignments,
+      })
+      t.equal(synced.assignment.toString(), `of ${leader.memberId}`)
+      t.equal((await parked).assignment.toString(), `of ${follower.memberId}`)
+    },
+  )
 
   t.test('a static member rejoins without a rebalance (KIP-345)', async (t) => {
     const body = { ...JOIN, groupId: 'static', groupInstanceId: 'instance' }

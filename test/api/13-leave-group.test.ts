@@ -17,7 +17,7 @@ t.test('LeaveGroup', async (t) => {
     (await broker.send(API_KEY.DESCRIBE_GROUPS, 5, { groups: [group] })).groups[0]!.groupState
 
   for (const version of versionsOf(API_KEY.LEAVE_GROUP)) {
-    t.test(`v${version} removes a member, and a second attempt gets an error`, async (t) => {
+    t.test(`v${version} removes a member, and removing the same member again fails`, async (t) => {
       const groupId = `group-${version}`
       const { memberId } = await joined(broker, groupId)
       const answer = await leave(version, groupId, memberId)

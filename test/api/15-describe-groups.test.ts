@@ -35,7 +35,7 @@ t.test('DescribeGroups', async (t) => {
     )
   }
 
-  t.test('from v6 on, a group that does not exist is described without authorized operations', async (t) => {
+  t.test('from v6 on, the response omits the authorized operations of a group that does not exist', async (t) => {
     const body = { groups: ['unknown'], includeAuthorizedOperations: true }
     t.equal((await broker.send(API_KEY.DESCRIBE_GROUPS, 5, body)).groups[0]?.authorizedOperations, 3400)
     t.equal((await broker.send(API_KEY.DESCRIBE_GROUPS, 6, body)).groups[0]?.authorizedOperations, -2147483648)

@@ -11,7 +11,7 @@ t.test('ListGroups', async (t) => {
   await broker.send(API_KEY.OFFSET_COMMIT, 8, { groupId: 'simple', memberId: '', topics: [{ name: 't', partitions }] })
 
   for (const version of versionsOf(API_KEY.LIST_GROUPS)) {
-    t.test(`v${version} lists groups with and without members`, async (t) => {
+    t.test(`v${version} lists both empty groups and groups that have members`, async (t) => {
       const { errorCode, groups } = await broker.send(API_KEY.LIST_GROUPS, version, {})
       t.equal(errorCode, 0)
       const states = version < 4 ? ['', ''] : ['Empty', 'Stable']

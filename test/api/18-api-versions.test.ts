@@ -59,20 +59,23 @@ t.test('ApiVersions', async (t) => {
     t.equal((await ask({ clusterId, nodeId })).errorCode, ErrorCode.NONE, 'on the same connection')
   })
 
-  t.test('an unknown version gets a v0 response, and the connection stays open', async (t) => {
-    for (const version of [6, 99, 32767]) {
-      const wire = await broker.connect()
-      wire.write(rawRequest(API_KEY.API_VERSIONS, version, 77, Buffer.from([0, 1, 2, 3])))
-      const frame = await wire.frame()
-      const wanted = Buffer.alloc(4 + 2 + 4 + 6)
-      wanted.writeInt32BE(77, 0)
-      wanted.writeInt16BE(ErrorCode.UNSUPPORTED_VERSION, 4)
-      wanted.writeInt32BE(1, 6)
-      wanted.writeInt16BE(API_KEY.API_VERSIONS, 10)
-      wanted.writeInt16BE(0, 12)
-      wanted.writeInt16BE(5, 14)
-      t.strictSame(frame, wanted, `v${version}`)
-      t.equal((await wire.send(API_KEY.API_VERSIONS, 4, SOFTWARE)).errorCode, 0)
-    }
-  })
+  t.test(
+    'a request with an unknown ApiVersions version gets UNSUPPORTED_VERSION in a v0 response, and the connection stays open',
+    async (t) => {
+      for (const version of [6, 99, 32767]) {
+        const wire = await broker.connect()
+        wire.write(rawRequest(API_KEY.API_VERSIONS, version, 77, Buffer.from([0, 1, 2, 3])))
+        const frame = await wire.frame()
+        const wanted = Buffer.alloc(4 + 2 + 4 + 6)
+        wanted.writeInt32BE(77, 0)
+        wanted.writeInt16BE(ErrorCode.UNSUPPORTED_VERSION, 4)
+        wanted.writeInt32BE(1, 6)
+        wanted.writeInt16BE(API_KEY.API_VERSIONS, 10)
+        wanted.writeInt16BE(0, 12)
+        wanted.writeInt16BE(5, 14)
+        t.strictSame(frame, wanted, `v${version}`)
+        t.equal((await wire.send(API_KEY.API_VERSIONS, 4, SOFTWARE)).errorCode, 0)
+      }
+    },
+  )
 })

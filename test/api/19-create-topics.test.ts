@@ -85,7 +85,7 @@ t.test('CreateTopics', async (t) => {
   })
 
   t.test(
-    'a manual replica assignment is refused if it skips a partition, repeats a broker or also sets a partition count',
+    'a manual replica assignment is refused if it skips a partition, if it lists a broker twice for one partition, or if the request also sets a partition count',
     async (t) => {
       const manual = { name: 'manual', numPartitions: -1, replicationFactor: -1 }
       const assigned = (...ids: number[][]) => ids.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }))

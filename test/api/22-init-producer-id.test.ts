@@ -13,7 +13,7 @@ t.test('InitProducerId', async (t) => {
     body: { transactionalId?: string | null; producerId?: bigint; producerEpoch?: number } = {},
   ) => broker.send(API_KEY.INIT_PRODUCER_ID, version, { transactionalId: null, transactionTimeoutMs: 1000, ...body })
 
-  t.test('every request gets a new producer id with epoch 0', async (t) => {
+  t.test('every request without a transactional id gets a new producer id with epoch 0', async (t) => {
     const ids = new Set<bigint>()
     for (const version of versionsOf(API_KEY.INIT_PRODUCER_ID)) {
       const { errorCode, producerId, producerEpoch } = await ask(version)
@@ -33,7 +33,7 @@ t.test('InitProducerId', async (t) => {
   })
 
   t.test(
-    'a request fails if its transactional id is empty, if it sets only one of producer id and epoch, or if the broker is not the coordinator',
+    'a request fails if the transactional id is empty, if only one of producer id and epoch is set, or if the broker is not the coordinator of the transactional id',
     async (t) => {
       t.match(await ask(4, { transactionalId: '' }), {
         errorCode: ErrorCode.INVALID_REQUEST,
@@ -47,20 +47,23 @@ t.test('InitProducerId', async (t) => {
   )
 })
 
-t.test('InitProducerId gives a transactional id the next epoch and fences its earlier producers', async (t) => {
-  const broker = await TestBroker.start(t)
-  for (const version of versionsOf(API_KEY.INIT_PRODUCER_ID)) {
-    const { transactionalId, producerId, producerEpoch } = await TestProducer.start(broker, `x${version}`)
-    const ask = (producer = {}, transactionTimeoutMs = 1000) =>
-      broker.send(API_KEY.INIT_PRODUCER_ID, version, { transactionalId, transactionTimeoutMs, ...producer })
-    t.match(await ask(), { errorCode: 0, producerId, producerEpoch: producerEpoch + 1 })
-    t.match(await ask({}, 900_001), { errorCode: ErrorCode.INVALID_TRANSACTION_TIMEOUT, producerId: -1n })
-    if (version < 3) continue
-    t.match(await ask({ producerId, producerEpoch: producerEpoch + 1 }), { errorCode: 0 })
-    const fenced = version < 4 ? ErrorCode.INVALID_PRODUCER_EPOCH : ErrorCode.PRODUCER_FENCED
-    t.match(await ask({ producerId, producerEpoch }), { errorCode: fenced, producerEpoch: -1 })
-  }
-})
+t.test(
+  'InitProducerId for a known transactional id increments the producer epoch, which fences producers with an older epoch',
+  async (t) => {
+    const broker = await TestBroker.start(t)
+    for (const version of versionsOf(API_KEY.INIT_PRODUCER_ID)) {
+      const { transactionalId, producerId, producerEpoch } = await TestProducer.start(broker, `x${version}`)
+      const ask = (producer = {}, transactionTimeoutMs = 1000) =>
+        broker.send(API_KEY.INIT_PRODUCER_ID, version, { transactionalId, transactionTimeoutMs, ...producer })
+      t.match(await ask(), { errorCode: 0, producerId, producerEpoch: producerEpoch + 1 })
+      t.match(await ask({}, 900_001), { errorCode: ErrorCode.INVALID_TRANSACTION_TIMEOUT, producerId: -1n })
+      if (version < 3) continue
+      t.match(await ask({ producerId, producerEpoch: producerEpoch + 1 }), { errorCode: 0 })
+      const fenced = version < 4 ? ErrorCode.INVALID_PRODUCER_EPOCH : ErrorCode.PRODUCER_FENCED
+      t.match(await ask({ producerId, producerEpoch }), { errorCode: fenced, producerEpoch: -1 })
+    }
+  },
+)
 
 t.test('InitProducerId fails with a retriable error if the controller allocates no ids', async (t) => {
   const request = { transactionalId: null, transactionTimeoutMs: 1000, producerId: -1n, producerEpoch: -1 }

@@ -39,7 +39,7 @@ t.test('AddPartitionsToTxn', async (t) => {
     t.equal(await producer.end(true), ErrorCode.INVALID_TXN_STATE, 'no transaction has begun')
   })
 
-  await t.test('brokers add and verify partitions of several transactions in one request', async (t) => {
+  await t.test('from v4 on, one request can add or verify partitions for several transactions', async (t) => {
     for (const version of [4, 5]) {
       const [one, other] = await Promise.all(
         ['one', 'other'].map((id) => TestProducer.start(broker, `${id}${version}`)),

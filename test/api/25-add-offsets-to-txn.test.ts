@@ -20,7 +20,8 @@ t.test("AddOffsetsToTxn adds the group's partition of __consumer_offsets to the 
     const { transactionStates } = await broker.send(API_KEY.DESCRIBE_TRANSACTIONS, 0, {
       transactionalIds: [transactionalId],
     })
-    // The group's partition is the hash code of its id modulo 50. The hash code of `g` is its character code, 103.
+    // A group's partition of __consumer_offsets is the hash code of the group id modulo 50, the number of partitions.
+    // The group id here is `g`, whose hash code is its character code, 103.
     t.match(transactionStates, [
       { transactionState: 'Ongoing', topics: [{ topic: '__consumer_offsets', partitions: [103 % 50] }] },
     ])

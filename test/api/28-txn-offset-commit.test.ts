@@ -9,8 +9,8 @@ const { NONE, UNSTABLE_OFFSET_COMMIT } = ErrorCode
 const OFFSETS = '__consumer_offsets'
 
 t.test('TxnOffsetCommit', async (t) => {
-  // Before TxnOffsetCommit v5, the broker contacts the transaction coordinator only to verify the transaction.
-  // Verification is turned off here, so that these versions can be tested without a transaction coordinator.
+  // In TxnOffsetCommit v0 to v4, the broker contacts the transaction coordinator only to verify the transaction.
+  // Verification is turned off here, so that v0 to v4 can be tested without a transaction coordinator.
   const config = { 'transaction.partition.verification.enable': 'false', 'offsets.topic.num.partitions': '1' }
   const broker = await TestBroker.start(t, { topics: { t: { partitions: 2 } }, config })
   await coordinator(broker, 'g')
@@ -40,7 +40,7 @@ t.test('TxnOffsetCommit', async (t) => {
   }
 
   await t.test(
-    'offsets are unstable until the transaction marker is written, and are then committed or dropped',
+    'the offsets of a transaction stay pending until a commit marker applies them or an abort marker drops them',
     async (t) => {
       for (const version of [0, 1, 2, 3, 4]) {
         const before = await committed()
@@ -56,29 +56,36 @@ t.test('TxnOffsetCommit', async (t) => {
     },
   )
 
-  await t.test('each partition has its own error code, and unknown partitions are listed first', async (t) => {
-    const partitions = [0, 9].map((partitionIndex) => ({ partitionIndex, committedOffset: 1, committedMetadata: null }))
-    const unknown = { name: 'none', partitions }
-    const { topics } = await broker.send(API_KEY.TXN_OFFSET_COMMIT, 4, {
-      transactionalId: 'mine',
-      groupId: 'g',
-      producerId: 5n,
-      producerEpoch: 0,
-      topics: [{ name: 't', partitions }, unknown],
-    })
-    const errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    t.match(topics, [
-      {
-        name: 't',
-        partitions: [
-          { partitionIndex: 9, errorCode },
-          { partitionIndex: 0, errorCode: NONE },
-        ],
-      },
-      { name: 'none', partitions: [{ errorCode }, { errorCode }] },
-    ])
-    await end(false)
-  })
+  await t.test(
+    'the response has an error code for each partition, and lists the unknown partitions of a topic before the known ones',
+    async (t) => {
+      const partitions = [0, 9].map((partitionIndex) => ({
+        partitionIndex,
+        committedOffset: 1,
+        committedMetadata: null,
+      }))
+      const unknown = { name: 'none', partitions }
+      const { topics } = await broker.send(API_KEY.TXN_OFFSET_COMMIT, 4, {
+        transactionalId: 'mine',
+        groupId: 'g',
+        producerId: 5n,
+        producerEpoch: 0,
+        topics: [{ name: 't', partitions }, unknown],
+      })
+      const errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      t.match(topics, [
+        {
+          name: 't',
+          partitions: [
+            { partitionIndex: 9, errorCode },
+            { partitionIndex: 0, errorCode: NONE },
+          ],
+        },
+        { name: 'none', partitions: [{ errorCode }, { errorCode }] },
+      ])
+      await end(false)
+    },
+  )
 
   await t.test(
     'a commit fails if the group or member is unknown, if the generation is wrong, or if the producer is fenced',
@@ -122,24 +129,30 @@ t.test('TxnOffsetCommit and the transaction coordinator', async (t) => {
     }
   }
 
-  await t.test('before v5, a commit fails unless the client has added the group to the transaction', async (t) => {
-    const producer = await TestProducer.start(broker, 'older')
-    t.equal(await commit(producer, 3), ErrorCode.INVALID_TXN_STATE)
-    t.equal(await commit(producer, 4), ErrorCode.TRANSACTION_ABORTABLE)
-    const { transactionalId, producerId, producerEpoch } = producer
-    const added = { transactionalId, producerId, producerEpoch, groupId: 'g' }
-    t.match(await broker.send(API_KEY.ADD_OFFSETS_TO_TXN, 3, added), { errorCode: NONE })
-    t.equal(await commit(producer, 3), NONE)
-    t.equal(await producer.end(false), NONE)
-    t.equal(await committed(), -1)
-  })
+  await t.test(
+    'before v5, an offset commit fails unless the client has first sent AddOffsetsToTxn for the group',
+    async (t) => {
+      const producer = await TestProducer.start(broker, 'older')
+      t.equal(await commit(producer, 3), ErrorCode.INVALID_TXN_STATE)
+      t.equal(await commit(producer, 4), ErrorCode.TRANSACTION_ABORTABLE)
+      const { transactionalId, producerId, producerEpoch } = producer
+      const added = { transactionalId, producerId, producerEpoch, groupId: 'g' }
+      t.match(await broker.send(API_KEY.ADD_OFFSETS_TO_TXN, 3, added), { errorCode: NONE })
+      t.equal(await commit(producer, 3), NONE)
+      t.equal(await producer.end(false), NONE)
+      t.equal(await committed(), -1)
+    },
+  )
 
-  await t.test('from v5 on, the group coordinator adds the group to the transaction', async (t) => {
-    const producer = await TestProducer.start(broker, 'newer')
-    t.equal(await commit(producer, 5), NONE)
-    t.equal(await producer.end(true, 5), NONE)
-    t.equal(await committed(), 7)
-  })
+  await t.test(
+    "from v5 on, an offset commit needs no AddOffsetsToTxn, because the group coordinator adds the group's partition of __consumer_offsets to the transaction",
+    async (t) => {
+      const producer = await TestProducer.start(broker, 'newer')
+      t.equal(await commit(producer, 5), NONE)
+      t.equal(await producer.end(true, 5), NONE)
+      t.equal(await committed(), 7)
+    },
+  )
 
   await t.test('v6 identifies topics by id', async (t) => {
     const producer = await TestProducer.start(broker, 'newest')

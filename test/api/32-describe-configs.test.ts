@@ -72,7 +72,7 @@ t.test('DescribeConfigs', async (t) => {
     },
   )
 
-  t.test('only the requested keys are returned, and null or an empty list requests all keys', async (t) => {
+  t.test('a list of keys returns only those keys, and a null or empty list returns all keys', async (t) => {
     t.strictSame(
       (await ask(1, TOPIC, 't', ['retention.ms', 'no.such.key'])).configs.map(({ name }) => name),
       ['retention.ms'],
@@ -92,8 +92,9 @@ t.test('DescribeConfigs', async (t) => {
         { name: 'log.segment.bytes', value: '1073741824', source: 5 },
       ],
     })
-    // The value comes from log.retention.hours, yet its source is reported as the default (5). Kafka takes the source
-    // only from the first synonym, which is log.retention.ms.
+    // The value of retention.ms comes from the broker config log.retention.hours, yet the reported source is
+    // DEFAULT_CONFIG (5). The reason is that Kafka reports the source of only the first broker synonym of retention.ms.
+    // That synonym is log.retention.ms, which is not set.
     t.match(named(topic, 'retention.ms'), { value: '86400000', configSource: 5 })
     t.match(named(topic, 'flush.messages'), { value: '9223372036854775807', configSource: 5 })
     t.strictSame(named(await ask(1, TOPIC, 't'), 'segment.bytes')?.synonyms, [], 'only when asked for')

@@ -6,8 +6,8 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { batchOf, TestBroker, valuesOf, versionsOf } from './harness.ts'
 
 /**
- * The directory is created on this file's root test and not on a subtest, so that tap removes it only after the broker
- * has stopped.
+ * tap removes a test directory when the test that owns the directory ends. The root test of this file owns this
+ * directory, not a subtest, so the directory is removed only after the broker has stopped.
  */
 const home = join(t.testdir(), 'moved')
 
@@ -82,7 +82,7 @@ t.test('AlterReplicaLogDirs', async (t) => {
   })
 
   t.test(
-    'a moving replica is listed in both log directories, and afterwards only in the target directory',
+    'DescribeLogDirs lists a replica in both log directories during a move, and only in the target directory after the move',
     async (t) => {
       const values = Array.from({ length: 40 }, (_, i) => `${i}`.padEnd(100_000))
       for (const value of values) await broker.produce('t', 0, batchOf([value]))

@@ -6,8 +6,8 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { batchOf, TestBroker, versionsOf } from './harness.ts'
 
 /**
- * The directory is created on this file's root test and not on a subtest, so that tap removes it only after the broker
- * has stopped.
+ * tap removes a test directory when the test that owns the directory ends. The root test of this file owns this
+ * directory, not a subtest, so the directory is removed only after the broker has stopped.
  */
 const home = join(t.testdir(), 'described')
 
@@ -62,13 +62,16 @@ t.test('DescribeLogDirs', async (t) => {
     )
   })
 
-  t.test('only the requested partitions are listed, but every log directory is listed', async (t) => {
-    t.strictSame(partitionsOf(await ask(5, [{ topic: 'nope', partitions: [0] }])), [])
-    t.strictSame(partitionsOf(await ask(5, [{ topic: 't', partitions: [9, 1] }])), ['t-1'])
-    const none = await ask(5, [])
-    t.equal(none.results.length, 2)
-    t.strictSame(partitionsOf(none), [])
-  })
+  t.test(
+    'the response lists only the requested partitions, but includes even the log directories that hold no requested partition',
+    async (t) => {
+      t.strictSame(partitionsOf(await ask(5, [{ topic: 'nope', partitions: [0] }])), [])
+      t.strictSame(partitionsOf(await ask(5, [{ topic: 't', partitions: [9, 1] }])), ['t-1'])
+      const none = await ask(5, [])
+      t.equal(none.results.length, 2)
+      t.strictSame(partitionsOf(none), [])
+    },
+  )
 
   t.test('a cordoned directory is immediately reported as cordoned, and gets no new replicas (KIP-1066)', async (t) => {
     const cordon = async (value: string) => {

@@ -92,45 +92,48 @@ t.test('IncrementalAlterConfigs', async (t) => {
     },
   )
 
-  t.test('changing a config fails if a running broker cannot apply the change', async (t) => {
-    const refused = async (name: string, key: string, value: string) =>
-      t.match(await alter(BROKER, name, [key, SET, value]), { errorCode: INVALID_REQUEST }, `${key}=${value}`)
-    await refused('1', 'node.id', '2')
-    await refused('', 'process.roles', 'broker')
-    await refused('', 'cordoned.log.dirs', '/nowhere')
-    await refused('', 'log.retention.ms', 'soon')
-    await refused('', 'num.network.threads', '7')
-    await refused('', 'num.network.threads', '0')
-    await refused('1', 'listener.name.sasl.plain.sasl.jaas.config', 'M required user_a="hush";')
-    await refused('', 'listener.name.sasl.connections.max.reauth.ms', '1000')
-    await refused('1', 'num.io.threads', '17')
-    await refused('1', 'num.io.threads', '3')
-    await refused('1', 'num.io.threads', 'many')
-    await refused('1', 'transaction.max.timeout.ms', '1000')
-    await refused('1', 'ssl.keystore.password', 'hush')
-    await refused('1', 'sasl.enabled.mechanisms', 'PLAIN')
-    await refused('1', 'group.consumer.assignment.interval.ms', '100000')
-    await refused('1', 'log.local.retention.ms', '604800001')
-    t.match(await alter(BROKER, '1', ['num.io.threads', SET, '16']), { errorCode: NONE })
-    t.strictSame(await describe(BROKER, '1', 'num.io.threads'), ['16', 2])
-    t.match(
-      await alter(BROKER, '1', ['num.io.threads', SET, '32']),
-      { errorCode: NONE },
-      'at most twice the current value',
-    )
-    t.match(await alter(BROKER, '1', ['num.io.threads', DELETE, null]), { errorCode: NONE })
-    t.match(
-      await alter(BROKER, '', ['num.network.threads', SET, '6']),
-      { errorCode: NONE },
-      'at most twice the current value, for all brokers',
-    )
-    t.match(await alter(BROKER, '', ['num.network.threads', DELETE, null]), { errorCode: NONE })
-    t.match(
-      await alter(BROKER, '1', ['node.id', DELETE, null]),
-      { errorCode: NONE },
-      'it was not set, so nothing changes',
-    )
-  })
+  t.test(
+    'changing a broker config fails if the config cannot be changed at runtime, or if the new value is not allowed',
+    async (t) => {
+      const refused = async (name: string, key: string, value: string) =>
+        t.match(await alter(BROKER, name, [key, SET, value]), { errorCode: INVALID_REQUEST }, `${key}=${value}`)
+      await refused('1', 'node.id', '2')
+      await refused('', 'process.roles', 'broker')
+      await refused('', 'cordoned.log.dirs', '/nowhere')
+      await refused('', 'log.retention.ms', 'soon')
+      await refused('', 'num.network.threads', '7')
+      await refused('', 'num.network.threads', '0')
+      await refused('1', 'listener.name.sasl.plain.sasl.jaas.config', 'M required user_a="hush";')
+      await refused('', 'listener.name.sasl.connections.max.reauth.ms', '1000')
+      await refused('1', 'num.io.threads', '17')
+      await refused('1', 'num.io.threads', '3')
+      await refused('1', 'num.io.threads', 'many')
+      await refused('1', 'transaction.max.timeout.ms', '1000')
+      await refused('1', 'ssl.keystore.password', 'hush')
+      await refused('1', 'sasl.enabled.mechanisms', 'PLAIN')
+      await refused('1', 'group.consumer.assignment.interval.ms', '100000')
+      await refused('1', 'log.local.retention.ms', '604800001')
+      t.match(await alter(BROKER, '1', ['num.io.threads', SET, '16']), { errorCode: NONE })
+      t.strictSame(await describe(BROKER, '1', 'num.io.threads'), ['16', 2])
+      t.match(
+        await alter(BROKER, '1', ['num.io.threads', SET, '32']),
+        { errorCode: NONE },
+        'at most twice the current value',
+      )
+      t.match(await alter(BROKER, '1', ['num.io.threads', DELETE, null]), { errorCode: NONE })
+      t.match(
+        await alter(BROKER, '', ['num.network.threads', SET, '6']),
+        { errorCode: NONE },
+        'at most twice the current value, for all brokers',
+      )
+      t.match(await alter(BROKER, '', ['num.network.threads', DELETE, null]), { errorCode: NONE })
+      t.match(
+        await alter(BROKER, '1', ['node.id', DELETE, null]),
+        { errorCode: NONE },
+        'it was not set, so nothing changes',
+      )
+    },
+  )
 
   // This test covers scenario F39 of the list in test/scenarios/README.md.
   t.test(
@@ -225,26 +228,29 @@ t.test('IncrementalAlterConfigs', async (t) => {
     },
   )
 
-  t.test('subscriptions to client metrics are validated and listed (KIP-714)', async (t) => {
-    const subscribe = (...values: [string, string][]) =>
-      alter(CLIENT_METRICS, 'lag', ...values.map(([key, value]): Operation => [key, SET, value]))
-    t.strictSame(await describe(CLIENT_METRICS, 'lag', 'interval.ms'), ['300000', 5])
-    t.match(await subscribe(['interval.ms', '1000'], ['match', 'client_id=a.*,client_source_port=1']), {
-      errorCode: NONE,
-    })
-    t.strictSame(await describe(CLIENT_METRICS, 'lag', 'interval.ms'), ['1000', 7])
-    t.match(await subscribe(['interval.ms', '99']), { errorCode: INVALID_REQUEST })
-    t.match(await subscribe(['no.such.key', '99']), { errorCode: INVALID_REQUEST })
-    t.match(await subscribe(['match', 'client=a']), { errorCode: INVALID_CONFIG })
-    t.match(await subscribe(['match', 'client_id=[']), { errorCode: INVALID_CONFIG })
-    const { configResources } = await broker.send(API_KEY.LIST_CONFIG_RESOURCES, 1, {
-      resourceTypes: [CLIENT_METRICS, GROUP],
-    })
-    t.strictSame(configResources, [
-      { resourceName: 'lag', resourceType: CLIENT_METRICS },
-      { resourceName: 'g', resourceType: GROUP },
-    ])
-  })
+  t.test(
+    'invalid subscriptions to client metrics are refused, and ListConfigResources lists a valid subscription (KIP-714)',
+    async (t) => {
+      const subscribe = (...values: [string, string][]) =>
+        alter(CLIENT_METRICS, 'lag', ...values.map(([key, value]): Operation => [key, SET, value]))
+      t.strictSame(await describe(CLIENT_METRICS, 'lag', 'interval.ms'), ['300000', 5])
+      t.match(await subscribe(['interval.ms', '1000'], ['match', 'client_id=a.*,client_source_port=1']), {
+        errorCode: NONE,
+      })
+      t.strictSame(await describe(CLIENT_METRICS, 'lag', 'interval.ms'), ['1000', 7])
+      t.match(await subscribe(['interval.ms', '99']), { errorCode: INVALID_REQUEST })
+      t.match(await subscribe(['no.such.key', '99']), { errorCode: INVALID_REQUEST })
+      t.match(await subscribe(['match', 'client=a']), { errorCode: INVALID_CONFIG })
+      t.match(await subscribe(['match', 'client_id=[']), { errorCode: INVALID_CONFIG })
+      const { configResources } = await broker.send(API_KEY.LIST_CONFIG_RESOURCES, 1, {
+        resourceTypes: [CLIENT_METRICS, GROUP],
+      })
+      t.strictSame(configResources, [
+        { resourceName: 'lag', resourceType: CLIENT_METRICS },
+        { resourceName: 'g', resourceType: GROUP },
+      ])
+    },
+  )
 
   t.test('setting remote.storage.enable=true fails with the same error message as in Apache Kafka', async (t) => {
     const message =
@@ -273,8 +279,8 @@ t.test('IncrementalAlterConfigs', async (t) => {
 })
 
 /**
- * The directory is created on this file's root test and not on a subtest, so that tap removes it only after the brokers
- * have stopped.
+ * tap removes a test directory when the test that owns the directory ends. The root test of this file owns this
+ * directory, not a subtest, so the directory is removed only after the brokers have stopped.
  */
 const dataDir = join(t.testdir(), 'configs')
 

@@ -57,7 +57,7 @@ t.test('OffsetDelete', async (t) => {
   })
 
   t.test(
-    'the whole request fails for an empty or unknown group id, and for an active group that is not a consumer group',
+    'the whole request fails if the group id is empty or unknown, or if the group has members and a protocol type other than "consumer"',
     async (t) => {
       await joined(broker, 'connect', broker.wire, { protocolType: 'connect' })
       for (const [groupId, errorCode] of [

@@ -159,7 +159,7 @@ t.test('only controllers serve Envelope, and only brokers serve Produce', (t) =>
 })
 
 t.test(
-  'a broker forwards only the config resources that pass its own checks, and adds errors for the other resources to the response',
+  'a broker validates the resources of IncrementalAlterConfigs, forwards only the valid resources to the controller, and adds errors for the invalid resources to the response',
   async (t) => {
     const ALTER = API_KEY.INCREMENTAL_ALTER_CONFIGS
     const configs = [{ name: 'retention.ms', configOperation: 0, value: '1' }]
@@ -210,7 +210,7 @@ t.test(
 )
 
 t.test(
-  "a node forwards a client's request if it stops being the active controller while handling the request",
+  "if a node stops being the active controller while handling a client's request, the node forwards the request to the new active controller",
   async (t) => {
     const controller = node('controller', { isActiveController: () => true, controller: deletes as never })
     const lost = {

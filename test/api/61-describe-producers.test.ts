@@ -47,14 +47,17 @@ t.test('DescribeProducers', async (t) => {
     },
   )
 
-  await t.test('shows the coordinator epoch after the transaction has ended', async (t) => {
-    const topics = [{ name: 't', partitionIndexes: [0] }]
-    const marker = { producerId: 2n, producerEpoch: 4, transactionResult: false, coordinatorEpoch: 9, topics }
-    await broker.send(API_KEY.WRITE_TXN_MARKERS, 1, { markers: [marker] })
-    const [partition] = await describe('t', 0)
-    const aborted = partition!.activeProducers.find(({ producerId }) => producerId === 2n)
-    t.match(aborted, { producerEpoch: 4, lastSequence: -1, coordinatorEpoch: 9, currentTxnStartOffset: -1 })
-  })
+  await t.test(
+    "after a producer's transaction has ended, the response shows the coordinator epoch of the transaction marker",
+    async (t) => {
+      const topics = [{ name: 't', partitionIndexes: [0] }]
+      const marker = { producerId: 2n, producerEpoch: 4, transactionResult: false, coordinatorEpoch: 9, topics }
+      await broker.send(API_KEY.WRITE_TXN_MARKERS, 1, { markers: [marker] })
+      const [partition] = await describe('t', 0)
+      const aborted = partition!.activeProducers.find(({ producerId }) => producerId === 2n)
+      t.match(aborted, { producerEpoch: 4, lastSequence: -1, coordinatorEpoch: 9, currentTxnStartOffset: -1 })
+    },
+  )
 
   await t.test(
     'unknown topics, unknown partitions and invalid topic names each get an error in the response',

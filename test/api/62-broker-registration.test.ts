@@ -11,8 +11,8 @@ t.test(
     for (const version of controllerApi(clusterOf()).versionsOf(API_KEY.BROKER_REGISTRATION)) {
       const { send, controller } = controllerApi(clusterOf())
       const answer = await send(API_KEY.BROKER_REGISTRATION, version, registrationOf(3))
-      // This cluster's metadata.version requires a registration to list log directories, but the request has no field
-      // for them before v2.
+      // At this cluster's metadata.version, a broker must list its log directories when it registers. The request has
+      // no field for log directories before v2, so the older versions fail.
       const expected = version < 2 ? ErrorCode.INVALID_REGISTRATION : ErrorCode.NONE
       t.equal(answer.errorCode, expected, `v${version}`)
       t.equal(controller.image.cluster.brokers.has(3), version >= 2)

@@ -4,7 +4,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { clusterOf, directoryOf, heartbeatOf } from '../controller/harness.ts'
 import { controllerApi, isServedToClients } from './controller-api.ts'
 
-t.test('every version of BrokerHeartbeat unfences a broker that has caught up', async (t) => {
+t.test('every version of BrokerHeartbeat unfences a broker that has caught up with the metadata log', async (t) => {
   t.notOk(isServedToClients(API_KEY.BROKER_HEARTBEAT))
   for (const version of controllerApi(clusterOf(1)).versionsOf(API_KEY.BROKER_HEARTBEAT)) {
     const { send, controller } = controllerApi(clusterOf({ id: 1, fenced: true }))

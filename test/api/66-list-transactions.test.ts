@@ -20,14 +20,17 @@ t.test('ListTransactions', async (t) => {
     }
   }
 
-  await t.test('every version lists the transactional ids that pass its filters', async (t) => {
-    for (const version of versionsOf(API_KEY.LIST_TRANSACTIONS)) {
-      t.strictSame((await list(version)).ids, ['billing', 'orders-1', 'orders-2'])
-      t.strictSame((await list(version, { stateFilters: ['Ongoing'] })).ids, ['orders-2'])
-      t.strictSame((await list(version, { producerIdFilters: [idle.producerId] })).ids, ['orders-1'])
-    }
-    t.strictSame((await list(1, { durationFilter: 3_600_000 })).ids, ['billing', 'orders-1'], 'open for an hour')
-  })
+  await t.test(
+    'in every API version, the response lists the transactional ids that pass the filters of the request',
+    async (t) => {
+      for (const version of versionsOf(API_KEY.LIST_TRANSACTIONS)) {
+        t.strictSame((await list(version)).ids, ['billing', 'orders-1', 'orders-2'])
+        t.strictSame((await list(version, { stateFilters: ['Ongoing'] })).ids, ['orders-2'])
+        t.strictSame((await list(version, { producerIdFilters: [idle.producerId] })).ids, ['orders-1'])
+      }
+      t.strictSame((await list(1, { durationFilter: 3_600_000 })).ids, ['billing', 'orders-1'], 'open for an hour')
+    },
+  )
 
   await t.test('unknown states in the filter match no transaction, and are listed in the response', async (t) => {
     t.match(await list(0, { stateFilters: ['Ongoing', 'Open'] }), { ids: ['orders-2'], unknownStateFilters: ['Open'] })

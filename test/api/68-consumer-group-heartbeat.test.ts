@@ -49,7 +49,7 @@ t.test('if the consumer protocol is disabled, the error says how to enable it', 
 })
 
 t.test(
-  'a broker started for tests sets a heartbeat interval of 200 ms, unless the group config sets another interval',
+  'a TestBroker tells group members to send a heartbeat every 200 ms, unless the group config sets another interval',
   async (t) => {
     const broker = await TestBroker.start(t)
     t.equal((await join(broker)).heartbeatIntervalMs, 200)

@@ -69,18 +69,21 @@ t.test('client telemetry', async (t) => {
     t.equal((await offered()).length, 2)
   })
 
-  await t.test('a client is asked for the metrics of all subscriptions that match it', async (t) => {
-    await subscribe('orders', { metrics: 'app.', 'interval.ms': '100000', match: 'client_id=orders-\\d+' })
-    await subscribe('all', { metrics: '*', match: 'client_id=all(?!-but).*,client_software_name=test' })
-    const asked = async (clientId: string) => {
-      const { requestedMetrics, pushIntervalMs } = (await connect(clientId)).subscription
-      return [requestedMetrics, pushIntervalMs]
-    }
-    t.strictSame(await asked('orders-1'), [['app.', 'org.apache.kafka.producer.'], 100_000])
-    t.strictSame(await asked('my-orders-1'), [['org.apache.kafka.producer.'], 200_000])
-    t.strictSame(await asked('all-in'), [['*'], 200_000])
-    t.strictSame(await asked('all-but'), [['org.apache.kafka.producer.'], 200_000])
-  })
+  await t.test(
+    'if several subscriptions match a client, the broker requests the metrics of all those subscriptions from the client',
+    async (t) => {
+      await subscribe('orders', { metrics: 'app.', 'interval.ms': '100000', match: 'client_id=orders-\\d+' })
+      await subscribe('all', { metrics: '*', match: 'client_id=all(?!-but).*,client_software_name=test' })
+      const asked = async (clientId: string) => {
+        const { requestedMetrics, pushIntervalMs } = (await connect(clientId)).subscription
+        return [requestedMetrics, pushIntervalMs]
+      }
+      t.strictSame(await asked('orders-1'), [['app.', 'org.apache.kafka.producer.'], 100_000])
+      t.strictSame(await asked('my-orders-1'), [['org.apache.kafka.producer.'], 200_000])
+      t.strictSame(await asked('all-in'), [['*'], 200_000])
+      t.strictSame(await asked('all-but'), [['org.apache.kafka.producer.'], 200_000])
+    },
+  )
 
   await t.test("a subscription selects clients by patterns in Java's syntax", async (t) => {
     const patterns = ['(?i)PROBE', 'p.*+', '\\p{Alpha}+', '[a-z&&[^x]]+']
@@ -90,7 +93,7 @@ t.test('client telemetry', async (t) => {
   })
 
   await t.test(
-    'the broker exposes pushed metrics in Prometheus format if they match a subscription, with labels that identify the client',
+    'pushed metrics that match a subscription are exposed in Prometheus format, with labels that identify the client',
     async (t) => {
       const { subscription, push } = await connect('orders-2')
       const metrics = report(
@@ -153,12 +156,15 @@ t.test('client telemetry', async (t) => {
   })
 })
 
-t.test('after its subscription has changed, a client is not throttled and its old metrics are dropped', async (t) => {
-  const { subscribe, connect, shown } = await start(t)
-  await subscribe('app', { metrics: 'app.', 'interval.ms': '200000' })
-  const { push, getAgain } = await connect('orders')
-  t.equal(await push(report(gauge('app.queue', point(1)))), NONE)
-  await subscribe('app', { metrics: 'other.', 'interval.ms': '200000' })
-  t.match(await getAgain(), { errorCode: NONE, requestedMetrics: ['other.'] })
-  t.notMatch((await shown()).join('\n'), 'client_app_queue')
-})
+t.test(
+  'when a subscription changes, a client can fetch the new subscription without being throttled, and the broker drops the metrics that the client pushed earlier',
+  async (t) => {
+    const { subscribe, connect, shown } = await start(t)
+    await subscribe('app', { metrics: 'app.', 'interval.ms': '200000' })
+    const { push, getAgain } = await connect('orders')
+    t.equal(await push(report(gauge('app.queue', point(1)))), NONE)
+    await subscribe('app', { metrics: 'other.', 'interval.ms': '200000' })
+    t.match(await getAgain(), { errorCode: NONE, requestedMetrics: ['other.'] })
+    t.notMatch((await shown()).join('\n'), 'client_app_queue')
+  },
+)

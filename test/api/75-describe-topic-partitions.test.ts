@@ -22,7 +22,7 @@ t.test('DescribeTopicPartitions', async (t) => {
   const shape = ({ topics }: Awaited<ReturnType<typeof ask>>) =>
     topics.map(({ name, partitions }) => [name, partitions.map(({ partitionIndex }) => partitionIndex)])
 
-  t.test('a request fails if its cursor names a topic that is not in its topic list', async (t) => {
+  t.test('a request fails if the cursor names a topic that is not among the requested topics', async (t) => {
     const { topics } = await ask(['a', 'c'], 2, { topicName: 'b', partitionIndex: 0 })
     t.strictSame(
       topics.map(({ name, errorCode }) => [name, errorCode]),

@@ -27,7 +27,7 @@ async function setUp(t: Test, groupConfigs: Record<string, string> = EARLIEST, c
 }
 
 t.test(
-  'members acquire different records, and a record is delivered again after a lost connection or an expired lock',
+  'two members never hold the same record, and a record is delivered again if its holder disconnects or its lock expires',
   async (t) => {
     const { broker, consumer, write } = await setUp(t)
     const [a, b] = [await consumer('a'), await consumer('b')]
@@ -93,7 +93,7 @@ t.test('a share group with read_committed waits for open transactions and skips 
 })
 
 t.test(
-  'a share group starts at the log end offset or at the time set with by_duration, and skips deleted records',
+  'a share group starts reading at the log end offset by default, or at an earlier time with by_duration, and does not receive deleted records',
   async (t) => {
     const { test, consumer, write } = await setUp(t, { 'share.auto.offset.reset': 'by_duration:PT1H30M' })
     await write(2, { timestamp: Date.now() - 2 * 3_600_000 })
@@ -166,7 +166,7 @@ t.test(
 )
 
 t.test(
-  'a request with too many partitions is refused, and the records acquired in its session are released',
+  'if a member sends a ShareFetch with too many partitions, the request is refused and the records that the member holds are released',
   async (t) => {
     const { consumer, write } = await setUp(t)
     const [a, b] = [await consumer('a'), await consumer('b')]
@@ -182,7 +182,7 @@ t.test(
 )
 
 t.test(
-  'if a member opens a new session and then loses its connection, the records it acquired before are released',
+  'if a member opens a second share session and that session loses its connection, the records acquired in the first session are released',
   async (t) => {
     const { test, consumer, write } = await setUp(t)
     const [a, b] = [await consumer('a'), await consumer('b')]
@@ -260,7 +260,7 @@ t.test(
 )
 
 t.test(
-  'share group state survives pruning of __share_group_state, and failover of the leader and the coordinators',
+  'share group state survives the deletion of old records from __share_group_state, and a change of the partition leader, the group coordinator and the share coordinator',
   async (t) => {
     const config = { ...SMALL_STATE, 'share.coordinator.state.topic.prune.interval.ms': 1 }
     const cluster = await startCluster({

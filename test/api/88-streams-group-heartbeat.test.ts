@@ -92,7 +92,7 @@ t.test('an invalid or oversized topology is refused, and the group keeps working
 })
 
 t.test(
-  'a broker started for tests assigns tasks without an initial delay, and sets a heartbeat interval of 200 ms',
+  'a TestBroker assigns tasks without an initial delay, and tells group members to send a heartbeat every 200 ms',
   async (t) => {
     const broker = await TestBroker.start(t, { topics: ['orders'] })
     t.match(await join(broker, '0:orders'), { heartbeatIntervalMs: 200, activeTasks: [{ partitions: [0] }] })

@@ -20,12 +20,15 @@ function withController(controllerId: number, featureLevel: number) {
   return { unregister, isRegistered: () => controller.image.cluster.controllers.has(controllerId) }
 }
 
-t.test('UnregisterController removes a registration, and a second attempt gets an error', async (t) => {
-  const { unregister, isRegistered } = withController(7, 33)
-  t.equal(await unregister(), ErrorCode.NONE)
-  t.notOk(isRegistered())
-  t.equal(await unregister(), ErrorCode.CONTROLLER_ID_NOT_REGISTERED)
-})
+t.test(
+  "UnregisterController removes a controller's registration, and returns an error if the same controller is unregistered again",
+  async (t) => {
+    const { unregister, isRegistered } = withController(7, 33)
+    t.equal(await unregister(), ErrorCode.NONE)
+    t.notOk(isRegistered())
+    t.equal(await unregister(), ErrorCode.CONTROLLER_ID_NOT_REGISTERED)
+  },
+)
 
 t.test('UnregisterController requires metadata.version 33', async (t) => {
   const { unregister, isRegistered } = withController(7, 32)

@@ -99,8 +99,8 @@ const byClient = {
 }
 const byBroker = { ...transaction, verifyOnly: false, topics: added }
 /**
- * Returns the fields of a test case for a transactional producer's request. `others` lists the permissions that it
- * needs besides the one for its transactional id.
+ * Returns the fields of a test case for a transactional producer's request. The request needs WRITE on the
+ * transactional id, and also the permissions in `others`.
  */
 const transactional = (...others: readonly Grant[]) => ({
   refusal: TRANSACTIONAL_ID,
@@ -448,8 +448,8 @@ export const CASES: readonly Case[] = [
     of(API_KEY.RENEW_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), renewPeriodMs: -1 }, { on }),
     of(API_KEY.EXPIRE_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), expiryTimePeriodMs: -1 }, { on }),
   ]),
-  // This case must come before the DeleteGroups case, which deletes the group. The broker checks no topic ACLs for a
-  // group that does not exist.
+  // The OffsetDelete case needs the group to exist, because the broker checks no topic ACLs for a missing group. So the
+  // OffsetDelete case must come before the DeleteGroups case, which deletes the group.
   of(
     API_KEY.OFFSET_DELETE,
     0,

@@ -49,8 +49,9 @@ t.test('every API refuses clients that lack the needed permissions, and serves c
     // message is null. FindCoordinator is exempt, since Apache Kafka leaves its message empty too.
     if (key !== API_KEY.FIND_COORDINATOR)
       t.notMatch(inspect(refused, { depth: null }), /errorCode: [1-9]\d*,\s+errorMessage: ''/, nameOf(one))
-    // The request must be refused if the client lacks the permissions in `needed`, even if it has all others. The
-    // refusals are tested first, because a permitted request may change the cluster.
+    // The request must be refused if the client lacks the permissions in `needed`, even if the client has every other
+    // permission. This loop runs before the loop that permits the request, because a permitted request may change the
+    // cluster.
     for (const needed of oneOfEach(grants)) {
       await node.allowNothing()
       await node.allowAllBut(...needed)

@@ -110,7 +110,10 @@ export class GuardedNode {
     await this.settings.createAcls({ creations: grants.map((grant) => aclOf(grant)) })
   }
 
-  /** Allows all operations except those in `denied`. Denying one operation denies no other operation. */
+  /**
+   * Allows all operations except those in `denied`. A DENY ACL, unlike an ALLOW ACL, does not extend to implied
+   * operations. For example, DESCRIBE stays allowed when READ is denied.
+   */
   async allowAllBut(...denied: readonly Grant[]): Promise<void> {
     const everything = TYPES.map((type) => aclOf(['ALL', type, type === 'CLUSTER' ? CLUSTER_NAME : WILDCARD]))
     const permissionType = PERMISSION.DENY

@@ -5,8 +5,9 @@ import type { Services } from '../../src/api/services.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 
 /**
- * Auto-creates the offsets topic against a fake controller, and returns the replication factor of each attempt.
- * `brokers` is the number of brokers in the cluster, and `known` is the number that the requesting broker knows of.
+ * Auto-creates __consumer_offsets through a fake controller, and returns the replication factor of each creation
+ * request that the controller received. `brokers` is the real number of brokers in the cluster. `known` is the number
+ * of brokers in the requesting broker's metadata.
  */
 async function askedFor(t: Test, { brokers, known }: { brokers: number; known: number }): Promise<number[]> {
   const asked: number[] = []

@@ -29,7 +29,10 @@ export type Commands = Readonly<
 /** Rack of the broker. */
 const RACK = 'north'
 const OFFSETS_TOPIC = '__consumer_offsets'
-/** Matches the fields that are not compared, because their value depends on the time or on the metadata log. */
+/**
+ * Matches the names of fields whose values depend on the time or on the metadata log, and so cannot be compared with
+ * Apache Kafka's values. The transcript shows a positive value of such a field as `set`.
+ */
 const VARYING = /timestamp$|^version$/i
 
 const CONFIG = { 'broker.rack': RACK, 'offsets.topic.num.partitions': 1, 'group.initial.rebalance.delay.ms': 0 }
@@ -62,10 +65,10 @@ export async function compareTranscripts(t: Test, name: string, commands: Comman
 }
 
 /**
- * Plays a test script against a broker whose offsets topic has one partition, and returns a transcript. In the
- * transcript, each line `> command member epoch key=value` is followed by its response, marked `<`, and by the records
- * that it wrote, marked `+`. Partitions are written as `orders:0,1;payments:0`. Ids that the broker chose are replaced
- * by names.
+ * Plays a test script against a broker whose offsets topic has one partition, and returns a transcript. The transcript
+ * shows each command as `> command member epoch key=value`. The response follows, marked `<`. Then come the records
+ * that the command added to the offsets topic, marked `+`. A list of partitions has the form `orders:0,1;payments:0`.
+ * Ids that the broker chose are replaced by names.
  */
 class ConsumerGroupPlayer {
   readonly #wire: Wire
@@ -281,7 +284,8 @@ class ConsumerGroupPlayer {
         runs.at(-1)!.texts.push(`+ ${type} ${this.#text(Object.values(key))} ${this.#text(value)}`)
       }
     } while (until && ++fetches < 10 && !runs.some(({ type }) => type.includes(until)))
-    // Records of the same type are sorted, because Apache Kafka writes them in the order of a hash table.
+    // Apache Kafka writes consecutive records of one type in the iteration order of a hash table. Sorting these records
+    // makes the transcript independent of that order.
     return runs.flatMap(({ texts }) => texts.sort())
   }
 

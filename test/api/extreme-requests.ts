@@ -5,7 +5,7 @@ import { defaultOf, isPresent, type StructType, type Type } from '../../protocol
 
 /** This module uses the message definitions to build requests that contain one long array or extreme numbers. */
 
-/** A topic, a group and a transactional id with this name exist on the broker. */
+/** The name shared by a topic, a group and a transactional id that exist on the broker under test. */
 export const KNOWN = 'known'
 
 const EXTREMES: Partial<Record<Type['kind'], readonly unknown[]>> = {

@@ -165,7 +165,7 @@ t.test('an injected error appears in the response where Apache Kafka puts it', a
   )
 
   t.test(
-    "injecting a Fetch fault ends a consumer's fetch session even if the fault is for another topic, and the next full fetch succeeds without a session",
+    'while a Fetch fault is injected for one topic, a consumer of another topic loses its fetch session, but can still fetch without a session',
     async (t) => {
       const fetch = await fetching('b')
       const { sessionId } = await fetch({ sessionEpoch: 0 })

@@ -123,8 +123,8 @@ export class Wire {
         else this.#arrived.push(frame)
       }
     })
-    // Socket errors are ignored. A closed connection raises an error on some operating systems and not on others, and
-    // the tests treat both cases alike.
+    // Socket errors are ignored, because a closed connection raises an error only on some operating systems. The tests
+    // treat a close with an error like a close without an error.
     socket.on('error', () => {})
     this.closed = new Promise((resolve) => {
       socket.on('close', () => {
@@ -287,7 +287,7 @@ export class TestBroker {
     return responses[0]!.partitions[0]!
   }
 
-  /** Returns whether the broker still responds, on an old and on a new connection. */
+  /** Returns whether the broker still responds, both on the existing connection `this.wire` and on a new connection. */
   async isResponding(): Promise<boolean> {
     const wire = await this.connect()
     for (const one of [this.wire, wire]) {

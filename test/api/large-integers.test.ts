@@ -46,7 +46,7 @@ t.test(
       wire.write(requestBytes(API_KEY.OFFSET_FETCH, 1, asking))
       frame = await wire.frame()
     } while (frame.readInt16BE(frame.length - 2) !== ErrorCode.NONE)
-    // The response ends with the offset, empty metadata and the error code.
+    // The last 12 bytes of the response are the offset (8 bytes), an empty metadata string (2) and the error code (2).
     t.equal(frame.readBigInt64BE(frame.length - 12), LARGE)
     await second.stop()
   },

@@ -49,7 +49,7 @@ t.test('a partition or group that a request names twice appears once in the resp
     t.same(topics[0]!.partitions, [{ partitionIndex: 0, lowWatermark: 1, errorCode: ErrorCode.NONE }])
   })
 
-  t.test('DeleteGroups deletes a group that is named twice only once', async (t) => {
+  t.test('if DeleteGroups names a group twice, the group is deleted once', async (t) => {
     await coordinator(broker, 'g')
     const partitions = [{ partitionIndex: 0, committedOffset: 1, committedMetadata: null }]
     await broker.send(API_KEY.OFFSET_COMMIT, 8, { groupId: 'g', memberId: '', topics: [{ name: 't', partitions }] })

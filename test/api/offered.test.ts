@@ -27,8 +27,8 @@ t.test(
     for (const [column, listener] of LISTENERS.entries()) {
       const answer = await node.ask(API_KEY.API_VERSIONS, 5, SOFTWARE, listener)
       const expected = rows.flatMap(([key, name, ...ranges]) => {
-        // On a controller listener Fetch reads the metadata log. No old client does that, so old versions are not served
-        // there.
+        // A controller listener does not serve the old versions of Fetch. On that listener Fetch reads the metadata
+        // log, and no old client reads the metadata log.
         const isOlder = FROM_V0.test(name) && !(name === 'Fetch' && listener === 'controller')
         const range = ranges[column]!
         return range === '-' ? [] : `${key} ${name} ${isOlder ? range.replace(/^\d+/, '0') : range}`

@@ -5,9 +5,9 @@ import { batchOf, TestBroker, valuesOf } from './harness.ts'
 import { TestProducer } from './test-producer.ts'
 
 /**
- * These are the Produce versions under test. v10 lacks the error TRANSACTION_ABORTABLE. v11 is the last version in
- * which the client adds partitions to a transaction and the leader only verifies them. In v12 the leader adds them. v13
- * identifies topics by id.
+ * The Produce versions under test. OLD (v10) lacks the error TRANSACTION_ABORTABLE. Up to VERIFIED (v11), the client
+ * adds a partition to the transaction, and the partition leader only verifies that the partition was added. From ADDED
+ * (v12) on, the leader adds the partition itself. BY_ID (v13) identifies topics by id.
  */
 const [OLD, VERIFIED, ADDED, BY_ID] = [10, 11, 12, 13]
 
@@ -44,7 +44,7 @@ t.test('Produce in a transaction', async (t) => {
   })
 
   await t.test(
-    'from v12 on the leader adds the partition to the transaction, and does so again in later transactions',
+    'from v12 on, the leader of a partition adds the partition to each transaction that writes to the partition',
     async (t) => {
       const producer = await TestProducer.start(broker, 'adding')
       for (const [version, value] of [

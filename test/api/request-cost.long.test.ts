@@ -13,7 +13,10 @@ const LONG = 600
  * quadratic algorithm the factor would be 100.
  */
 const MAX_GROWTH = 25
-/** The number of extra function calls that a measurement tolerates, because background work makes calls too. */
+/**
+ * The number of function calls that a measurement may count beyond the limit set by MAX_GROWTH. The allowance is needed
+ * because the count includes the calls of the broker's background work.
+ */
 const NOISE_CALLS = 30_000
 
 /**
@@ -75,8 +78,8 @@ t.test('work, heap use and response size grow linearly with the length of each a
   await session.post('Profiler.enable')
   await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false })
 
-  // The total length of all arrays that were searched with `includes`, `indexOf` or `lastIndexOf`. It is counted
-  // separately, because the profiler sees a search as one call however long the array is.
+  // The total length of all arrays on which `includes`, `indexOf` or `lastIndexOf` was called. The profiler's call
+  // count misses the cost of these searches, because a search counts as one call however long the array is.
   let searched = 0
   for (const name of ['includes', 'indexOf', 'lastIndexOf'] as const) {
     const search = Array.prototype[name] as (...args: unknown[]) => unknown

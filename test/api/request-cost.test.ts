@@ -136,7 +136,7 @@ const services = {
 const incoming = { body: { elements: 10 } }
 
 t.test(
-  'if a connection closes while the broker handles its split-up request, no partial response is sent',
+  "if a client disconnects while the broker handles the client's large request in parts, the broker sends no partial response",
   async (t) => {
     const connection = { isOpen: true }
     const respond = inParts(() => {
@@ -175,7 +175,7 @@ t.test(
 )
 
 t.test(
-  "a follower's large Fetch request is served even while the broker is handling the maximum number of array elements for clients",
+  "a follower's large Fetch is served even while client requests have reached the broker's limit on array elements in requests in progress",
   async (t) => {
     let answer!: (response: string) => void
     const answered = new Promise<string>((resolve) => {

@@ -17,7 +17,10 @@ t.test('configs, quotas, credentials and features in a cluster of three nodes', 
   })
   const at = (id: number) => wires.get(id)!
 
-  /** Repeats a request to a node until the node has applied a change that was made through another node. */
+  /**
+   * Repeats the request `ask` to node `id` until the answer equals `wanted`. The repetition is needed because a change
+   * made through one node reaches the other nodes later.
+   */
   const sees = async <T>(id: number, ask: (wire: Wire) => Promise<T>, wanted: T, message: string) => {
     let answer = await ask(at(id))
     while (JSON.stringify(answer) !== JSON.stringify(wanted)) answer = await ask(at(id))

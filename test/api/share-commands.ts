@@ -13,8 +13,8 @@ type Command = Parameters<Commands[string]>[1]
 const UNKNOWN_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAACQ'
 
 /**
- * Waits 300 ms if the test runs against Apache Kafka to record its behaviour. Apache Kafka writes some records only
- * after it has sent its response.
+ * Waits 300 ms if the test is recording a transcript from Apache Kafka. The wait is needed because Apache Kafka appends
+ * some records to its topics only after sending the response.
  */
 const pause = async () => process.env.APACHE_KAFKA && setTimeout(300)
 
@@ -42,7 +42,10 @@ export function shareCommands(): Commands {
   const sessionEpochs = new Map<string, number>()
   const nextOffsets = new Map<string, number>()
 
-  /** Returns the session fields of a request. A command without an epoch gets the next epoch of its share session. */
+  /**
+   * Returns the request fields that ShareFetch and ShareAcknowledge have in common. If the command in the test script
+   * gives no epoch, the request gets the next epoch of the member's share session.
+   */
   function inSession({ groupId, memberId, epoch, options }: Command) {
     const key = `${groupId}/${memberId}`
     const shareSessionEpoch = Number.isNaN(epoch) ? (sessionEpochs.get(key) ?? 0) : epoch
@@ -133,8 +136,8 @@ export function shareCommands(): Commands {
         forgottenTopicsData: forget ? [{ topicId: topic.topicId, partitions: numbers(forget) }] : [],
       })
       await pause()
-      // Partitions without records or errors are left out of the transcript, because whether a response lists them
-      // depends on whether the broker has tried to read them.
+      // A partition without records or an error is left out of the transcript, unless the command acknowledges records.
+      // The reason is that a response lists such a partition only if the broker happened to try reading the partition.
       const hasNews = (one: { errorCode: number; records: Buffer }) =>
         one.errorCode || one.records.length > 0 || command.options.ack
       const partitions = response.responses
@@ -179,8 +182,9 @@ export function shareCommands(): Commands {
       wire.send(API_KEY.DELETE_SHARE_GROUP_OFFSETS, 0, { groupId, topics: [{ topicName: options.of ?? topic.name }] }),
 
     /**
-     * Returns the records that were written to `__share_group_state` for the group since the last call. Each is
-     * labelled `PARTITION.N`, which stands for the Nth returned record about that partition.
+     * Returns the records that were written to `__share_group_state` for the group since the last call. Each record is
+     * labelled with the partition that it describes and a counter that starts at 1 in each call. For example, `0.2` is
+     * the second record about partition 0.
      */
     async state(wire, { groupId, options }) {
       const counts = new Map<number, number>()

@@ -5,10 +5,10 @@ import type { Commands } from './consumer-group-player.ts'
 type Subtopology = StreamsGroupTopologyValue['subtopologies'][number]
 
 /**
- * Parses subtopologies that are separated by `;`, such as `0:orders,>by-key;1:<by-key,@counts`. Before a topic, `>`
- * marks a repartition sink, `<` a repartition source, `@` a changelog and `~` a regular expression. After an internal
- * topic, `*N` sets its partition count and `/N` sets its replication factor. All topics with a `!` at the end are
- * copartitioned.
+ * Parses a topology such as `0:orders,>by-key;1:<by-key,@counts`. Each entry between semicolons is a subtopology id
+ * followed by the topics of that subtopology. Before a topic, `>` marks a repartition sink, `<` a repartition source,
+ * `@` a changelog and `~` a regular expression. After an internal topic, `*N` sets the partition count and `/N` sets
+ * the replication factor. Within a subtopology, the source topics that end with `!` are copartitioned with each other.
  */
 export function topologyOf(text: string, epoch = 0): StreamsGroupTopologyValue {
   return { epoch, subtopologies: text.split(';').filter(Boolean).map(subtopologyOf) }
@@ -97,9 +97,9 @@ export const STREAMS_COMMANDS: Commands = {
       ...(without && { [without]: null }),
     }
     const response = await wire.send(API_KEY.STREAMS_GROUP_HEARTBEAT, Number(options.v ?? 1), request)
-    // Unlike Apache Kafka, this broker repeats a member's assignment if the member reports other tasks than it was
-    // assigned. The option `repeated` removes that assignment from the response, so that the response matches Apache
-    // Kafka's.
+    // If a member reports other tasks than it was assigned, this broker sends the assignment again in the heartbeat
+    // response. Apache Kafka does not. A script can pass the option `repeated` to remove the assignment from the
+    // response, so that the response matches Apache Kafka's.
     return 'repeated' in options ? { ...response, activeTasks: null, standbyTasks: null, warmupTasks: null } : response
   },
   'describe-streams': (wire, { groupId, options }) =>

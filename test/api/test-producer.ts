@@ -37,7 +37,9 @@ export class TestProducer {
     this.producerEpoch = producerEpoch
   }
 
-  /** Adds partition 0 of a topic to the transaction, as soon as the previous transaction has ended. */
+  /**
+   * Adds partition 0 of a topic to the transaction. If the previous transaction is still ending, waits for that first.
+   */
   async add(topic: string): Promise<void> {
     await this.#unlessEnding(async () => {
       const { resultsByTopicV3AndBelow } = await this.#broker.send(API_KEY.ADD_PARTITIONS_TO_TXN, 3, {

@@ -28,12 +28,15 @@ t.test('clients above their quotas get throttle times', async (t) => {
     }
   })
 
-  t.test('a producer is throttled even if it sends the client software name that brokers use', async (t) => {
-    const wire = await broker.connect()
-    await wire.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName: NODE_SOFTWARE_NAME, clientSoftwareVersion: '1' })
-    const body = { acks: 1, timeoutMs: 5000, topicData: [{ name: 'orders', partitionData: [{ index: 0, records }] }] }
-    t.ok((await wire.send(API_KEY.PRODUCE, 9, body, { clientId: 'impostor' })).throttleTimeMs > 50_000)
-  })
+  t.test(
+    'a producer cannot avoid throttling by posing as a broker through the client software name in ApiVersions',
+    async (t) => {
+      const wire = await broker.connect()
+      await wire.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName: NODE_SOFTWARE_NAME, clientSoftwareVersion: '1' })
+      const body = { acks: 1, timeoutMs: 5000, topicData: [{ name: 'orders', partitionData: [{ index: 0, records }] }] }
+      t.ok((await wire.send(API_KEY.PRODUCE, 9, body, { clientId: 'impostor' })).throttleTimeMs > 50_000)
+    },
+  )
 
   t.test('a throttled Fetch request returns no records', async (t) => {
     await setQuota(broker.wire, 'consumer_byte_rate', 700)
@@ -103,21 +106,24 @@ t.test('the controller enforces the controller mutation quota, whichever broker 
   }
 })
 
-t.test('a throttled connection gets its response at once, and its next request waits', async (t) => {
-  const started: number[] = []
-  const { connect, settle, time } = await memoryServer({
-    dispatch(request) {
-      if (started.push(request.header.correlationId) === 1) request.connection.mute!(500)
-      return replyTo(request)
-    },
-  })
-  const [client, other] = [await connect(), await connect()]
-  client.send(smallRequest(API_KEY.PRODUCE, 1), smallRequest(API_KEY.PRODUCE, 2))
-  await settle()
-  other.send(smallRequest(API_KEY.PRODUCE, 3))
-  await time.run(499)
-  t.same([client.answers, other.answers], [[1], [3]])
-  client.socket.end()
-  await time.run(1)
-  t.same(started, [1, 3, 2], 'also if the client has closed meanwhile, as with acks=0')
-})
+t.test(
+  'a throttled connection gets its response at once, but its next request is not processed until the throttle time has passed',
+  async (t) => {
+    const started: number[] = []
+    const { connect, settle, time } = await memoryServer({
+      dispatch(request) {
+        if (started.push(request.header.correlationId) === 1) request.connection.mute!(500)
+        return replyTo(request)
+      },
+    })
+    const [client, other] = [await connect(), await connect()]
+    client.send(smallRequest(API_KEY.PRODUCE, 1), smallRequest(API_KEY.PRODUCE, 2))
+    await settle()
+    other.send(smallRequest(API_KEY.PRODUCE, 3))
+    await time.run(499)
+    t.same([client.answers, other.answers], [[1], [3]])
+    client.socket.end()
+    await time.run(1)
+    t.same(started, [1, 3, 2], 'also if the client has closed meanwhile, as with acks=0')
+  },
+)

@@ -19,7 +19,7 @@ t.test('all partitions accept records once CreateTopics or CreatePartitions has 
   t.match(await broker.produce('t', 2 * PARTITIONS - 1, batchOf(['a'])), { errorCode: 0 })
 })
 
-t.test('a coordinator accepts commits once FindCoordinator has returned it', async (t) => {
+t.test('a group can commit offsets as soon as FindCoordinator has returned the coordinator of the group', async (t) => {
   const config = { 'offsets.topic.num.partitions': String(PARTITIONS) }
   const broker = await TestBroker.start(t, { config, topics: { t: {} } })
   const other = await broker.connect()

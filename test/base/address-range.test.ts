@@ -20,18 +20,21 @@ t.test('a CIDR range contains the addresses that begin with its network prefix, 
   }
 })
 
-t.test('an address is in a CIDR range if its leading bits equal the prefix of the range', async () => {
-  const address = fc.integer({ min: 0, max: 2 ** 32 - 1 })
-  const text = (value: number) => [24, 16, 8, 0].map((shift) => (value >>> shift) & 255).join('.')
-  const prefix = (value: number, length: number) => value.toString(2).padStart(32, '0').slice(0, length)
-  fc.assert(
-    fc.property(address, address, fc.integer({ min: 0, max: 32 }), fc.boolean(), (one, random, length, near) => {
-      const other = near ? (one ^ (random & 255)) >>> 0 : random
-      return contains(`${text(one)}/${length}`, text(other)) === (prefix(one, length) === prefix(other, length))
-    }),
-    { seed: 4, numRuns: 500 },
-  )
-})
+t.test(
+  'for random IPv4 addresses and CIDR ranges, a range contains an address exactly if the address begins with the network prefix',
+  async () => {
+    const address = fc.integer({ min: 0, max: 2 ** 32 - 1 })
+    const text = (value: number) => [24, 16, 8, 0].map((shift) => (value >>> shift) & 255).join('.')
+    const prefix = (value: number, length: number) => value.toString(2).padStart(32, '0').slice(0, length)
+    fc.assert(
+      fc.property(address, address, fc.integer({ min: 0, max: 32 }), fc.boolean(), (one, random, length, near) => {
+        const other = near ? (one ^ (random & 255)) >>> 0 : random
+        return contains(`${text(one)}/${length}`, text(other)) === (prefix(one, length) === prefix(other, length))
+      }),
+      { seed: 4, numRuns: 500 },
+    )
+  },
+)
 
 t.test('invalid ranges are rejected', async (t) => {
   for (const text of [

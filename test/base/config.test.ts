@@ -128,27 +128,30 @@ t.test('parsing a list config drops duplicate items, and fails if an item is emp
   t.notOk(parseValue(table, 'log.dirs', '').ok)
 })
 
-t.test('a topic config takes its default from the first of its broker-level synonyms that is set', async (t) => {
-  const topic = configTable({
-    'retention.ms': long({
-      default: 604800000,
-      doc: 'Keep this long.',
-      synonyms: [
-        'log.retention.ms',
-        { key: 'log.retention.minutes', multiply: 60_000 },
-        { key: 'log.retention.hours', multiply: 3_600_000 },
-      ],
-    }),
-    'remote.storage.enable': boolean({ default: false, doc: 'Tiering.' }),
-  })
-  const of = (raw: Record<string, string>) =>
-    defaultsFromSynonyms(topic, parseConfig(table, raw).values)['retention.ms']
-  t.equal(of({}), 604800000)
-  t.equal(of({ 'log.retention.minutes': '2' }), 120_000)
-  t.equal(of({ 'log.retention.minutes': '2', 'log.retention.ms': '5' }), 5)
-  t.equal(of({ 'log.retention.hours': '-1' }), -1)
-  t.equal(defaultsFromSynonyms(topic, {})['remote.storage.enable'], false)
-})
+t.test(
+  'a topic config defaults to the equivalent broker config, and the first listed synonym wins if several are set',
+  async (t) => {
+    const topic = configTable({
+      'retention.ms': long({
+        default: 604800000,
+        doc: 'Keep this long.',
+        synonyms: [
+          'log.retention.ms',
+          { key: 'log.retention.minutes', multiply: 60_000 },
+          { key: 'log.retention.hours', multiply: 3_600_000 },
+        ],
+      }),
+      'remote.storage.enable': boolean({ default: false, doc: 'Tiering.' }),
+    })
+    const of = (raw: Record<string, string>) =>
+      defaultsFromSynonyms(topic, parseConfig(table, raw).values)['retention.ms']
+    t.equal(of({}), 604800000)
+    t.equal(of({ 'log.retention.minutes': '2' }), 120_000)
+    t.equal(of({ 'log.retention.minutes': '2', 'log.retention.ms': '5' }), 5)
+    t.equal(of({ 'log.retention.hours': '-1' }), -1)
+    t.equal(defaultsFromSynonyms(topic, {})['remote.storage.enable'], false)
+  },
+)
 
 t.test('the error message for an unknown config key suggests the most similar valid key', async (t) => {
   t.same(parseConfig(table, { 'log.segmnt.bytes': '1' }).unknown, ['log.segmnt.bytes'])

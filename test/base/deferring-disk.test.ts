@@ -21,17 +21,20 @@ function setUp() {
   return { time, below, disk, state }
 }
 
-t.test('a new directory with only tiny files is written to the real disk only after a delay', async (t) => {
-  const { time, below, disk } = setUp()
-  const file = disk.open(LOG, { create: true })
-  file.write(0, [Buffer.from('id')])
-  await file.syncAsync()
-  await disk.syncDirAsync(DIR)
-  t.equal(disk.stat(LOG)?.size, 2)
-  t.notOk(below.exists(DIR))
-  time.advance(DEFER_MS)
-  t.equal(below.readFile(LOG).toString(), 'id')
-})
+t.test(
+  'DeferringDisk waits before it creates a new directory on the underlying disk, if the directory has only tiny files',
+  async (t) => {
+    const { time, below, disk } = setUp()
+    const file = disk.open(LOG, { create: true })
+    file.write(0, [Buffer.from('id')])
+    await file.syncAsync()
+    await disk.syncDirAsync(DIR)
+    t.equal(disk.stat(LOG)?.size, 2)
+    t.notOk(below.exists(DIR))
+    time.advance(DEFER_MS)
+    t.equal(below.readFile(LOG).toString(), 'id')
+  },
+)
 
 t.test('the write of a record batch is never deferred, even if the batch has the smallest possible size', async (t) => {
   const { below, disk } = setUp()
@@ -53,7 +56,7 @@ t.test(
 )
 
 t.test(
-  'if a full disk prevents the deferred creation of a file, the first write of records fails, and a retry succeeds once there is space',
+  'if a full disk prevents the deferred creation of a file, the next write to that file fails, and a retry succeeds once there is space',
   async (t) => {
     const { time, below, disk } = setUp()
     const file = disk.open(LOG, { create: true })

@@ -22,7 +22,7 @@ for (const [name, create] of Object.entries(kinds)) {
     const disk = create(root)
     const at = (file: string) => path.join(root, file)
 
-    t.test('opening a missing file fails with ENOENT unless it is to be created', async (t) => {
+    t.test('opening a missing file fails with ENOENT unless the create option is set', async (t) => {
       t.throws(() => disk.open(at('none')), { name: 'DiskError', code: 'ENOENT' })
       t.throws(() => disk.readFile(at('none')), { code: 'ENOENT' })
       t.throws(() => disk.list(at('none')), { code: 'ENOENT' })
@@ -133,7 +133,7 @@ t.test('the memory disk', async (t) => {
     disk.lock('/d/.lock')
   })
 
-  t.test('a power failure loses content, sizes and names that were not synced', async (t) => {
+  t.test('a power failure undoes unsynced changes to file contents, file sizes and directory entries', async (t) => {
     const disk = new MemoryDisk()
     disk.makeDir('/d')
     const file = disk.open('/d/f', { create: true })
@@ -170,7 +170,7 @@ t.test('creating a directory below /proc fails', { skip: process.platform !== 'l
 })
 
 t.test(
-  'a large file is removed at once, and its disk space is freed outside the event loop',
+  'a removed large file disappears from its directory at once, and its disk space is freed in the background',
   {
     skip: process.platform !== 'linux',
   },

@@ -51,9 +51,12 @@ t.test(
   },
 )
 
-t.test('matching finishes on a text for which Java needs exponential time', async (t) => {
-  t.notOk(new JavaPattern('(\\p{Alpha}+)+').matches(`${'a'.repeat(5000)}!`))
-})
+t.test(
+  'matching finishes even for a pattern and a text on which the regular expressions of Java need exponential time',
+  async (t) => {
+    t.notOk(new JavaPattern('(\\p{Alpha}+)+').matches(`${'a'.repeat(5000)}!`))
+  },
+)
 
 t.test('a replacement callback gets the capture groups under the same numbers and names as in Java', async (t) => {
   const pattern = new JavaPattern('(\\w++)=(?<value>\\w++)(!)?')

@@ -4,7 +4,7 @@ import { KillableSystem } from '../../src/base/killable-system.ts'
 import type { Socket } from '../../src/base/network.ts'
 import { createMemorySystem } from '../../src/testing/memory-system.ts'
 
-t.test('after a node is killed its timers do not run, while timers outside the node still do', async (t) => {
+t.test('killing a node stops the timers that the node has set, and no other timers', async (t) => {
   const world = createMemorySystem(1)
   const killable = new KillableSystem(world)
   const ran: string[] = []

@@ -34,7 +34,8 @@ t.test(
     const written = () => {
       sink.written.length = 0
       turn++
-      // The lines must differ, because the logger counts repeated lines instead of writing them.
+      // The field `turn` makes the log lines differ between calls, because the logger only counts a repeated line
+      // instead of writing it.
       for (const logger of [root, log, log.child({ partition: 1 })]) logger.info('hello', { turn })
       return sink.written.length
     }
@@ -60,7 +61,7 @@ t.test('client input in a log message cannot inject a log line or terminal colou
   t.notMatch(sink.written[0], '\u001b')
 })
 
-t.test('an exception is logged with its stack at level error, but only with its message at level warn', async (t) => {
+t.test('the stack trace of an exception is logged at level error, and is left out at level warn', async (t) => {
   const sink = lines()
   const logger = createLogger({ sink })
   const error = new Error('broken', { cause: new Error('deeper') })

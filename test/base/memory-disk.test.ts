@@ -10,19 +10,22 @@ function diskWith(path: string, content: string): MemoryDisk {
   return disk
 }
 
-t.test('a power failure can undo an unsynced rename, or keep the name and lose the content', async (t) => {
-  const undone = diskWith('/d/f', 'old')
-  undone.replaceFile('/d/f', 'new')
-  undone.crash('synced')
-  t.same(contents(undone), { '/d/f': 'old' })
+t.test(
+  'after a file is replaced by an unsynced rename, a power failure can restore the old file or leave the new file empty',
+  async (t) => {
+    const undone = diskWith('/d/f', 'old')
+    undone.replaceFile('/d/f', 'new')
+    undone.crash('synced')
+    t.same(contents(undone), { '/d/f': 'old' })
 
-  const kept = diskWith('/d/f', 'old')
-  kept.replaceFile('/d/f', 'new')
-  kept.crash('journaled')
-  t.same(contents(kept), { '/d/f': '' })
-  kept.crash('synced')
-  t.same(contents(kept), { '/d/f': '' }, 'a second crash keeps the name')
-})
+    const kept = diskWith('/d/f', 'old')
+    kept.replaceFile('/d/f', 'new')
+    kept.crash('journaled')
+    t.same(contents(kept), { '/d/f': '' })
+    kept.crash('synced')
+    t.same(contents(kept), { '/d/f': '' }, 'a second crash keeps the name')
+  },
+)
 
 t.test('a file synced before its rename survives a power failure', async (t) => {
   for (const kind of ['synced', 'journaled'] as const) {
@@ -63,7 +66,7 @@ t.test('a directory renamed before a process crash keeps its synced files', asyn
 })
 
 t.test(
-  'unmount leaves an empty directory, and mounting again discards files written there in the meantime',
+  'unmounting a volume leaves an empty mount point, and mounting the volume again discards files written to the empty mount point',
   async (t) => {
     const disk = diskWith('/d/f', 'kept')
     const volume = disk.unmount('/d')

@@ -15,16 +15,19 @@ t.test('quantiles have an error of at most 9 %', async () => {
   )
 })
 
-t.test('old durations drop out of the quantiles, but stay in the total count', async (t) => {
-  const histogram = new DurationHistogram()
-  histogram.record(1000, 0)
-  t.ok(histogram.quantile(0.5, 60_000) > 900, 'last window')
-  histogram.record(1, 60_000)
-  t.ok(histogram.quantile(0.99, 119_000) > 900)
-  t.ok(histogram.quantile(0.99, 120_000) < 2)
-  t.equal(histogram.quantile(0.99, 500_000), 0)
-  t.equal(histogram.count, 2)
-})
+t.test(
+  'a duration histogram computes quantiles from recent samples only, but its count includes all samples',
+  async (t) => {
+    const histogram = new DurationHistogram()
+    histogram.record(1000, 0)
+    t.ok(histogram.quantile(0.5, 60_000) > 900, 'last window')
+    histogram.record(1, 60_000)
+    t.ok(histogram.quantile(0.99, 119_000) > 900)
+    t.ok(histogram.quantile(0.99, 120_000) < 2)
+    t.equal(histogram.quantile(0.99, 500_000), 0)
+    t.equal(histogram.count, 2)
+  },
+)
 
 t.test('average and maximum cover recent values only', async (t) => {
   const values = new RecentValues()

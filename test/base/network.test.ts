@@ -162,25 +162,28 @@ for (const [name, open] of Object.entries(worlds)) {
       await world.until(() => server.closes.length === 1)
     })
 
-    t.test('failures have the error codes of the operating system', async (t) => {
-      const world = open()
-      const { client, server, listening } = await pair(world)
-      await t.rejects(
-        world.network.listen(listening.bound, () => {}),
-        { code: 'EADDRINUSE' },
-      )
-      await listening.close()
-      let refused: unknown
-      void world.network.connect(listening.bound, { timeoutMs: 1000 }).catch((error) => {
-        refused = error
-      })
-      await world.until(() => refused !== undefined)
-      t.match(refused, { code: 'ECONNREFUSED' })
-      t.type(refused, NetworkError)
-      client.listen().socket.destroy()
-      server.listen()
-      await world.until(() => server.closes.length === 1 && client.closes.length === 1)
-    })
+    t.test(
+      'listening on a port in use fails with EADDRINUSE, and connecting to a closed port fails with ECONNREFUSED',
+      async (t) => {
+        const world = open()
+        const { client, server, listening } = await pair(world)
+        await t.rejects(
+          world.network.listen(listening.bound, () => {}),
+          { code: 'EADDRINUSE' },
+        )
+        await listening.close()
+        let refused: unknown
+        void world.network.connect(listening.bound, { timeoutMs: 1000 }).catch((error) => {
+          refused = error
+        })
+        await world.until(() => refused !== undefined)
+        t.match(refused, { code: 'ECONNREFUSED' })
+        t.type(refused, NetworkError)
+        client.listen().socket.destroy()
+        server.listen()
+        await world.until(() => server.closes.length === 1 && client.closes.length === 1)
+      },
+    )
   })
 }
 
@@ -266,7 +269,7 @@ t.test('in-memory network: a link cut in one direction still carries bytes in th
 })
 
 t.test(
-  'in-memory network: connecting needs both directions of a link, and succeeds if a cut heals before the timeout',
+  'in-memory network: a connection attempt waits while one direction of the link is cut, and succeeds if the link is restored before the timeout',
   async (t) => {
     const { time, wires, accepted } = await joined()
     wires.cutOneWay('b', 'a')

@@ -21,7 +21,7 @@ t.test('a regular expression is refused if its repetitions would make its compil
 })
 
 t.test(
-  'when the size of a pattern is checked, the counts of nested repetitions are multiplied, but those of consecutive repetitions are not',
+  'the size check of a pattern multiplies repetition counts such as {30} only if the repetitions are nested, not if they are consecutive',
   async (t) => {
     t.ok(compilePattern('([a-z]+[.]){1,10}([a-z]+-){0,10}(v[0-9]+[.]){0,10}events')('shop.eu-v1.events'))
     const part = '[0-9a-fA-F]{1,4}'
@@ -49,11 +49,14 @@ t.test('a short pattern that is expensive to compile or to run is refused', asyn
   t.ok(compilePattern('(?i)[\\pL\\pN._-]{1,249}')('Größe-1'))
 })
 
-t.test('a pattern with a long list of alternative names is accepted, but is not run on a very long text', async (t) => {
-  const matches = compilePattern(`^${Array.from({ length: 200 }, (_, index) => `topic-${index}`).join('|')}`)
-  t.same(['topic-0', 'topic-199', 'topic-200'].map(matches), [true, true, false])
-  t.throws(() => matches('t'.repeat(30_000)), { ...invalid, message: /limit of 10000000/ })
-})
+t.test(
+  'a pattern with a long list of alternative names compiles, but matching a very long text against the pattern throws an error',
+  async (t) => {
+    const matches = compilePattern(`^${Array.from({ length: 200 }, (_, index) => `topic-${index}`).join('|')}`)
+    t.same(['topic-0', 'topic-199', 'topic-200'].map(matches), [true, true, false])
+    t.throws(() => matches('t'.repeat(30_000)), { ...invalid, message: /limit of 10000000/ })
+  },
+)
 
 t.test(
   'cached patterns share one memory limit, which also counts the automaton states that matching creates',

@@ -13,7 +13,7 @@ for (const [name, random] of [
   ['seeded', new SeededRandom(1)],
   ['system', systemRandom],
 ] as const) {
-  t.test(`${name}: below() returns only values under its bound, and reaches all of them`, async (t) => {
+  t.test(`${name}: below(n) returns every integer from 0 to n - 1, and no other value`, async (t) => {
     for (const bound of [1, 2, 7, 256]) {
       const seen = new Set<number>()
       for (let i = 0; i < bound * 40; i++) seen.add(random.below(bound))

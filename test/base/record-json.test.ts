@@ -50,10 +50,13 @@ t.test('a timestamp may have a space before the hour, and a time zone without a 
     t.equal(fromRecordJson({ value: '', timestamp }).timestamp, 2000, timestamp)
 })
 
-t.test('a value that JSON cannot represent is refused, and the error names its field', async (t) => {
-  for (const value of [{ id: 1n }, () => {}, Symbol(), [Number.NaN]])
-    t.throws(() => fromRecordJson({ value }), { name: 'RecordJsonError', message: /^"value" .*JSON cannot hold/ })
-})
+t.test(
+  'a record is refused if JSON cannot represent the value of the record, and the error names the field "value"',
+  async (t) => {
+    for (const value of [{ id: 1n }, () => {}, Symbol(), [Number.NaN]])
+      t.throws(() => fromRecordJson({ value }), { name: 'RecordJsonError', message: /^"value" .*JSON cannot hold/ })
+  },
+)
 
 t.test('a file with a byte-order mark, CRLF or UTF-16 gives the same records as a plain file', async (t) => {
   const [first, second] = ['{"key":"ä","value":"1"}', '{"value":null}']

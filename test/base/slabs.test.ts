@@ -5,7 +5,7 @@ import { giveBack, hold, lend, MAX_SLAB_BYTES, MIN_SLAB_BYTES, release, SlabPool
 const KIB = 1024
 const poisoned = (bytes: Buffer) => bytes.every((byte) => byte === 0xdb)
 
-t.test('a released pooled buffer (slab) is reused for a request of similar size', async (t) => {
+t.test('a released pooled buffer (slab) is reused when take() is asked for a buffer of similar size', async (t) => {
   const pool = new SlabPool()
   const first = pool.take(100 * KIB)
   t.equal(first.length, 100 * KIB)
@@ -32,19 +32,22 @@ t.test('a pooled buffer is free again when every holder has released its slice o
   t.ok(poisoned(slab))
 })
 
-t.test('giveBack() ignores a slice of a pooled buffer that was already returned, or that was never lent', async (t) => {
-  const pool = new SlabPool()
-  const slab = pool.take(64 * KIB)
-  const [one, other] = [slab.subarray(0, 100), slab.subarray(100, 200)]
-  lend(one)
-  lend(other)
-  release(slab)
-  giveBack([one, slab.subarray(100, 200), Buffer.alloc(5)])
-  giveBack([one])
-  t.equal(pool.freeBytes, 0, 'the other part is still lent')
-  giveBack([other])
-  t.equal(pool.freeBytes, 64 * KIB)
-})
+t.test(
+  'giveBack() ignores a slice that was already given back, and a slice that was never passed to lend()',
+  async (t) => {
+    const pool = new SlabPool()
+    const slab = pool.take(64 * KIB)
+    const [one, other] = [slab.subarray(0, 100), slab.subarray(100, 200)]
+    lend(one)
+    lend(other)
+    release(slab)
+    giveBack([one, slab.subarray(100, 200), Buffer.alloc(5)])
+    giveBack([one])
+    t.equal(pool.freeBytes, 0, 'the other part is still lent')
+    giveBack([other])
+    t.equal(pool.freeBytes, 64 * KIB)
+  },
+)
 
 t.test(
   'releasing a pooled buffer too often is an error, and so is taking a reference to a buffer that is already free',
@@ -99,7 +102,7 @@ t.test('trim() frees the pooled buffers that were not needed since its last call
 })
 
 t.test(
-  'for a request whose body has not arrived yet, the pool reserves only buffers that are already free, and only up to a byte limit',
+  'takeAhead(), which reserves a buffer for a request body that has not arrived yet, allocates no new memory and reserves only up to a byte limit',
   async (t) => {
     const pool = new SlabPool({ maxAheadBytes: 150 * KIB })
     t.equal(pool.takeAhead(64 * KIB), undefined, 'none is allocated')

@@ -37,9 +37,12 @@ t.test('background work pauses between its time slices while the event loop has 
   t.ok(pauses.length < 110, 'until there was none for a while')
 })
 
-t.test('urgent work does not pause for other work', async (t) => {
-  const { slices, pauses } = slicesWith([0, 5, 5, 5])
-  slices.urgency = 2
-  for (let i = 0; i < 3; i++) await slices.rest()
-  t.same(pauses, [])
-})
+t.test(
+  'background work with a high urgency does not pause between its time slices, even while the event loop is busy',
+  async (t) => {
+    const { slices, pauses } = slicesWith([0, 5, 5, 5])
+    slices.urgency = 2
+    for (let i = 0; i < 3; i++) await slices.rest()
+    t.same(pauses, [])
+  },
+)

@@ -11,7 +11,7 @@ async function sendEach(scene: Scene, keys: string, topic = scene.topic): Promis
 }
 
 t.test(
-  'records below a committed offset are reported as skipped until they have been delivered to the group',
+  'records below the committed offset of a group are reported as skipped only if they have not been delivered to that group',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.send(['a'])
@@ -105,7 +105,7 @@ t.test('records that compaction has removed are reported neither as lost nor as 
 })
 
 t.test(
-  'fetched records count as delivered to a group, unless the fetching client is known to belong only to another group',
+  'records that any client fetches count as delivered to a group, unless that client is known to consume only for a different group',
   async (t) => {
     const scene = await Scene.open(t)
     await sendEach(scene, 'ab')
@@ -134,7 +134,7 @@ t.test('records that a consumer may have fetched before the chaos run began are 
 })
 
 t.test(
-  'a group is reported as stalled only if records written before the injected failures ended stay unconsumed for longer than the configured stall timeout',
+  'a group is reported as stalled only if it has not consumed, within the stall timeout, the records that were written before the injected failures ended',
   async (t) => {
     for (const stallMs of [60_000, 20]) {
       const scene = await Scene.open(t, { stallMs })
@@ -157,7 +157,7 @@ t.test(
 )
 
 t.test(
-  'a key is reported as missing from the output topic only if its input offset is committed, and aborted output is ignored',
+  'a key is reported as missing from the output topic only after the group has committed past its input record, and aborted records do not count as output',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'abcd')
@@ -192,7 +192,7 @@ t.test(
 )
 
 t.test(
-  'if neither the expected output nor the expected side effect of a record was checked, the report counts that record only once',
+  'the report counts an input record as unchecked only once, even if both its expected output and its expected side effect were not checked',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'a')
@@ -202,7 +202,7 @@ t.test(
 )
 
 t.test(
-  'more output records than input records for a key are reported only if exactly-once processing is required',
+  'a key that has more output records than input records is reported as a problem only if exactly-once processing is required',
   async (t) => {
     for (const exactlyOnce of [false, true]) {
       const scene = await Scene.open(t, { expect: true, exactlyOnce })

@@ -33,7 +33,7 @@ t.test(
 )
 
 t.test(
-  'kafkajs is recognized under any client id, and no problem is reported for its idempotent producer',
+  'the chaos report identifies the client library as kafkajs even with a custom client id, and finds no problem if the kafkajs producer is idempotent',
   async (t) => {
     for (const idempotent of [false, true]) {
       const scene = await Scene.open(t)
@@ -80,7 +80,7 @@ t.test(
 )
 
 t.test(
-  'equal records that are sent on purpose are not reported as duplicates, even after a lost response',
+  'if a producer deliberately sends the same record several times, the copies are not reported as duplicates, even after a lost response',
   async (t) => {
     const scene = await Scene.open(t)
     scene.fail()
@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  'an equal record with a new timestamp is not reported as a duplicate if the client library keeps timestamps in retries',
+  'a record that repeats an unanswered record with a new timestamp is not reported as a duplicate if the retries of the client library keep the original timestamp',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['tick'])
@@ -120,7 +120,7 @@ t.test(
 )
 
 t.test(
-  'an equal record from another client, or from a restarted application, is not reported as a duplicate',
+  'a record that equals an unanswered record is not reported as a duplicate if it comes from another client or from a restarted application',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['a'], SAME_TIME)
@@ -160,7 +160,7 @@ t.test(
 )
 
 t.test(
-  'a retried record is not reported as reordered if the record stored before it has an earlier timestamp or sequence number',
+  'a retried record that is stored after another record is not reported as reordered if the other record has the earlier timestamp or sequence number',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendRefused(['second'], SAME_TIME)
@@ -193,7 +193,7 @@ t.test('a refused record is reported as abandoned once its producer has gone on 
 })
 
 t.test(
-  'when an application exits with code 0, only those failed records that are not in the log are reported as abandoned',
+  'when an application exits with code 0, a record whose Produce request failed is reported as abandoned only if the record is not in the log',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['stored'])
@@ -207,15 +207,18 @@ t.test(
   },
 )
 
-t.test('a failed record is not reported as abandoned if the application is killed before it can retry', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.sendRefused(['a'])
-  scene.recorder.applicationKilled()
-  await scene.send(['b'])
-  scene.recorder.exited({ code: 0, signal: null })
-  t.same(await scene.summary(), [])
-  t.match(await scene.notes(), /The application was killed before it could try again/)
-})
+t.test(
+  'a refused record is not reported as abandoned if the application is killed before it can send the record again',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.sendRefused(['a'])
+    scene.recorder.applicationKilled()
+    await scene.send(['b'])
+    scene.recorder.exited({ code: 0, signal: null })
+    t.same(await scene.summary(), [])
+    t.match(await scene.notes(), /The application was killed before it could try again/)
+  },
+)
 
 t.test(
   'if the application exits with an error, the report quotes the error and names the preceding injected failure',
@@ -244,7 +247,7 @@ t.test('a chaos run is inconclusive unless an injected failure affects a partiti
 })
 
 t.test(
-  'once a chaos run has recorded as much traffic as it can hold, the report keeps the problems found so far, adds no later ones, and says what was not checked',
+  'once a chaos run reaches its limit of recorded traffic, the report keeps the problems found so far, adds no new problems, and says what was not checked',
   async (t) => {
     const scene = await Scene.open(t, { maxRecords: 4, expect: true })
     await scene.sendUnanswered(['a'], SAME_TIME)

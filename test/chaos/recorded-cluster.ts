@@ -37,8 +37,8 @@ async function startObserved(t: Test, brokers: number, config: Record<string, st
 }
 
 /**
- * Returns one string for each problem that a chaos run has found, such as `skipped b@1`. It has the kind of problem,
- * and then the key and offset of each affected record.
+ * Returns one string for each problem that a chaos run has found, such as `skipped b@1`. Each string has the kind of
+ * problem, followed by the key and offset of each affected record.
  */
 const summaryOf = ({ verdicts }: Judgement): string[] =>
   verdicts.map(({ kind, records }) => [kind, ...records.map(({ key, offset }) => `${key}@${offset}`)].join(' '))
@@ -53,8 +53,8 @@ interface SendOptions extends BatchHeader {
 
 interface SceneOptions extends Omit<RecorderOptions, 'expect'> {
   /**
-   * If true, the recorder checks that each key written to the input topic (`topic`) also appears in the output topic
-   * (`output`).
+   * If true, the chaos report checks that each key written to the input topic (`Scene.topic`) also appears in the
+   * output topic (`Scene.output`).
    */
   readonly expect?: true
   readonly brokers?: number
@@ -103,8 +103,8 @@ export class Scene {
   }
 
   /**
-   * Notes in the chaos run's recording that a failure has begun, without injecting a real one. The failure counts as
-   * ongoing until the run ends all its failures.
+   * Tells the recorder that a failure has begun, but does nothing to the cluster. The recorder treats the failure as
+   * ongoing until `recorder.healed()` is called.
    */
   fail(text = 'a failure'): void {
     this.recorder.failure({ kind: 'test', text })

@@ -4,7 +4,7 @@ import { drawSchedule } from '../../src/chaos/schedule.ts'
 
 /**
  * Generates the random schedule of a chaos run from `seed`, and returns the failures that begin within `durationMs`.
- * Each failure is offered ten dummy targets, and the result includes the target that was chosen.
+ * Each returned failure includes its target, which the schedule picks from ten dummy targets.
  */
 function failuresOf(seed: number, durationMs: number, killsApplication = false) {
   const failures = []

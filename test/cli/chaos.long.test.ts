@@ -62,7 +62,7 @@ t.test('odradek chaos terminates a command that never connects, together with it
 })
 
 t.test(
-  'odradek chaos kills a grandchild process that ignores SIGTERM, and the report says so',
+  'odradek chaos kills a grandchild process that ignores SIGTERM, and reports that the command had to be killed',
   { skip: process.platform === 'win32' },
   async (t) => {
     const script = inGrandchild(`${SEND}; ${IGNORE_SIGTERM}`)

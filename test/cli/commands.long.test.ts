@@ -148,7 +148,7 @@ t.test('commands for a single broker', async (t) => {
     t.equal(consumer.stderr, '')
   })
 
-  t.test('consume exits with 0 when its output is closed', async (t) => {
+  t.test('consume exits with code 0 when the reader of its standard output closes the pipe', async (t) => {
     const consumer = new Program({ args: ['consume', 'piped', '--from-beginning', ...server] })
     await consumer.waitFor('some records', ({ stdout }) => stdout.startsWith('line 0'))
     consumer.child.stdout!.destroy()

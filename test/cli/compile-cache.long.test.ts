@@ -6,7 +6,10 @@ import { withoutSignals } from '../platform.ts'
 
 const SHOW =
   "process.exit = () => {}; console.error(require('./bin/load-program.js').loadProgram().script.cachedDataRejected)"
-/** The compile cache file for a Node process without flags. The build writes it, so it is the oldest cache file. */
+/**
+ * The name of the compile cache file for a Node process without flags. The build writes this file before any other
+ * cache file exists, so the oldest cache file is chosen.
+ */
 const [CACHE = ''] = readdirSync('dist/program')
   .filter((name) => name.startsWith(`main-${process.version}-`) && name.endsWith('.cache'))
   .sort((a, b) => statSync(`dist/program/${a}`).mtimeMs - statSync(`dist/program/${b}`).mtimeMs)
@@ -16,7 +19,10 @@ t.test('at startup the program uses the V8 compile cache that the build has gene
   t.match(result, { code: 0, stdout: /^\d+\.\d+\.\d+\n$/, stderr: 'false\n' })
 })
 
-/** Copies the built program. `usesCache` runs the copy, and resolves with whether it started from its cache. */
+/**
+ * Copies the built program to a temporary directory. The result includes the function `usesCache`, which runs the copy
+ * and resolves with true if the copy has used its compile cache.
+ */
 function copyOfProgram(t: Test) {
   const cwd = t.testdir()
   // Only the build's own cache file is copied. Other tests may be writing cache files for other V8 flags at the same
@@ -63,7 +69,7 @@ t.test(
 )
 
 t.test(
-  'odradek start stores a missing compile cache, and other commands do not',
+  'if the compile cache file is missing, odradek start creates the file, but other commands do not',
   { skip: withoutSignals },
   async (t) => {
     const { cwd, cache, usesCache, runBroker } = copyOfProgram(t)
@@ -77,7 +83,7 @@ t.test(
 )
 
 t.test(
-  'each set of V8 flags has its own cache, and a rejected cache is replaced',
+  'each set of V8 flags has its own compile cache file, and odradek start replaces a cache file that V8 rejects',
   { skip: withoutSignals },
   async (t) => {
     const { folder, cache, usesCache, runBroker } = copyOfProgram(t)

@@ -80,7 +80,7 @@ t.test(
   },
 )
 
-/** Drops root privileges, since root can read any file. Returns a function that restores them. */
+/** Drops root privileges, since root can read any file. Returns a function that restores the privileges. */
 function asOtherUser(): () => void {
   if (process.getuid?.() !== 0) return () => {}
   process.seteuid!(65534)

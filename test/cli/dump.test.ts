@@ -99,7 +99,7 @@ t.test('odradek dump copies the topics and groups of a cluster to files', async 
   )
 
   t.test(
-    'if --until falls into a gap in the offsets, a partition restored from the files ends at the end of that gap',
+    'if the time given by --until falls between two records whose offsets have a gap, the end offset of the restored partition is the end of that gap',
     async (t) => {
       await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
       const { broker } = await start(t, {}, { load: path('gap') })
@@ -363,7 +363,7 @@ t.test('odradek dump reads the groups of a cluster that has only the APIs of Kaf
 })
 
 t.test(
-  'the start offsets of a share group are unchanged after a broker loads the output of odradek dump and is then dumped itself',
+  'if a broker has loaded a dump that contains a share group, odradek dump reads the same start offsets of that group back from the broker',
   async (t) => {
     const path = pathsOf(t)
     const groups = [

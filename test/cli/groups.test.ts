@@ -13,7 +13,8 @@ import { runCommand } from './command.ts'
 async function member(broker: TestBroker, groupId: string): Promise<{ leave: () => Promise<void> }> {
   await coordinator(broker, groupId)
   let first = await broker.send(API_KEY.JOIN_GROUP, 5, { ...JOIN, groupId })
-  // The join is repeated until it gets a member id, because the coordinator may still be loading.
+  // A coordinator that is still loading its groups assigns no member id, so the JoinGroup request is repeated until the
+  // response has a member id.
   while (first.memberId === '') first = await broker.send(API_KEY.JOIN_GROUP, 5, { ...JOIN, groupId })
   const { memberId, generationId } = await broker.send(API_KEY.JOIN_GROUP, 5, {
     ...JOIN,

@@ -106,16 +106,19 @@ t.test('a tool waits for a broker that is still starting', async (t) => {
   t.match(await created, { code: 0, stdout: 'Created topic early.\n', stderr: /^Waiting up to 60 s for a broker/ })
 })
 
-t.test('health checks fail while no broker answers', async (t) => {
-  const { server, port } = await closingServer()
-  t.teardown(() => void server.close())
-  for (const line of ['kafka-broker-api-versions', 'cub kafka-ready 1 0', 'kafka-consumer-groups --list --timeout 0'])
-    t.match(
-      await run(`${line} --bootstrap-server 127.0.0.1:${port}`),
-      { code: 1, stderr: 'closed the connection' },
-      line,
-    )
-})
+t.test(
+  'the tools that are used as health checks exit with code 1 if the broker closes every connection without answering',
+  async (t) => {
+    const { server, port } = await closingServer()
+    t.teardown(() => void server.close())
+    for (const line of ['kafka-broker-api-versions', 'cub kafka-ready 1 0', 'kafka-consumer-groups --list --timeout 0'])
+      t.match(
+        await run(`${line} --bootstrap-server 127.0.0.1:${port}`),
+        { code: 1, stderr: 'closed the connection' },
+        line,
+      )
+  },
+)
 
 t.test(
   'the Confluent readiness check cub kafka-ready succeeds only if the expected number of brokers is up',

@@ -48,7 +48,7 @@ t.test('a malformed line is refused with its line number', async (t) => {
   })
 })
 
-t.test('written offsets are read back unchanged, for any group id', async (t) => {
+t.test('offsets that are formatted as CSV and then parsed are unchanged, for any group id', async (t) => {
   const row = fc.record(
     {
       group: fc.string({ minLength: 1 }).filter((name) => name.trim() === name && !/[\r\n]/.test(name)),

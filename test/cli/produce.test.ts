@@ -89,7 +89,7 @@ t.test('produce, consume and topics', async (t) => {
   })
 
   t.test(
-    '--if-not-exists and --if-exists make creating and deleting a topic repeatable, and harmful changes of internal topics are refused',
+    'topics create --if-not-exists accepts an existing topic, topics delete --if-exists accepts a missing topic, and harmful changes to internal topics are refused',
     async (t) => {
       t.match(await odradek('topics create a --if-not-exists'), { code: 0 })
       t.match(await odradek('topics delete missing --if-exists'), { code: 0 })

@@ -19,9 +19,9 @@ t.teardown(() => rmSync(home, { recursive: true, force: true }))
 const TEXTS = ['k=v', '7', file, '3.9', '1s']
 
 /**
- * The test reads a list of the flags that each command had in earlier releases. That list was extracted from `--help`,
- * where a description may mention another command's flag. This pattern matches the entries that got into the list in
- * that way.
+ * Matches the false entries in `flags.txt`, the list of the flags that each command had in earlier releases. The test
+ * skips these entries. The list was extracted from `--help` output, so it also has flags that a command's help only
+ * mentions and that belong to another command.
  */
 const ONLY_MENTIONED = /^(?:control.*: --controls|reassign plan: --file)$/
 
@@ -100,8 +100,8 @@ async function problemOf(line: string): Promise<string | undefined> {
   if (option?.flags.includes('--help') || option?.flags.includes('--version')) return undefined
   const required = options.filter((other) => other.isRequired && other !== option)
   const start = [...command.split(' '), ...words, ...required.flatMap(({ flags, values }) => [flags[0]!, values[0]!])]
-  // If `--help` does not list the option, it is tried with every sample value and without a value. An option is
-  // unlisted if it is hidden, is the `--no-` form of another option, or is another name for a positional argument.
+  // An option that `--help` does not list is tried with every sample value, and also without a value. The help leaves
+  // out hidden options, the `--no-` forms of options, and options that are another name for a positional argument.
   const values = option === undefined ? [...TEXTS, undefined] : option.values.length === 0 ? [undefined] : option.values
   let problem = ''
   for (const value of values) {
@@ -118,8 +118,8 @@ async function problemOf(line: string): Promise<string | undefined> {
 }
 
 /**
- * Parses a command line. If parsing fails because one flag requires another, it adds the required flag and parses the
- * line again.
+ * Parses a command line. If parsing fails because one flag requires another, this function adds the required flag and
+ * parses the line again.
  */
 async function parsedWithImplied(line: readonly string[]) {
   try {

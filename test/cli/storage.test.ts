@@ -68,7 +68,7 @@ t.test('a node starts with the cluster id and the voters of its formatted direct
   t.equal(dir, setup.dataDirs[0])
 })
 
-t.test('storage format refuses initial voters if controller.quorum.voters is set', async (t) => {
+t.test('storage format refuses --standalone if controller.quorum.voters already defines the voters', async (t) => {
   const { file } = configFile(t, { 'controller.quorum.voters': '7@127.0.0.1:19993' })
   t.match(await format(file, '--standalone'), {
     code: 1,

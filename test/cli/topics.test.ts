@@ -92,7 +92,7 @@ t.test('topics', async (t) => {
   })
 
   t.test(
-    'topics truncate deletes nothing if it is given no offset or time, or one that is beyond the end of the log',
+    'topics truncate deletes nothing if an offset or time option has no value, the offset is beyond the end of the log, or the time is in the future',
     async (t) => {
       await printed('create', 'slips:2')
       await broker.produce('slips', 0, batchOf(['a', 'b']))
@@ -111,7 +111,7 @@ t.test('topics', async (t) => {
     },
   )
 
-  t.test('if topics delete fails for one topic, it names the topics that it has deleted', async (t) => {
+  t.test('if topics delete fails for one topic, the output still names the topics that were deleted', async (t) => {
     await printed('create', 'doomed')
     const result = await odradek('delete', 'misspelt', 'doomed')
     t.match(result, {

@@ -14,7 +14,8 @@ t.test('transactions', async (t) => {
   const printed = async (t: Test, ...args: string[]): Promise<string[][]> => {
     const { code, stdout, stderr } = await odradek(...args)
     t.equal(code, 0, `${args.join(' ')}: ${stderr}`)
-    // Every line and every cell ends with a separator, so the last element of each split is empty.
+    // Every line ends with a newline and every cell ends with a tab, so `split` returns an empty last element in both
+    // cases.
     const lines = stdout.split('\n').slice(0, -1)
     return lines.map((line) =>
       line
@@ -28,7 +29,7 @@ t.test('transactions', async (t) => {
   const busy = await TestProducer.start(broker, 'busy')
   await busy.add('orders')
 
-  await t.test('list shows the transactional ids that pass the filters', async (t) => {
+  await t.test('the list subcommand shows the transactional ids that match the given filters', async (t) => {
     const header = ['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState']
     const rows = [
       ['busy', nodeId, String(busy.producerId), 'Ongoing'],
@@ -40,7 +41,7 @@ t.test('transactions', async (t) => {
     t.strictSame(await printed(t, 'list', '--duration-filter', '3600000'), [header, rows[1]])
   })
 
-  await t.test('describe shows the state of each transactional id', async (t) => {
+  await t.test('the describe subcommand shows the state of each transactional id', async (t) => {
     const [header, ...rows] = await printed(t, 'describe', 'idle', 'busy')
     t.match(header, ['CoordinatorId', 'TransactionalId', 'ProducerId', 'ProducerEpoch', 'TransactionState'])
     const common = (producer: TestProducer) => [

@@ -13,8 +13,9 @@ function clientOf(isBesideBroker: boolean) {
 }
 
 /**
- * Splits lists of these lengths into requests with `inParts`, all concurrently. Returns the order of events as text: an
- * index range such as `0-49` for each request, and `answer` for each response.
+ * Creates one list for each number in `lengths`, and splits each list into requests with `inParts`. The lists are
+ * processed concurrently. Returns the order of events as text: an index range such as `0-49` for each request, and
+ * `answer` for each response.
  */
 async function stepsOf(isBesideBroker: boolean, ...lengths: number[]): Promise<string> {
   const steps: string[] = []

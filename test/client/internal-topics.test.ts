@@ -26,7 +26,7 @@ t.test('every topic in which the broker or the schema registry keeps its state i
     t.ok(isInternal({ name, isInternal: false }), name)
 })
 
-t.test('every command that can damage an internal topic asks for --allow-internal', async (t) => {
+t.test('every command that can damage an internal topic is refused without --allow-internal', async (t) => {
   for (const topic of TOPICS) {
     const before = await stateOf(topic)
     t.match(before[0], /cleanup\.policy=compact/)
@@ -71,7 +71,7 @@ t.test('the web console refuses every change to an internal topic', async (t) =>
 })
 
 t.test(
-  'harmless changes of an internal topic need no option, and --allow-internal permits harmful changes',
+  'harmless changes to an internal topic work without --allow-internal, and harmful changes work with that option',
   async (t) => {
     for (const line of [
       'configs alter topic __consumer_offsets --add-config segment.bytes=2000000',

@@ -21,22 +21,25 @@ async function statusOf(url: string, headers: Record<string, string>): Promise<n
   return response.resume().statusCode
 }
 
-t.test('a broker serves the console only if the console is enabled, and closes it when the broker stops', async (t) => {
-  await using plain = await startBroker()
-  t.equal(plain.consoleUrl, undefined)
-  await t.rejects(startBroker({ console: 'yes' as never }), /console must be true, or a port/)
-  const broker = await startBroker({ console: true })
-  t.match(broker.consoleUrl, /^http:\/\/127\.0\.0\.1:\d+$/)
-  await t.rejects(
-    startBroker({ console: Number(new URL(broker.consoleUrl!).port) }),
-    /odradek.console.listener .*EADDRINUSE/,
-  )
-  const page = await fetch(broker.consoleUrl!)
-  t.match(await page.text(), /<title>Odradek/)
-  t.match(page.headers.get('content-security-policy'), /default-src 'self'.*frame-ancestors 'none'/)
-  await broker.stop()
-  await t.rejects(fetch(broker.consoleUrl!))
-})
+t.test(
+  'a broker serves the console only if the console is enabled, and stopping the broker closes the console',
+  async (t) => {
+    await using plain = await startBroker()
+    t.equal(plain.consoleUrl, undefined)
+    await t.rejects(startBroker({ console: 'yes' as never }), /console must be true, or a port/)
+    const broker = await startBroker({ console: true })
+    t.match(broker.consoleUrl, /^http:\/\/127\.0\.0\.1:\d+$/)
+    await t.rejects(
+      startBroker({ console: Number(new URL(broker.consoleUrl!).port) }),
+      /odradek.console.listener .*EADDRINUSE/,
+    )
+    const page = await fetch(broker.consoleUrl!)
+    t.match(await page.text(), /<title>Odradek/)
+    t.match(page.headers.get('content-security-policy'), /default-src 'self'.*frame-ancestors 'none'/)
+    await broker.stop()
+    await t.rejects(fetch(broker.consoleUrl!))
+  },
+)
 
 t.test('a broker without a console loads no code of the console', async (t) => {
   const script = `import { Session } from 'node:inspector'
@@ -90,19 +93,22 @@ t.test('a console at an https address serves its page and its routes with TLS', 
   await t.rejects(startBroker({ config }), /Listener HTTPS: .*ssl\.keystore/)
 })
 
-t.test("a console needs a login if it would connect with the broker's own privileged certificate", async (t) => {
-  const refusal = /the broker's own certificate .* needs a login/
-  await t.rejects(startBroker({ console: true, tls: { clientAuth: 'required' } }), refusal)
-  await t.rejects(startBroker({ console: true, tls: true, config: AUTHORIZER }), refusal)
-  await using open = await startBroker({ console: true, tls: true })
-  t.same(await routesAt(open.consoleUrl).get('topics'), [])
-  const config = { 'odradek.console.password': 'secret' }
-  await using closed = await startBroker({ console: true, tls: { clientAuth: 'required' }, config })
-  t.same(await routesAt(closed.consoleUrl, loggedIn('me:secret')).get('topics'), [])
-})
+t.test(
+  "a console must require a login if the console would authenticate to the broker with the broker's own privileged certificate",
+  async (t) => {
+    const refusal = /the broker's own certificate .* needs a login/
+    await t.rejects(startBroker({ console: true, tls: { clientAuth: 'required' } }), refusal)
+    await t.rejects(startBroker({ console: true, tls: true, config: AUTHORIZER }), refusal)
+    await using open = await startBroker({ console: true, tls: true })
+    t.same(await routesAt(open.consoleUrl).get('topics'), [])
+    const config = { 'odradek.console.password': 'secret' }
+    await using closed = await startBroker({ console: true, tls: { clientAuth: 'required' }, config })
+    t.same(await routesAt(closed.consoleUrl, loggedIn('me:secret')).get('topics'), [])
+  },
+)
 
 t.test(
-  "when the console has too many logins to check a user's ACLs, it refuses that user access to the test control API",
+  "the console denies a user the test control API if too many pending logins prevent a check of that user's ACLs",
   async (t) => {
     await using broker = await startBroker({ sasl: { users: { admin: 'a' } } })
     const real = createSystem()
@@ -125,7 +131,7 @@ t.test(
 )
 
 t.test(
-  'an operator whose ACL or password was revoked cannot use the test control API while no broker answers',
+  "a user whose ACL or password was revoked cannot use the test control API, even when no broker is running to check the user's rights",
   async (t) => {
     await using cluster = await startCluster({
       brokers: 1,

@@ -150,7 +150,7 @@ t.test(
 )
 
 t.test(
-  'the example value for a schema subject can be produced, and the resulting record is shown with that subject',
+  'the example value that the console generates for a schema subject can be written to a topic, and the record is then shown with that subject',
   async (t) => {
     await post('topics', { name: 'samples' })
     for (const [offset, name] of ['orders-value', 'parcels', 'documents'].entries()) {

@@ -144,7 +144,7 @@ t.test(
 )
 
 t.test(
-  'a filter reports why it cannot test a value that is not JSON, unless another condition decides the result',
+  'a condition on a JSON field makes the filter report a record value that is not JSON, unless a condition on the key decides the result',
   async (t) => {
     t.match(tested('a = 1', '{"a":').verdict, /^it is not JSON/)
     t.match(tested('a != 1', '{"a":').verdict, /^it is not JSON/)
@@ -154,7 +154,7 @@ t.test(
 )
 
 t.test(
-  'the matching fields are highlighted, and the start of a long value is omitted if the first match is far into it',
+  'the fields that match a filter are highlighted, and a long stretch of text before the first match is omitted',
   async (t) => {
     const json = `{"tax": 12, "note": "${'.'.repeat(400)}", "cents": 12, "state": "PAID"}`
     t.equal(tested('state = PAID and cents > 10', json).marked, '….............", «"cents": 12», «"state": "PAID"»}')

@@ -8,14 +8,17 @@ import { runsOf } from '../../src/console/page/schemas/fold.ts'
 import { sideBySide } from '../../src/console/page/schemas/side-by-side.ts'
 import { sentence } from '../../src/console/sentence.ts'
 
-t.test('JSON is indented as JSON.stringify does it, but keeps large numbers and repeated names', async (t) => {
-  const property = fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom(0, 1), (value, space) => {
-    return indentedText(JSON.stringify(value, null, space)) === JSON.stringify(value, null, 2)
-  })
-  t.doesNotThrow(() => fc.assert(property))
-  t.equal(indentedText('{"a" :12345678901234567890,"a":1.50}'), '{\n  "a": 12345678901234567890,\n  "a": 1.50\n}')
-  t.ok(indentedText('['.repeat(10_000) + ']'.repeat(10_000)).length < 1_100_000, 'deep nesting stays linear')
-})
+t.test(
+  'the console indents JSON like JSON.stringify, but does not round large numbers or drop duplicate keys',
+  async (t) => {
+    const property = fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom(0, 1), (value, space) => {
+      return indentedText(JSON.stringify(value, null, space)) === JSON.stringify(value, null, 2)
+    })
+    t.doesNotThrow(() => fc.assert(property))
+    t.equal(indentedText('{"a" :12345678901234567890,"a":1.50}'), '{\n  "a": 12345678901234567890,\n  "a": 1.50\n}')
+    t.ok(indentedText('['.repeat(10_000) + ']'.repeat(10_000)).length < 1_100_000, 'deep nesting stays linear')
+  },
+)
 
 t.test('a side-by-side diff keeps all lines of both texts, and marks only their differences', async (t) => {
   const lines = fc.array(fc.constantFrom('a', 'b', 'c'))
@@ -51,7 +54,7 @@ t.test('a diff folds the unchanged lines, except for three lines on each side of
 })
 
 t.test(
-  'the rebalance history of a group lists a join that causes a rebalance only once, and names members by their client ids',
+  'the rebalance history of a group shows a join and the resulting rebalance as one entry, and names members by their client ids',
   async (t) => {
     const classic = 'billing-1-3f2b8c1e-5a6d-4e7f-8a9b-0c1d2e3f4a5b'
     const events = [

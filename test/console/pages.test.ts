@@ -65,7 +65,7 @@ t.test(
 )
 
 t.test(
-  'a query parameter sent in the body is refused, so that a request to empty one partition cannot empty the whole topic',
+  'a query parameter sent in the body is refused, because ignoring a misplaced partition parameter would delete the records of the whole topic',
   async (t) => {
     t.match(await refusal('DELETE', 'topics/orders/records', { partition: 1 }), /^400 there is no field partition/)
     t.match(
@@ -119,18 +119,21 @@ t.test(
   },
 )
 
-t.test('the console and the commands say that a topic does not exist, and suggest the nearest name', async (t) => {
-  t.equal(await refusal('GET', 'topics/nope'), '404 There is no topic nope.')
-  for (const [method, path] of [
-    ['GET', 'topics/ordres'],
-    ['DELETE', 'topics/ordres'],
-    ['POST', 'topics/ordres/search'],
-    ['GET', 'topics/ordres/configs'],
-  ])
-    t.equal(await refusal(method!, path!), '404 There is no topic ordres. Did you mean orders?')
-  const { stderr } = await run(['consume', 'ordres', '--exit', '-b', broker.bootstrapServers])
-  t.equal(stderr, 'odradek: There is no topic ordres. Did you mean orders? (UNKNOWN_TOPIC_OR_PARTITION)\n')
-})
+t.test(
+  'the console and the command line report a topic that does not exist, and suggest the most similar topic name',
+  async (t) => {
+    t.equal(await refusal('GET', 'topics/nope'), '404 There is no topic nope.')
+    for (const [method, path] of [
+      ['GET', 'topics/ordres'],
+      ['DELETE', 'topics/ordres'],
+      ['POST', 'topics/ordres/search'],
+      ['GET', 'topics/ordres/configs'],
+    ])
+      t.equal(await refusal(method!, path!), '404 There is no topic ordres. Did you mean orders?')
+    const { stderr } = await run(['consume', 'ordres', '--exit', '-b', broker.bootstrapServers])
+    t.equal(stderr, 'odradek: There is no topic ordres. Did you mean orders? (UNKNOWN_TOPIC_OR_PARTITION)\n')
+  },
+)
 
 t.test('odradek console refuses to listen beyond loopback without a login', async (t) => {
   const { code, stderr } = await run(['console', '--host', '192.0.2.1', '-b', broker.bootstrapServers])

@@ -18,17 +18,20 @@ function guarded() {
   return { time, statusOf }
 }
 
-t.test('the console checks at most ten wrong passwords from an address, even if they arrive at once', async (t) => {
-  await using broker = await startBroker({ console: true, config: { 'odradek.console.password': 'secret' } })
-  const as = (login: string) => routesAt(broker.consoleUrl, loggedIn(login)).refusal('GET', 'about')
-  for (let at = 0; at < 20; at++) t.match(await as('me:old'), /^401/, 'the same password counts once')
-  t.match(await as('me:secret'), /^200/)
-  const answers = await Promise.all(Array.from({ length: 20 }, (_, at) => as(`me:guess-${at}`)))
-  t.equal(answers.filter((answer) => answer.startsWith('401')).length, 9)
-  t.match(await as('me:secret'), /^429 Too many wrong passwords came from this address\. Try again in \d+ s\.$/)
-  const { headers } = await fetch(broker.consoleUrl!)
-  t.match(headers.get('retry-after'), /^\d+$/)
-})
+t.test(
+  'the console checks at most ten wrong passwords from one address, even if the login attempts are concurrent',
+  async (t) => {
+    await using broker = await startBroker({ console: true, config: { 'odradek.console.password': 'secret' } })
+    const as = (login: string) => routesAt(broker.consoleUrl, loggedIn(login)).refusal('GET', 'about')
+    for (let at = 0; at < 20; at++) t.match(await as('me:old'), /^401/, 'the same password counts once')
+    t.match(await as('me:secret'), /^200/)
+    const answers = await Promise.all(Array.from({ length: 20 }, (_, at) => as(`me:guess-${at}`)))
+    t.equal(answers.filter((answer) => answer.startsWith('401')).length, 9)
+    t.match(await as('me:secret'), /^429 Too many wrong passwords came from this address\. Try again in \d+ s\.$/)
+    const { headers } = await fetch(broker.consoleUrl!)
+    t.match(headers.get('retry-after'), /^\d+$/)
+  },
+)
 
 t.test('the limit on wrong passwords does not affect other addresses, and ends after a minute', async (t) => {
   const { time, statusOf } = guarded()

@@ -37,7 +37,7 @@ function samplers(count: number) {
 }
 
 t.test(
-  'a chart of offsets counts each partition once even if two brokers sample it, and keeps tracking a group whose coordinator changes',
+  'a chart of offsets does not double-count a partition that two brokers sample, and keeps tracking a group whose coordinator changes',
   async (t) => {
     const { sample, past } = samplers(2)
     const end = (offset: number) => ({ ...ORDERS, offset })

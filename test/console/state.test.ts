@@ -22,7 +22,7 @@ const resetToEarliest = (servers: string, group: string, topic: string) =>
   runCommand(['groups', 'reset-offsets', group, '--topic', topic, '--to-earliest', '--execute', '-b', servers])
 
 t.test(
-  'without a controller, the console does not count the partitions and groups of a dead broker as available',
+  'when the cluster has no active controller, the console does not show the partitions and groups of a dead broker as available',
   async (t) => {
     const config = { 'offsets.topic.num.partitions': 3 }
     await using cluster = await startCluster({ console: true, topics: { orders: 3 }, config })

@@ -55,7 +55,7 @@ t.test(
 )
 
 t.test(
-  "the console's worker thread answers 503 if the broker is down, and rejects pending requests when it is closed",
+  "the console's worker thread answers 503 if the broker is down, and closing the thread rejects its pending requests",
   async (t) => {
     const broker = await startBroker()
     const address = { host: '127.0.0.1', port: Number(broker.bootstrapServers.split(':').at(-1)) }

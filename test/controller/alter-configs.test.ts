@@ -33,7 +33,7 @@ t.test('the SET operation changes a config override, and the DELETE operation re
   t.match(alter([['retention.ms', SET, '5']]), { code: ErrorCode.NONE, types: [] }, 'no record for an unchanged value')
 })
 
-t.test('APPEND and SUBTRACT change list configs only', async (t) => {
+t.test('APPEND and SUBTRACT work only on configs whose value is a list', async (t) => {
   t.equal(alter([['retention.ms', APPEND, '1']]).code, ErrorCode.INVALID_CONFIG)
   const both = alter([['cleanup.policy', APPEND, 'compact']])
   t.equal(both.set['cleanup.policy'], 'delete,compact', 'starts from the built-in default')
@@ -66,7 +66,7 @@ t.test('setting a broker config writes a ConfigRecord even if the value is uncha
 })
 
 t.test(
-  'with ELR enabled, min.insync.replicas cannot be set for a single broker, and changing it for a topic or the cluster clears the ELRs',
+  'with ELR enabled, min.insync.replicas cannot be set for a single broker, and changing min.insync.replicas for a topic or the cluster clears the ELRs',
   async (t) => {
     const cluster = { type: RESOURCE.BROKER, name: '' }
     const one = { type: RESOURCE.BROKER, name: '1' }

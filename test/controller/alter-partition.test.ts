@@ -53,7 +53,7 @@ t.test('unknown topics and partitions are refused', async (t) => {
 })
 
 t.test(
-  'the controller checks first for an epoch newer than its own, then for a stale leader epoch, and then for a stale partition epoch',
+  'the controller checks a request first for a leader or partition epoch that is too new, then for a stale leader epoch, and then for a stale partition epoch',
   async (t) => {
     const all = { leaderEpoch: 6, partitionEpoch: 8, broker: 2 }
     t.equal(propose(image, all).errorCode, ErrorCode.NOT_CONTROLLER, 'newer leader epoch')
@@ -139,13 +139,16 @@ t.test('the response to an accepted ISR change contains the new ISR and the new 
   )
 })
 
-t.test('an ISR that completes a reassignment can remove the leader that proposed it', async (t) => {
-  const moving = { replicas: [3, 1, 2], isr: [1, 2], adding: [3], removing: [2] }
-  const kept = propose(withTopic(cluster, { ...moving, leader: 1 }), { isr: [1, 2, 3] })
-  t.match(kept, { errorCode: 0, leaderId: 1, isr: [1, 3], leaderEpoch: 6, partitionEpoch: 10 })
-  const before = withTopic(cluster, { ...moving, leader: 2 })
-  const lost = propose(before, { broker: 2, isr: [1, 2, 3] })
-  t.equal(lost.errorCode, ErrorCode.NEW_LEADER_ELECTED)
-  const after = partitionIn(replayed(before, lost.records))
-  t.match(after, { leader: 3, leaderEpoch: 6, isr: [1, 3], replicas: [3, 1], adding: [], removing: [] })
-})
+t.test(
+  'a leader loses its leadership if it proposes an ISR that completes a reassignment away from that leader',
+  async (t) => {
+    const moving = { replicas: [3, 1, 2], isr: [1, 2], adding: [3], removing: [2] }
+    const kept = propose(withTopic(cluster, { ...moving, leader: 1 }), { isr: [1, 2, 3] })
+    t.match(kept, { errorCode: 0, leaderId: 1, isr: [1, 3], leaderEpoch: 6, partitionEpoch: 10 })
+    const before = withTopic(cluster, { ...moving, leader: 2 })
+    const lost = propose(before, { broker: 2, isr: [1, 2, 3] })
+    t.equal(lost.errorCode, ErrorCode.NEW_LEADER_ELECTED)
+    const after = partitionIn(replayed(before, lost.records))
+    t.match(after, { leader: 3, leaderEpoch: 6, isr: [1, 3], replicas: [3, 1], adding: [], removing: [] })
+  },
+)

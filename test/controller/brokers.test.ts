@@ -74,7 +74,10 @@ t.test(
   },
 )
 
-/** Returns a controller, its log, and a function `settle` that commits the log and then awaits an operation. */
+/**
+ * Returns a controller, its metadata log, and a function `settle`. `settle` takes the promise of a controller
+ * operation, commits the pending records of the log, and returns the operation's result.
+ */
 async function node(image?: MetadataImage) {
   const log = new ManualLog()
   const controller = controllerOver(log, image ? { image } : {})
@@ -112,19 +115,22 @@ async function running() {
   return { log, controller, settle, epoch, mark: log.records.length }
 }
 
-t.test('a broker is unfenced once it has applied its own registration', async (t) => {
-  const { log, controller, settle } = await node()
-  const { brokerEpoch = -1n } = await settle(controller.registerBroker(registrationOf(1), 4))
-  const at = log.nextOffset - 1
-  const behind = await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, at - 1)))
-  t.match(behind, { isCaughtUp: false, isFenced: true, shouldShutDown: false })
-  const waiting = await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, at, { fence: true })))
-  t.match(waiting, { isCaughtUp: true, isFenced: true })
-  const live = await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, at)))
-  t.match(live, { isCaughtUp: true, isFenced: false })
-  t.match(log.records.at(-1), { type: 'BrokerRegistrationChangeRecord', version: 0, value: { fenced: -1 } })
-  t.equal(controller.image.cluster.brokers.get(1)!.fenced, false)
-})
+t.test(
+  'a broker is unfenced once its heartbeat shows that the broker has applied the metadata log up to its own registration record',
+  async (t) => {
+    const { log, controller, settle } = await node()
+    const { brokerEpoch = -1n } = await settle(controller.registerBroker(registrationOf(1), 4))
+    const at = log.nextOffset - 1
+    const behind = await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, at - 1)))
+    t.match(behind, { isCaughtUp: false, isFenced: true, shouldShutDown: false })
+    const waiting = await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, at, { fence: true })))
+    t.match(waiting, { isCaughtUp: true, isFenced: true })
+    const live = await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, at)))
+    t.match(live, { isCaughtUp: true, isFenced: false })
+    t.match(log.records.at(-1), { type: 'BrokerRegistrationChangeRecord', version: 0, value: { fenced: -1 } })
+    t.equal(controller.image.cluster.brokers.get(1)!.fenced, false)
+  },
+)
 
 t.test('a heartbeat from an unknown broker, or with a wrong broker epoch, is refused', async (t) => {
   const { controller, settle, epoch } = await running()
@@ -158,7 +164,7 @@ t.test(
 )
 
 t.test(
-  'a registration that is refused for its size leaves the heartbeat session of the broker unchanged',
+  "an oversized broker registration is refused, and leaves the broker's existing heartbeat session unchanged",
   async (t) => {
     const { log, controller, settle, epoch } = await running()
     const listeners = Array.from({ length: 300 }, (_, i) => ({

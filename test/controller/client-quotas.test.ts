@@ -57,7 +57,7 @@ t.test(
 )
 
 t.test(
-  'quotas can be set only for a valid user, client id or IP address, or for the default user, client id or IP address',
+  'quotas can be set for a named or default user, client id or IP address, and invalid quota entities are refused',
   async (t) => {
     const rate = { producer_byte_rate: 1 }
     t.equal(code({ user: null }, rate), NONE, 'default user')

@@ -69,25 +69,28 @@ t.test('a bootstrap.checkpoint with only metadata.version enables no other featu
   )
 })
 
-t.test('a response waits until its records are committed, but the next operation runs without waiting', async (t) => {
-  const log = new ManualLog()
-  const controller = controllerOver(log, { image: clusterOf(1) })
-  const first = controller.createTopics(createRequest(newTopic('a')))
-  const second = controller.createTopics(createRequest(newTopic('a'), newTopic('b')))
-  t.ok(controller.image.topics.byName.has('a'), 'replayed before the commit')
-  t.notOk(await isSettled(first))
-  log.commit()
-  t.match(await first, { topics: [{ name: 'a', errorCode: ErrorCode.NONE }] })
-  t.match(await second, {
-    topics: [
-      { name: 'a', errorCode: ErrorCode.TOPIC_ALREADY_EXISTS },
-      { name: 'b', errorCode: ErrorCode.NONE },
-    ],
-  })
-})
+t.test(
+  'an operation is answered only when its metadata records are committed, but the next operation runs before that commit',
+  async (t) => {
+    const log = new ManualLog()
+    const controller = controllerOver(log, { image: clusterOf(1) })
+    const first = controller.createTopics(createRequest(newTopic('a')))
+    const second = controller.createTopics(createRequest(newTopic('a'), newTopic('b')))
+    t.ok(controller.image.topics.byName.has('a'), 'replayed before the commit')
+    t.notOk(await isSettled(first))
+    log.commit()
+    t.match(await first, { topics: [{ name: 'a', errorCode: ErrorCode.NONE }] })
+    t.match(await second, {
+      topics: [
+        { name: 'a', errorCode: ErrorCode.TOPIC_ALREADY_EXISTS },
+        { name: 'b', errorCode: ErrorCode.NONE },
+      ],
+    })
+  },
+)
 
 t.test(
-  'an operation that writes nothing is answered only when the earlier records that it saw are committed',
+  'an operation that writes no metadata records is answered only when the records of earlier operations are committed',
   async (t) => {
     const log = new ManualLog()
     const controller = controllerOver(log, { image: clusterOf(1) })

@@ -17,18 +17,21 @@ const more = (count: number, assignments: number[][] | null = null, name = 'a') 
 const codeOf = (request: ReturnType<typeof more>) =>
   createPartitions(image, request, contextOf()).response.results[0]!.errorCode
 
-t.test('invalid requests are refused', async (t) => {
-  t.equal(codeOf(more(3, null, 'nope')), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  t.equal(codeOf(more(2)), ErrorCode.INVALID_PARTITIONS)
-  t.equal(codeOf(more(1)), ErrorCode.INVALID_PARTITIONS)
-  t.equal(codeOf(more(4, [[1, 2]])), ErrorCode.INVALID_REPLICA_ASSIGNMENT, 'one assignment for two partitions')
-  t.equal(codeOf(more(3, [[1]])), ErrorCode.INVALID_REPLICA_ASSIGNMENT, 'another replication factor')
-  t.equal(codeOf(more(3, [[1, 9]])), ErrorCode.INVALID_REPLICA_ASSIGNMENT)
-  const twice = { ...more(3), topics: [...more(3).topics, ...more(4).topics] }
-  const { records, response } = createPartitions(image, twice, contextOf())
-  t.strictSame(records, [])
-  t.match(response.results, [{ name: 'a', errorCode: ErrorCode.INVALID_REQUEST }])
-})
+t.test(
+  'CreatePartitions refuses unknown or duplicate topics, counts that add no partitions, and invalid replica assignments',
+  async (t) => {
+    t.equal(codeOf(more(3, null, 'nope')), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    t.equal(codeOf(more(2)), ErrorCode.INVALID_PARTITIONS)
+    t.equal(codeOf(more(1)), ErrorCode.INVALID_PARTITIONS)
+    t.equal(codeOf(more(4, [[1, 2]])), ErrorCode.INVALID_REPLICA_ASSIGNMENT, 'one assignment for two partitions')
+    t.equal(codeOf(more(3, [[1]])), ErrorCode.INVALID_REPLICA_ASSIGNMENT, 'another replication factor')
+    t.equal(codeOf(more(3, [[1, 9]])), ErrorCode.INVALID_REPLICA_ASSIGNMENT)
+    const twice = { ...more(3), topics: [...more(3).topics, ...more(4).topics] }
+    const { records, response } = createPartitions(image, twice, contextOf())
+    t.strictSame(records, [])
+    t.match(response.results, [{ name: 'a', errorCode: ErrorCode.INVALID_REQUEST }])
+  },
+)
 
 t.test('new partitions get the replication factor of the topic, and existing partitions do not change', async (t) => {
   const { records } = createPartitions(image, more(4), contextOf())

@@ -29,13 +29,16 @@ t.test(
   },
 )
 
-t.test('a name that differs from an existing one only in dots and underscores is refused', async (t) => {
-  const made = createTopics(image, createRequest(newTopic('a.b_c'), newTopic('plain')), contextOf())
-  const after = replayed(image, made.records)
-  t.equal(codeOf(newTopic('a_b.c'), after), ErrorCode.INVALID_TOPIC_EXCEPTION)
-  t.equal(codeOf(newTopic('a.b_c'), after), ErrorCode.TOPIC_ALREADY_EXISTS, 'same name')
-  t.equal(codeOf(newTopic('abc'), after), ErrorCode.NONE)
-})
+t.test(
+  'a topic name is refused if it differs from the name of an existing topic only in using dots for underscores or the reverse',
+  async (t) => {
+    const made = createTopics(image, createRequest(newTopic('a.b_c'), newTopic('plain')), contextOf())
+    const after = replayed(image, made.records)
+    t.equal(codeOf(newTopic('a_b.c'), after), ErrorCode.INVALID_TOPIC_EXCEPTION)
+    t.equal(codeOf(newTopic('a.b_c'), after), ErrorCode.TOPIC_ALREADY_EXISTS, 'same name')
+    t.equal(codeOf(newTopic('abc'), after), ErrorCode.NONE)
+  },
+)
 
 t.test('__cluster_metadata cannot be created, but other internal topics can', async (t) => {
   t.equal(codeOf(newTopic('__cluster_metadata')), ErrorCode.INVALID_REQUEST)
@@ -43,7 +46,7 @@ t.test('__cluster_metadata cannot be created, but other internal topics can', as
 })
 
 t.test(
-  'a topic is refused if it exists, if it is listed twice, or if the client may not create it, and the other topics are created',
+  'CreateTopics refuses existing, duplicate and unauthorized topics, but still creates the other topics of the request',
   async (t) => {
     const made = createTopics(image, createRequest(newTopic('there')), contextOf())
     const access = { ...FULL_ACCESS, mayCreate: (name: string) => name !== 'forbidden' }
@@ -63,15 +66,18 @@ t.test(
   },
 )
 
-t.test('the replication factor is checked before the partition count', async (t) => {
-  const both = newTopic('x', { replicationFactor: 0, numPartitions: 0 })
-  t.equal(codeOf(both), ErrorCode.INVALID_REPLICATION_FACTOR)
-  t.equal(codeOf(newTopic('x', { replicationFactor: -2 })), ErrorCode.INVALID_REPLICATION_FACTOR)
-  t.equal(codeOf(newTopic('x', { replicationFactor: 4 })), ErrorCode.INVALID_REPLICATION_FACTOR)
-  t.equal(codeOf(newTopic('x', { numPartitions: 0 })), ErrorCode.INVALID_PARTITIONS)
-  t.equal(codeOf(newTopic('x', { numPartitions: -2 })), ErrorCode.INVALID_PARTITIONS)
-  t.equal(codeOf(newTopic('x', { replicationFactor: 3 })), ErrorCode.NONE)
-})
+t.test(
+  'an invalid replication factor or partition count is refused, and if both are invalid the error is INVALID_REPLICATION_FACTOR',
+  async (t) => {
+    const both = newTopic('x', { replicationFactor: 0, numPartitions: 0 })
+    t.equal(codeOf(both), ErrorCode.INVALID_REPLICATION_FACTOR)
+    t.equal(codeOf(newTopic('x', { replicationFactor: -2 })), ErrorCode.INVALID_REPLICATION_FACTOR)
+    t.equal(codeOf(newTopic('x', { replicationFactor: 4 })), ErrorCode.INVALID_REPLICATION_FACTOR)
+    t.equal(codeOf(newTopic('x', { numPartitions: 0 })), ErrorCode.INVALID_PARTITIONS)
+    t.equal(codeOf(newTopic('x', { numPartitions: -2 })), ErrorCode.INVALID_PARTITIONS)
+    t.equal(codeOf(newTopic('x', { replicationFactor: 3 })), ErrorCode.NONE)
+  },
+)
 
 t.test('fenced brokers can get replicas, but at least one broker must be live', async (t) => {
   const oneFenced = clusterOf(1, { id: 2, fenced: true })
@@ -151,13 +157,16 @@ t.test('a config value longer than 32767 characters is refused', async (t) => {
   t.equal(codeOf(newTopic('x', { configs })), ErrorCode.INVALID_CONFIG)
 })
 
-t.test('validateOnly returns the same response and writes nothing', async (t) => {
-  const topics = [newTopic('x', { numPartitions: 3 }), newTopic('y', { numPartitions: 0 })]
-  const real = createTopics(image, createRequest(...topics), contextOf())
-  const dry = createTopics(image, { ...createRequest(...topics), validateOnly: true }, contextOf())
-  t.strictSame(dry.records, [])
-  t.strictSame(dry.response, real.response)
-})
+t.test(
+  'CreateTopics returns the same response with validateOnly as without, but validateOnly writes no metadata records',
+  async (t) => {
+    const topics = [newTopic('x', { numPartitions: 3 }), newTopic('y', { numPartitions: 0 })]
+    const real = createTopics(image, createRequest(...topics), contextOf())
+    const dry = createTopics(image, { ...createRequest(...topics), validateOnly: true }, contextOf())
+    t.strictSame(dry.records, [])
+    t.strictSame(dry.response, real.response)
+  },
+)
 
 t.test(
   'the response has the partition count, the replication factor and a sorted list of the effective configs with their sources',

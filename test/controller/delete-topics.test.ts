@@ -47,15 +47,18 @@ t.test('topics are deleted by name or id, and unknown ones are refused', async (
   t.equal(found.get(unknownId), ErrorCode.UNKNOWN_TOPIC_ID)
 })
 
-t.test('a topic is refused if the request gives both its name and id, gives neither, or lists it twice', async (t) => {
-  const codes = (request: ReturnType<typeof mixed>) =>
-    deleteTopics(image, request, 6, contextOf()).response.responses.map(({ errorCode }) => errorCode)
-  t.strictSame(codes(mixed({ name: 'a', topicId: idOf('a') })), [ErrorCode.INVALID_REQUEST])
-  t.strictSame(codes(mixed({})), [ErrorCode.INVALID_REQUEST])
-  t.strictSame(codes(mixed({ name: 'a' }, { name: 'a' })), [ErrorCode.INVALID_REQUEST])
-  t.strictSame(codes(mixed({ name: 'a' }, { topicId: idOf('a') })), [ErrorCode.INVALID_REQUEST])
-  t.strictSame(deleteTopics(image, mixed({ name: 'a' }, { name: 'a' }), 6, contextOf()).records, [])
-})
+t.test(
+  'DeleteTopics refuses duplicate topics, and entries that do not have exactly one of topic name and topic id',
+  async (t) => {
+    const codes = (request: ReturnType<typeof mixed>) =>
+      deleteTopics(image, request, 6, contextOf()).response.responses.map(({ errorCode }) => errorCode)
+    t.strictSame(codes(mixed({ name: 'a', topicId: idOf('a') })), [ErrorCode.INVALID_REQUEST])
+    t.strictSame(codes(mixed({})), [ErrorCode.INVALID_REQUEST])
+    t.strictSame(codes(mixed({ name: 'a' }, { name: 'a' })), [ErrorCode.INVALID_REQUEST])
+    t.strictSame(codes(mixed({ name: 'a' }, { topicId: idOf('a') })), [ErrorCode.INVALID_REQUEST])
+    t.strictSame(deleteTopics(image, mixed({ name: 'a' }, { name: 'a' }), 6, contextOf()).records, [])
+  },
+)
 
 t.test('delete.topic.enable=false refuses all deletions', async (t) => {
   const context = contextOf({ config: { ...decisionConfig, 'delete.topic.enable': false } })
@@ -93,17 +96,20 @@ t.test('the DeleteTopics response lists the topics in random order', async (t) =
   t.equal(orders.size, 6)
 })
 
-t.test('a topic that is created again has a new id, epochs from 0 and no old configs', async (t) => {
-  const gone = replayed(image, deleteTopics(image, byName('a'), 5, contextOf()).records)
-  t.notOk(gone.topics.byName.has('a'))
-  t.notOk(gone.topics.byId.has(idOf('a')))
-  t.equal(gone.configs.of(RESOURCE.TOPIC, 'a').size, 0)
-  const context = contextOf({ random: new SeededRandom(99) })
-  const again = replayed(gone, createTopics(gone, createRequest(newTopic('a')), context).records)
-  const topic = again.topics.byName.get('a')!
-  t.not(topic.id, idOf('a'))
-  t.match(topic.partitions.get(0), { leaderEpoch: 0, partitionEpoch: 0 })
-})
+t.test(
+  'a topic that is deleted and created again has a new id, leader and partition epochs of 0, and none of its old configs',
+  async (t) => {
+    const gone = replayed(image, deleteTopics(image, byName('a'), 5, contextOf()).records)
+    t.notOk(gone.topics.byName.has('a'))
+    t.notOk(gone.topics.byId.has(idOf('a')))
+    t.equal(gone.configs.of(RESOURCE.TOPIC, 'a').size, 0)
+    const context = contextOf({ random: new SeededRandom(99) })
+    const again = replayed(gone, createTopics(gone, createRequest(newTopic('a')), context).records)
+    const topic = again.topics.byName.get('a')!
+    t.not(topic.id, idOf('a'))
+    t.match(topic.partitions.get(0), { leaderEpoch: 0, partitionEpoch: 0 })
+  },
+)
 
 t.test('clients without DELETE cannot find out which id a topic has', async (t) => {
   const both = mixed({ name: 'a' }, { topicId: idOf('a') })

@@ -14,8 +14,8 @@ import { partitionIn, TOPIC, withTopic } from './partitions.ts'
 const [ONE, TWO] = [directoryOf(1), directoryOf(11)]
 
 /**
- * Returns a cluster in which broker 1 has two log directories with one partition in each. A third partition is only on
- * broker 2.
+ * Returns a metadata image with two brokers and three partitions. Broker 1 stores partition 0 in the log directory
+ * `ONE` and partition 1 in the log directory `TWO`. Broker 2 stores all three partitions.
  */
 const broken = (one: { fenced?: boolean } = {}): MetadataImage => {
   const cluster = replayed(clusterOf({ id: 1, ...one }, 2), [
@@ -51,7 +51,7 @@ t.test(
 )
 
 t.test(
-  'when all log directories of a broker fail, they stay in its registration, since the broker is about to stop',
+  'when all log directories of a broker fail, the broker registration keeps the directories, since the broker is about to stop',
   async (t) => {
     const { after } = beat(broken(), [ONE, TWO])
     t.match([partitionIn(after, 0), partitionIn(after, 1)], [{ leader: 2 }, { leader: 2 }])
@@ -127,7 +127,7 @@ t.test('a replica in an offline directory leaves the ISR and cannot lead', async
 })
 
 t.test(
-  'a replica whose log directory is gone cannot become leader by reporting a possibly stale log in another directory',
+  'AssignReplicasToDirs refuses to move a replica out of a missing log directory if the replica could then become leader with a stale log',
   async (t) => {
     const gone = directoryOf(5)
     const only = { replicas: [1, 2], leader: -1, directories: [gone, directoryOf(2)] }

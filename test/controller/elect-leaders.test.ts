@@ -49,7 +49,7 @@ t.test('a partition that a request names twice gets only one election', async (t
 })
 
 t.test(
-  'a request without a partition list covers all partitions, and the response omits those that need no election',
+  'ElectLeaders without a partition list covers all partitions, and the response omits the partitions that need no election',
   async (t) => {
     t.strictSame(elect(image, PREFERRED, null).codes, [
       [1, ErrorCode.NONE],

@@ -18,7 +18,7 @@ t.test('a client request that would write more metadata records than fit into on
 })
 
 t.test(
-  'the metadata records that fence a broker are split into several batches if there are too many for one',
+  'if fencing a broker needs more metadata records than fit into one batch, the records are split into several batches',
   async (t) => {
     const log = new ManualLog()
     const controller = controllerOver(log, { image })

@@ -53,12 +53,15 @@ t.test('unclean elections and elections from the ELR are counted', async (t) => 
   t.strictSame(await elected({ isr: [3] }), { uncleanElections: 0, electionsFromElr: 0 })
 })
 
-t.test('the metrics count the operations of the controller and how many of them timed out', async (t) => {
-  const system = createMemorySystem(1)
-  const controller = controllerOver(new ManualLog(), { image: clusterOf(1), system })
-  const asked = controller.createTopics({ ...createRequest(newTopic('a')), timeoutMs: 5 })
-  await system.time.run(5)
-  const { topics } = await asked
-  t.match(topics, [{ errorCode: ErrorCode.REQUEST_TIMED_OUT }])
-  t.match(controller.counters, { operationsStarted: 1, operationsTimedOut: 1 })
-})
+t.test(
+  'the metrics count the controller operations that started and the controller operations that timed out',
+  async (t) => {
+    const system = createMemorySystem(1)
+    const controller = controllerOver(new ManualLog(), { image: clusterOf(1), system })
+    const asked = controller.createTopics({ ...createRequest(newTopic('a')), timeoutMs: 5 })
+    await system.time.run(5)
+    const { topics } = await asked
+    t.match(topics, [{ errorCode: ErrorCode.REQUEST_TIMED_OUT }])
+    t.match(controller.counters, { operationsStarted: 1, operationsTimedOut: 1 })
+  },
+)

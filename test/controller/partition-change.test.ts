@@ -44,7 +44,7 @@ t.test('no metadata record is written if nothing about the partition changes', a
 })
 
 t.test(
-  'the current leader stays if it is still eligible, and otherwise the first eligible replica is elected',
+  'a partition keeps a leader that is live and in the ISR, and otherwise gets the first live in-sync replica as its leader',
   async (t) => {
     t.strictSame(change({}, [1, 2], { isr: [1, 2] }), { isr: [1, 2] }, 'same leader epoch')
     t.strictSame(change({}, [2, 3], { isr: [2, 3] }), { isr: [2, 3], leader: 2 })
@@ -67,7 +67,7 @@ t.test('when the last replica leaves the ISR, the former leader is stored as the
   })
 })
 
-t.test('when a leader is elected from the ELR, the other members of the ELR stay in it', async (t) => {
+t.test('electing a leader from the ELR removes only the new leader from the ELR', async (t) => {
   const unled = { isr: [], elr: [2, 1], lastKnownElr: [1], leader: -1 }
   t.strictSame(change(unled, [2]), { isr: [2], leader: 2, eligibleLeaderReplicas: [1], lastKnownElr: [] })
   t.equal(change(unled, [3]), undefined, 'not in the ELR')
@@ -113,16 +113,19 @@ t.test('with ELR disabled, the ISR keeps its last member', async (t) => {
   })
 })
 
-t.test('shrinking the ISR raises the leader epoch only below metadata.version 12', async (t) => {
-  t.strictSame(change({}, [1, 2], { isr: [1, 2], level: 12 }), { isr: [1, 2] })
-  t.strictSame(change({}, [1, 2], { isr: [1, 2], level: 11 }), { isr: [1, 2], leader: 1 })
-  t.strictSame(
-    change({ isr: [1, 2] }, [1, 2, 3], { isr: [1, 2, 3], level: 11 }),
-    { isr: [1, 2, 3] },
-    'a larger ISR needs none',
-  )
-  t.strictSame(change({ isr: [1] }, [], { isr: [], level: 11, elrEnabled: false }), { leader: -1 })
-})
+t.test(
+  'shrinking the ISR raises the leader epoch below metadata.version 12, but not from metadata.version 12 on',
+  async (t) => {
+    t.strictSame(change({}, [1, 2], { isr: [1, 2], level: 12 }), { isr: [1, 2] })
+    t.strictSame(change({}, [1, 2], { isr: [1, 2], level: 11 }), { isr: [1, 2], leader: 1 })
+    t.strictSame(
+      change({ isr: [1, 2] }, [1, 2, 3], { isr: [1, 2, 3], level: 11 }),
+      { isr: [1, 2, 3] },
+      'a larger ISR needs none',
+    )
+    t.strictSame(change({ isr: [1] }, [], { isr: [], level: 11, elrEnabled: false }), { leader: -1 })
+  },
+)
 
 t.test('below metadata.version 17 a partition change record has no log directories', async (t) => {
   const more = { replicas: [1, 2, 3, 4], adding: [4], directoryFor: () => 'DDDDDDDDDDDDDDDDDDDDDQ' }

@@ -16,8 +16,8 @@ export interface Events {
   /** The id of a broker that has registered again after an unclean stop. */
   readonly uncleanRestart?: number
   /**
-   * The ISR that a leader has proposed with AlterPartition. The checker ignores it if the controller did not change the
-   * partition.
+   * The ISR that a leader has proposed with AlterPartition. The checker ignores the proposed ISR if the controller did
+   * not change the partition.
    */
   readonly proposed?: { readonly topicId: string; readonly index: number; readonly isr: readonly number[] }
 }
@@ -91,7 +91,7 @@ export class PartitionChecker {
     const isLastMember = !this.#elr && isr.length === 1 && leader === NO_LEADER
     if (!isLastMember && !isr.every((id) => isActive(image, id))) fail('the ISR has a broker that is not active')
     if (!this.#elr && isr.length === 0) fail('an empty ISR')
-    // A reassignment must complete when all remaining replicas are in sync.
+    // A reassignment must complete as soon as the ISR contains every replica that is not being removed.
     const staying = replicas.filter((id) => !removing.includes(id))
     if (adding.length + removing.length > 0 && staying.length > 0 && staying.every((id) => isr.includes(id)))
       fail('a finished reassignment was not completed')

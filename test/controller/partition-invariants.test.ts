@@ -39,8 +39,8 @@ const operation = fc.oneof(
 type Operation = (typeof operation)['generate'] extends (...args: never[]) => { value: infer V } ? V : never
 
 /**
- * A cluster with a real controller and simulated brokers. Commits of the metadata log do not matter here, because the
- * controller's decisions also use uncommitted records.
+ * A cluster with a real controller and simulated brokers. The tests need not wait for metadata records to be committed,
+ * because the controller bases its decisions on uncommitted records too.
  */
 class Cluster {
   readonly #log = new ManualLog()

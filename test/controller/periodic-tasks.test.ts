@@ -23,7 +23,7 @@ t.test('the controller writes no-op records unless it is the only voter', async 
   t.equal(noOps(single.log), 0)
 })
 
-t.test('brokers that send no heartbeats are fenced one after the other', async (t) => {
+t.test('every broker that sends no heartbeats is fenced soon after its session times out', async (t) => {
   const { system, controller } = await active()
   const fenced = () => [...controller.image.cluster.brokers.values()].filter((broker) => broker.fenced).length
   await system.time.run(8900)

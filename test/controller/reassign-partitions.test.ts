@@ -16,7 +16,7 @@ function reassign(image: MetadataImage, replicas: number[] | null, options: { fa
   return { after: replayed(image, records), code: response.responses[0]!.partitions[0]!.errorCode, records }
 }
 
-/** Proposes an ISR to the controller, and returns the resulting metadata image. */
+/** Acts as the leader of partition 0 and proposes `isr` with AlterPartition. Returns the resulting metadata image. */
 function inSync(image: MetadataImage, isr: number[]) {
   const { leader, leaderEpoch, partitionEpoch } = partitionIn(image)
   const newIsrWithEpochs = isr.map((brokerId) => ({ brokerId, brokerEpoch: -1n }))

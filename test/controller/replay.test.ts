@@ -173,7 +173,10 @@ function run(operations: readonly Operation[], check: (image: MetadataImage) => 
   return { image: controller.image, records: log.records }
 }
 
-/** Returns a config in which broker sessions expire at once, so that a new incarnation can register at any time. */
+/**
+ * Returns a config in which broker sessions expire at once. A restarted broker can then register at any time, because
+ * the session of its previous incarnation does not block the registration.
+ */
 const controllerConfigWithoutSessions = () => ({
   ...decisionConfig,
   'broker.session.timeout.ms': 1,

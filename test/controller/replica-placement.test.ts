@@ -38,7 +38,7 @@ t.test('replicas are on different brokers and racks, and fenced brokers are the 
   )
 })
 
-t.test('leaders are balanced over the brokers of one rack', async (t) => {
+t.test('leaders are balanced over the brokers when no broker has a rack', async (t) => {
   const brokers = [1, 2, 3, 4].map((id) => ({ id }))
   const leaders = place(brokers, 40, 3).map(([leader]) => leader)
   for (const { id } of brokers) t.equal(leaders.filter((leader) => leader === id).length, 10, `broker ${id}`)

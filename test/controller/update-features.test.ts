@@ -15,7 +15,7 @@ type Update = [feature: string, level: number, type?: number]
 
 const level = (name: string, featureLevel: number) => record('FeatureLevelRecord', 0, { name, featureLevel })
 const cluster = replayed(clusterOf(1, 2), [level(GROUP_VERSION, 1), level(TRANSACTION_VERSION, 2)])
-/** Returns the metadata image `on` with its features set to the given levels. */
+/** Returns a copy of a metadata image in which the features are set to `levels`. `on` is the image to copy. */
 const at = (levels: Readonly<Record<string, number>>, on = cluster) =>
   replayed(
     on,
@@ -173,12 +173,15 @@ t.test('if one feature update is invalid, all updates of the request are refused
   t.match(response, { errorCode: INVALID_UPDATE_VERSION, errorMessage: /group\.version.*level 7/, results: [] })
 })
 
-t.test('an upgrade of kraft.version writes a NoOpRecord, so that the response waits for a commit', async (t) => {
-  t.match(update([[KRAFT_VERSION, 1]]), { code: NONE, records: [] })
-  t.match(update([[KRAFT_VERSION, 1]], { kraftVersion: 0 }), { code: NONE, records: [{ type: 'NoOpRecord' }] })
-  t.match(update([[KRAFT_VERSION, 1, SAFE]], { kraftVersion: 0 }), { code: INVALID_UPDATE_VERSION })
-  t.match(update([[KRAFT_VERSION, 0, SAFE]]), { code: INVALID_UPDATE_VERSION })
-})
+t.test(
+  'an upgrade of kraft.version writes a NoOpRecord, so that the response is sent only after that record is committed',
+  async (t) => {
+    t.match(update([[KRAFT_VERSION, 1]]), { code: NONE, records: [] })
+    t.match(update([[KRAFT_VERSION, 1]], { kraftVersion: 0 }), { code: NONE, records: [{ type: 'NoOpRecord' }] })
+    t.match(update([[KRAFT_VERSION, 1, SAFE]], { kraftVersion: 0 }), { code: INVALID_UPDATE_VERSION })
+    t.match(update([[KRAFT_VERSION, 0, SAFE]]), { code: INVALID_UPDATE_VERSION })
+  },
+)
 
 t.test('UpdateFeatures requests of versions 0 and 1 are supported', async (t) => {
   const down: Update[] = [[TRANSACTION_VERSION, 1]]

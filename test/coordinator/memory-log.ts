@@ -11,8 +11,8 @@ interface Waiting {
 }
 
 /**
- * An in-memory log for the partitions of a coordinator's internal topic. An append is committed at once, unless
- * `isHeld` is set. In that case it waits until the test calls `commitNext`.
+ * An in-memory log for the partitions of a coordinator's internal topic. By default each append is committed at once.
+ * If `isHeld` is set, an append stays uncommitted until the test calls `commitNext`.
  */
 export class MemoryLog implements CoordinatorLog {
   readonly batches = new Map<number, Buffer[]>()
@@ -29,7 +29,8 @@ export class MemoryLog implements CoordinatorLog {
   readonly verified: (TransactionalWrite & { partition: number })[] = []
   verdict: ErrorCode = ErrorCode.NONE
   /**
-   * For each transactional append, the extra data that the coordinator passed so that the log can validate the batch.
+   * The `proof` arguments that were passed to `append`. The coordinator passes a proof with each transactional batch,
+   * so that a real log can validate the batch.
    */
   readonly proofs: TransactionProof[] = []
   #waiting: Waiting[] = []
@@ -74,8 +75,8 @@ export class MemoryLog implements CoordinatorLog {
   }
 
   /**
-   * Fails the oldest uncommitted batch and all later batches of its partition. If `isGone` is true, they are also
-   * removed from the log.
+   * Rejects the append of the oldest uncommitted batch, and all later appends to the same partition, with the given
+   * error code. If `isGone` is true, the rejected batches are also removed from the log.
    */
   rejectNext(code: ErrorCode, isGone = true): void {
     const { partition, index } = this.#waiting[0]!

@@ -71,7 +71,7 @@ t.test('a directory written by odradek dump is verified when it is opened', asyn
   })
 
   t.test(
-    'a name in the manifest cannot point outside the dump directory, even if the checksum of the manifest is correct',
+    'a topic name or segment offset in the manifest cannot form a path outside the dump directory, even if the checksum of the manifest is correct',
     async (t) => {
       for (const name of ['../whole/orders', '..', '/orders', 'a\\..\\b', ''])
         await t.rejects(Dump.open(withTopic({ name })), /is not a valid topic name/)
@@ -114,7 +114,7 @@ t.test('a directory written by odradek dump is verified when it is opened', asyn
 })
 
 t.test(
-  'a dump returns a batch whole even if it exceeds the read buffer, and starts a new segment file after an offset gap above 2^31',
+  'the dump reader returns a batch whole even if the batch exceeds the read buffer, and the dump writer starts a new segment file after an offset gap above 2^31',
   async (t) => {
     const batches = [batchAt([0]), batchAt([1], { padding: 3_000_000 }), batchAt([2 ** 32])]
     const dump = await Dump.open(makeDump(pathsOf(t)('dump'), [{ name: 'a', partitions: [batches] }]))

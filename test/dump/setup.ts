@@ -28,7 +28,7 @@ export function batchAt(
 export interface MadeTopic {
   readonly name: string
   readonly configs?: Readonly<Record<string, string>>
-  /** The batches of each partition. An empty partition is given as a number instead, which is its log start offset. */
+  /** The batches of each partition. For an empty partition, the entry is the log start offset of that partition. */
   readonly partitions: readonly (readonly BatchView[] | number)[]
 }
 

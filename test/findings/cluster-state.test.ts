@@ -46,16 +46,19 @@ t.test('lagging and isolated nodes are reported, and waitForNoLag does not trust
     cluster.faults.error('Fetch', 'NOT_LEADER_OR_FOLLOWER', { topic: 'orders', clientId: `broker-${id}-fetcher` })
   await cluster.moveLeader('orders', 0, 1)
 
-  await t.test('a replica that stays out of the ISR is reported after a minute, until it is back', async (t) => {
-    const fault = stopFetching(2)
-    await cluster.produce('orders', ['a'])
-    t.notOk((await kindsOf(cluster)).includes('replica-out-of-sync'))
-    await cluster.clock.advance('2m', KEEP_SESSIONS)
-    const finding = await findingOf(cluster, 'replica-out-of-sync')
-    t.match(finding, { nodeId: 2, evidence: ['The partitions are orders-0.', /out of the ISR for/] })
-    fault.remove()
-    await until(async () => (await kindsOf(cluster)).length === 0)
-  })
+  await t.test(
+    'a replica that has been out of the ISR for a minute is reported until it rejoins the ISR',
+    async (t) => {
+      const fault = stopFetching(2)
+      await cluster.produce('orders', ['a'])
+      t.notOk((await kindsOf(cluster)).includes('replica-out-of-sync'))
+      await cluster.clock.advance('2m', KEEP_SESSIONS)
+      const finding = await findingOf(cluster, 'replica-out-of-sync')
+      t.match(finding, { nodeId: 2, evidence: ['The partitions are orders-0.', /out of the ISR for/] })
+      fault.remove()
+      await until(async () => (await kindsOf(cluster)).length === 0)
+    },
+  )
 
   await t.test('a node that clients reach, but that is cut off from the other nodes, is reported', async (t) => {
     const client = await connect(t, cluster.node(3).port)
@@ -67,7 +70,7 @@ t.test('lagging and isolated nodes are reported, and waitForNoLag does not trust
   })
 
   await t.test(
-    'waitForNoLag does not resolve while the leader knows only the high watermark that it read from its disk',
+    'waitForNoLag does not resolve while a restarted leader has only the high watermark from its disk, which may be stale',
     async (t) => {
       const consumer = await consume(t, clientOf(cluster), 'orders')
       await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })

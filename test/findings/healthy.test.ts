@@ -59,7 +59,7 @@ t.test('healthy: a producer that creates its topics automatically, and has no co
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: a transactional producer that is replaced by its successor is not reported', async (t) => {
+t.test('healthy: producers that use the same transactional id one after another are not reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   await consume(t, kafka, 'orders')
   for (const end of ['commit', 'abort', 'commit'] as const) {
@@ -160,7 +160,7 @@ t.test('healthy: a group that starts at the end of a topic with old records is n
 })
 
 t.test(
-  'healthy: a group is not reported as stuck at a transaction marker, nor at a record that has just arrived',
+  'healthy: a group is not reported as stuck if it lags only by a transaction marker and a record that has just arrived',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     const producer = kafka.producer({ transactionalId: 'checkout' })

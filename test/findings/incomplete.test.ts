@@ -1,5 +1,5 @@
-// These tests cover health checks that cannot be completed. Two causes must be told apart: either the check has failed,
-// or the cluster is healthy but does not support that check.
+// These tests cover health checks that cannot be completed. Two causes must be told apart: either an error has stopped
+// the check, or the cluster is healthy but does not support that check.
 import t, { type Test } from 'tap'
 import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
 import { Client, Connection } from '../../src/client/client.ts'
@@ -77,7 +77,7 @@ t.test(
 )
 
 t.test(
-  'a health check that has more topics than it may examine reports how many it skipped, and does not count as failed',
+  'a health check that reaches its limit on the number of topics reports how many topics it skipped, and does not count as failed',
   async (t) => {
     const { broker } = await start(t)
     const survey = await Survey.take(await connect(t, broker.port))
@@ -137,7 +137,7 @@ t.test(
 )
 
 t.test(
-  'a replica that a reassignment is adding is not reported as out of sync, even if the brokers keep no history of events',
+  'a replica that a reassignment is adding is not reported as out of sync, even if no event history shows how long it has been out of the ISR',
   async (t) => {
     const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2, 3], isrNodes: [1] }]
     const topics = [{ name: 'orders', topicId: '', isInternal: false, partitions }]

@@ -43,20 +43,23 @@ t.test('a cluster that loses one node and then a second node is never reported a
     t.notMatch(stdout, /advertised|\?\./)
   })
 
-  await t.test('mistake: a lost quorum is reported first, with the voters that are down', async (t) => {
-    await cluster.node(2).kill()
-    const [findings, state, { stdout }] = await Promise.all([
-      cluster.findings(),
-      clusterState(client),
-      doctor(survivor),
-    ])
-    const summary = 'The cluster has no quorum and no active controller: voters 1, 2 are down.'
-    t.match(findings[0], { kind: 'no-quorum', severity: 'error', summary })
-    t.match(state, { down: [1, 2], controllerId: null, voters: [1, 2, 3], findings: [{ summary }] })
-    t.ok(findings.some(({ kind, topic }) => kind === 'partition-offline' && topic === 'orders'))
-    t.match(stdout, /^error \[no-quorum\]/)
-    t.notMatch(stdout, /advertised/)
-  })
+  await t.test(
+    'mistake: a lost quorum is reported ahead of all other problems, and the report names the voters that are down',
+    async (t) => {
+      await cluster.node(2).kill()
+      const [findings, state, { stdout }] = await Promise.all([
+        cluster.findings(),
+        clusterState(client),
+        doctor(survivor),
+      ])
+      const summary = 'The cluster has no quorum and no active controller: voters 1, 2 are down.'
+      t.match(findings[0], { kind: 'no-quorum', severity: 'error', summary })
+      t.match(state, { down: [1, 2], controllerId: null, voters: [1, 2, 3], findings: [{ summary }] })
+      t.ok(findings.some(({ kind, topic }) => kind === 'partition-offline' && topic === 'orders'))
+      t.match(stdout, /^error \[no-quorum\]/)
+      t.notMatch(stdout, /advertised/)
+    },
+  )
 })
 
 t.test(

@@ -21,7 +21,7 @@ t.test(
 )
 
 t.test(
-  'mistake: a misspelled subscription that has auto-created its topic is reported together with the similarly named topic',
+  'mistake: a topic that was auto-created because a consumer misspelled a topic name is reported, and the report names the intended topic',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a'])
@@ -212,15 +212,18 @@ t.test('mistake: a consumer that crashes at one record is reported as stuck thro
   t.same(await kindsOf(broker), [], 'the finding ends when the consumer stays away')
 })
 
-t.test('a consumer whose first crash comes after the clock was set forward stays reported as stuck', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await broker.produce('orders', ['a', 'b'])
-  const first = await consume(t, kafka, 'orders', { heartbeatInterval: 20_000 })
-  await broker.waitForNoLag('billing')
-  first.pause([{ topic: 'orders' }])
-  await first.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
-  await broker.clock.advance('15m', KEEP_SESSIONS)
-  await first.disconnect()
-  await consume(t, kafka, 'orders', { eachMessage: () => Promise.reject(new Error('bad')), retry: { retries: 1000 } })
-  t.same(await kindsOf(broker), ['group-stuck'])
-})
+t.test(
+  'a group that became stuck while the clock was advanced is still reported as stuck after its consumer is replaced by one that crashes',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await broker.produce('orders', ['a', 'b'])
+    const first = await consume(t, kafka, 'orders', { heartbeatInterval: 20_000 })
+    await broker.waitForNoLag('billing')
+    first.pause([{ topic: 'orders' }])
+    await first.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
+    await broker.clock.advance('15m', KEEP_SESSIONS)
+    await first.disconnect()
+    await consume(t, kafka, 'orders', { eachMessage: () => Promise.reject(new Error('bad')), retry: { retries: 1000 } })
+    t.same(await kindsOf(broker), ['group-stuck'])
+  },
+)

@@ -18,7 +18,7 @@ async function afterFailures(t: Test, broker: TestControls, attempt: () => Promi
 }
 
 t.test(
-  'mistake: until a client with a wrong password logs in successfully, it is reported by the health checks and in the errors of waitFor calls',
+  'mistake: the health checks and the errors of waitFor calls report a client with a wrong password, until the client logs in successfully',
   async (t) => {
     const config = { 'connection.failed.authentication.delay.ms': 0 }
     const { broker } = await start(t, { orders: {} }, { sasl: { users: { alice: 'secret' } }, config })

@@ -25,7 +25,7 @@ t.test('mistake: a transaction that stays open is reported when it blocks a read
 })
 
 t.test(
-  'mistake: a partition dominated by one key is reported as hot, but compacted topics and bursts without keys are not',
+  'mistake: a partition that gets most records of its topic is reported as hot if one key dominates, but not if the topic is compacted or the records have no keys',
   async (t) => {
     const table = { partitions: 4, config: { 'cleanup.policy': 'compact' } }
     const { broker, kafka } = await start(t, { clicks: { partitions: 4 }, burst: { partitions: 4 }, table })

@@ -5,7 +5,7 @@ import { setUp } from '../../src/node/config/options.ts'
 import { createMemorySystem } from '../../src/testing/memory-system.ts'
 
 t.test(
-  'no problems are reported for a broker whose controller runs on a separate node, until that controller is gone',
+  'a broker whose controller runs on a separate node reports no problems while the controller runs, and reports a lost quorum once the controller stops',
   async (t) => {
     const system = createMemorySystem(1)
     const nodeOf = (id: number, roles: string, listeners: string) => {

@@ -50,7 +50,7 @@ export async function findingOf(broker: TestControls, kind: FindingKind): Promis
   return found!
 }
 
-/** Connects the project's own client to a broker, with the client id of the console. */
+/** Connects Odradek's own Kafka client to a broker, with the client id `odradek-console`. */
 export async function connect(t: Test, port: number): Promise<Client> {
   const options = { clientId: 'odradek-console', software: { name: 'test', version: '1' }, security: {} }
   const client = await Client.connect(createSystem(), [{ host: '127.0.0.1', port }], options)

@@ -6,7 +6,7 @@ import { Survey } from '../../src/findings/survey.ts'
 import { start } from '../instruments/setup.ts'
 import { consume } from './setup.ts'
 
-t.test('a group that has committed another offset between two checks is not reported as stuck', async (t) => {
+t.test('a group whose committed offset has advanced between two health checks is not reported as stuck', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   await broker.produce('orders', ['a', 'b', 'c'])
   const consumer = await consume(t, kafka, 'orders')

@@ -16,15 +16,15 @@ t.test('the test control API of a cluster', async (t) => {
   const values = async () => valuesOf(await cluster.messages('orders'))
 
   await t.test(
-    "injected faults apply on all nodes, and affect a follower's fetches only if they name that follower",
+    'an injected fault applies on all nodes, and affects the fetches of a follower only if the fault names the client id of that follower',
     async (t) => {
       const forClients = cluster.faults.disconnect('Fetch')
       const ofFollower = cluster.faults.delay('Fetch', 1, { clientId: 'broker-2-fetcher' })
       const fault = cluster.faults.error('Produce', 'NOT_LEADER_OR_FOLLOWER', { times: 3 })
       const producer = kafka.producer()
       await producer.connect()
-      // Each record is sent in its own request. If a request covers several partitions, kafkajs loses the record for a
-      // partition whose leader has moved.
+      // Each record is sent in its own request to avoid a problem of kafkajs: if a request covers several partitions,
+      // kafkajs loses the record for a partition whose leader has moved.
       for (const message of seed) await producer.send({ topic: 'orders', messages: [message] })
       await Promise.all([producer.disconnect(), ofFollower.hit()])
       t.same([fault.hits, forClients.hits], [3, 0])
@@ -41,7 +41,7 @@ t.test('the test control API of a cluster', async (t) => {
   })
 
   await t.test(
-    'resetting the cluster deletes its groups, and writes the records from its start options again',
+    'resetting the cluster deletes its groups, and restores the seed records that were passed to startCluster',
     async (t) => {
       const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
       await consumer.subscribe({ topic: 'orders', fromBeginning: true })

@@ -82,7 +82,7 @@ t.test('a consumer group of KIP-848', async (t) => {
   })
 
   await t.test(
-    'removes a member that sends no heartbeats when the clock is advanced, and activity.groupEvents() gives the reason',
+    'removes a silent member once the clock is advanced past the session timeout, and activity.groupEvents() gives the reason for the removal',
     async (t) => {
       const silent = memberOf(test, 'silent')
       await silent.join()

@@ -68,7 +68,7 @@ t.test('the HTTP control API injects faults, sets the clock, and shows and reset
   await producer.disconnect()
 })
 
-t.test('an invalid request is refused with a message that lists the allowed values', async (t) => {
+t.test('the HTTP control API refuses an invalid request with a message that says what is allowed', async (t) => {
   const { ask } = await start(t)
   const refused = async (status: number, error: string | RegExp, ...request: Parameters<typeof ask>) =>
     t.match(await ask(...request), { status, json: { error } }, String(error))

@@ -151,7 +151,7 @@ t.test(
 )
 
 t.test(
-  'resetting a broker removes records, groups and injected faults, and keeps only the topics that were given in the start options',
+  'resetting a broker removes all records, groups and injected faults, and the topics that the start options do not name',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 2 })
     const [producer, consumer, admin] = [
@@ -184,7 +184,7 @@ t.test('a snapshot brings back topics, records with their offsets, and group off
   t.teardown(() => Promise.all([producer.disconnect(), admin.disconnect()]))
   const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value, partition: 1 }] })
   for (const value of ['a', 'b', 'c']) await send(value)
-  // This call makes kafkajs load the topic's metadata, which it needs before it can delete records.
+  // kafkajs can delete records only after it has loaded the metadata of the topic. This call loads the metadata.
   await admin.fetchTopicOffsets('orders')
   await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 1, offset: '1' }] })
   await admin.setOffsets({ groupId: 'readers', topic: 'orders', partitions: [{ partition: 1, offset: '2' }] })
@@ -215,47 +215,50 @@ t.test('a snapshot brings back topics, records with their offsets, and group off
   await t.rejects(broker.restore('else'), { message: 'there is no snapshot else: filled' })
 })
 
-t.test('a snapshot holds only committed records, and producers can continue after it is restored', async (t) => {
-  const { broker, kafka } = await start(t, { orders: 1 })
-  const [producer, transactional] = [
-    kafka.producer({ idempotent: true }),
-    kafka.producer({ transactionalId: 't', idempotent: true, maxInFlightRequests: 1 }),
-  ]
-  await Promise.all([producer.connect(), transactional.connect()])
-  const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value }] })
-  const inTransaction = async (value: string) => {
-    const transaction = await transactional.transaction()
-    await transaction.send({ topic: 'orders', messages: [{ value }] })
-    return transaction
-  }
-  const values = async () => (await broker.messages('orders')).map(({ offset, value }) => `${offset} ${value}`)
-  await (await inTransaction('aborted')).abort()
-  await send('a')
-  await (await inTransaction('b')).commit()
-  t.same(await values(), ['2 a', '3 b'], 'a committed transaction is there at once')
-  await broker.clock.advance('1d')
-  await broker.snapshot()
+t.test(
+  'a snapshot is refused while a transaction is open, and existing producers can still produce after a snapshot is restored',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: 1 })
+    const [producer, transactional] = [
+      kafka.producer({ idempotent: true }),
+      kafka.producer({ transactionalId: 't', idempotent: true, maxInFlightRequests: 1 }),
+    ]
+    await Promise.all([producer.connect(), transactional.connect()])
+    const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value }] })
+    const inTransaction = async (value: string) => {
+      const transaction = await transactional.transaction()
+      await transaction.send({ topic: 'orders', messages: [{ value }] })
+      return transaction
+    }
+    const values = async () => (await broker.messages('orders')).map(({ offset, value }) => `${offset} ${value}`)
+    await (await inTransaction('aborted')).abort()
+    await send('a')
+    await (await inTransaction('b')).commit()
+    t.same(await values(), ['2 a', '3 b'], 'a committed transaction is there at once')
+    await broker.clock.advance('1d')
+    await broker.snapshot()
 
-  await send('c')
-  const open = await inTransaction('d')
-  await t.rejects(broker.snapshot(), {
-    message: 'orders-0 has an open transaction: commit or abort it before a snapshot',
-  })
-  await open.commit()
-  await broker.restore()
-  await send('e')
-  await (await inTransaction('f')).commit()
-  t.same(await values(), ['2 a', '3 b', '5 e', '6 f'])
+    await send('c')
+    const open = await inTransaction('d')
+    await t.rejects(broker.snapshot(), {
+      message: 'orders-0 has an open transaction: commit or abort it before a snapshot',
+    })
+    await open.commit()
+    await broker.restore()
+    await send('e')
+    await (await inTransaction('f')).commit()
+    t.same(await values(), ['2 a', '3 b', '5 e', '6 f'])
 
-  await broker.clock.advance('8d')
-  await broker.restore()
-  t.ok(broker.clock.now.getTime() - Date.now() < 2 * 86_400_000, 'the clock shows the time of the snapshot')
-  await broker.clock.advance('5d')
-  t.same(await values(), ['2 a', '3 b'], 'records are as old as they were')
-  await Promise.all([broker.reset(), broker.reset()])
-  t.ok(broker.clock.now.getTime() - Date.now() < 3_600_000, 'reset sets the clock to the real time')
-  await Promise.all([producer.disconnect(), transactional.disconnect()])
-})
+    await broker.clock.advance('8d')
+    await broker.restore()
+    t.ok(broker.clock.now.getTime() - Date.now() < 2 * 86_400_000, 'the clock shows the time of the snapshot')
+    await broker.clock.advance('5d')
+    t.same(await values(), ['2 a', '3 b'], 'records are as old as they were')
+    await Promise.all([broker.reset(), broker.reset()])
+    t.ok(broker.clock.now.getTime() - Date.now() < 3_600_000, 'reset sets the clock to the real time')
+    await Promise.all([producer.disconnect(), transactional.disconnect()])
+  },
+)
 
 t.test('a member that gets an injected UNKNOWN_MEMBER_ID joins again at once', async (t) => {
   const { broker, kafka } = await start(t, { orders: 1 })

@@ -34,8 +34,8 @@ async function withBroker<T>(
 }
 
 /**
- * Starts a node that loads the given dump of topics, which the caller has already opened. Collects the warnings that
- * the node logs.
+ * Creates a node that will load the topics in `dump` when the caller starts the node. The result includes `warned`, an
+ * array that collects the warnings of the node.
  */
 function nodeWith(t: Test, dump: Dump, dataDir: string) {
   const warned: string[] = []
@@ -45,7 +45,7 @@ function nodeWith(t: Test, dump: Dump, dataDir: string) {
 }
 
 t.test(
-  'loading a dump restores record offsets, group offsets and schema ids, and a reset returns to that state',
+  'the record offsets, group offsets and schema ids of a dump are restored at the start of the broker, and again at a reset',
   async (t) => {
     const more = {
       groups: [groupAt('billing', 'orders', 9)],
@@ -94,7 +94,7 @@ t.test(
 )
 
 t.test(
-  'a dumped log with offset gaps is loaded into all replicas, and a replica still has it after its node is killed',
+  'a dumped log with offset gaps is loaded into all replicas, and a node that is killed and restarted still has the whole log',
   async (t) => {
     const path = pathsOf(t)
     const offsets = Array.from({ length: 24 }, (_, i) => 1000 * (i + 1))
@@ -162,7 +162,7 @@ t.test('a restart on the same data directory does not load the dump again', asyn
 })
 
 t.test(
-  'loading a dump changes nothing if one of its topics already has records, or if one of its schema ids is taken',
+  'loading a dump changes nothing if the broker already has records in a topic of the dump, or another schema with an id of the dump',
   async (t) => {
     const path = pathsOf(t)
     const options = { dataDir: path('data'), schemaRegistry: true }
@@ -193,7 +193,7 @@ t.test('the topic settings in the start options override the topic settings in t
 })
 
 t.test(
-  'a broker that was interrupted while loading a dump of topics refuses to start without that dump, and loads it again if it is given',
+  'after an interrupted load of a dump, the broker refuses to start without the dump, and a start with the dump repeats the load',
   async (t) => {
     const path = pathsOf(t)
     const dataDir = path('data')
@@ -217,7 +217,7 @@ for (const [where, topic, partition] of [
   ['in a partition that is empty in the dump', 'orders', 2],
 ] as const) {
   t.test(
-    `a broker that was interrupted while loading a dump of topics does not load it again if a client has written a record ${where}`,
+    `after an interrupted load of a dump, the broker refuses to repeat the load if a client has written a record ${where}`,
     async (t) => {
       const path = pathsOf(t)
       const dataDir = path('data')
@@ -226,9 +226,9 @@ for (const [where, topic, partition] of [
       renameSync(path('dump', 'late-0'), path('away'))
       await t.rejects(node.start(), /cannot be loaded/)
       renameSync(path('away'), path('dump', 'late-0'))
-      // A marker file records that the dump has not been loaded completely. That file is moved aside for a moment, so
-      // that the broker starts and accepts a record from a client. This imitates a cluster in which another node
-      // accepts a record while the dump is being loaded.
+      // In a cluster, another node can accept a record from a client while the dump is being loaded. The next lines
+      // imitate that case with one broker. The broker refuses to start without the dump while a marker file says that
+      // the load is unfinished, so the test moves the marker file aside, produces a record, and moves the file back.
       const unfinished = unfinishedLoadFile(dataDir)
       renameSync(unfinished, path('aside'))
       await withBroker({ dataDir }, (broker) => broker.produce(topic, [{ value: 'mine', partition }]))
@@ -245,7 +245,7 @@ for (const [where, topic, partition] of [
 }
 
 t.test(
-  'if a dump was loaded without a schema registry, its schemas are added at the first start that enables the registry',
+  'if a dump was loaded while the schema registry was disabled, the schemas of the dump are added at the first start that enables the registry',
   async (t) => {
     const path = pathsOf(t)
     const load = makeDump(path('dump'), [ORDERS], { schemas: [schemaAt(21, 'a')] })

@@ -18,8 +18,8 @@ t.test(
     const [first, second] = await broker.messages('a')
     const headers = [Buffer.from('x'), BYTES].map((value) => ({ key: 'h', value }))
     t.strictSame(first!.bytes, { key: BYTES, value: Buffer.from('{"n":1}'), headers })
-    // This message is listed second although it has the older timestamp. The expected value omits the property `bytes`,
-    // which is not enumerable and so is not compared.
+    // messages() returns the messages of a partition in offset order, so this message is second although it has the
+    // older timestamp. `plain` has no property `bytes`, because `bytes` is not enumerable and deepEqual ignores it.
     const plain = { topic: 'a', partition: 0, offset: 1, timestamp: new Date(1000), key: 'k', value: null, headers: {} }
     assert.deepEqual(second, plain)
 

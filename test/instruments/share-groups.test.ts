@@ -36,7 +36,7 @@ t.test('a share group', async (t) => {
     for (const line of [...lines, '_total{acktype="Reject"} 1', 'inflightmessagecount 3']) t.match(metrics, `${line}\n`)
   })
 
-  await t.test('returns injected errors to a share consumer, which keeps its session', async (t) => {
+  await t.test('keeps the share session of a consumer that gets injected errors', async (t) => {
     broker.faults.error('ShareAcknowledge', 'INVALID_RECORD_STATE', { times: 1 })
     t.equal(await one.acknowledge('3-3:1'), 'INVALID_RECORD_STATE')
     broker.faults.error('ShareFetch', 'NOT_LEADER_OR_FOLLOWER', { topic: TOPIC, times: 1 })
@@ -47,7 +47,7 @@ t.test('a share group', async (t) => {
   })
 
   await t.test(
-    'removes a member that sends no heartbeats when the clock is advanced, and activity.groupEvents() gives the reason',
+    "removes a member when the clock is advanced past the member's session timeout, and activity.groupEvents() gives the reason",
     async (t) => {
       await broker.clock.advance('30s')
       await one.heartbeat()

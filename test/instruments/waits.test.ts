@@ -7,7 +7,7 @@ const SOON = { timeoutMs: 1 }
 const TRANSACTIONAL = { transactionalId: 't', idempotent: true, maxInFlightRequests: 1 }
 
 t.test(
-  'a waitFor call that is still pending is logged once, either before the test runner times out or when the test ends',
+  'the reason why a waitFor call is still pending is logged once: shortly before the test runner would time out, or else when the test ends',
   async (t) => {
     const time = new ManualTime()
     const reports: string[] = []
@@ -79,7 +79,7 @@ t.test(
 )
 
 t.test(
-  'a transaction whose commit gets an injected fencing error does not block consumers, and a reset removes the transaction',
+  'after the commit of a transaction gets an injected fencing error, later records can still be read, and a reset removes the transaction',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 1 })
     const [fenced, next] = [kafka.producer(TRANSACTIONAL), kafka.producer(TRANSACTIONAL)]

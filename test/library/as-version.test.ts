@@ -32,17 +32,20 @@ t.test('with asVersion 2.8, a broker offers the API versions of Kafka 2.8 and no
   t.strictSame([supported, finalized, epoch], [{}, {}, 0n])
 })
 
-t.test('with asVersion 4.0, a broker advertises Produce v0, but disconnects a client that sends it', async (t) => {
-  const broker = await TestBroker.start(t, { asVersion: '4.0' })
-  const { versions } = await offered(broker)
-  t.strictSame(versions.get(API_KEY.PRODUCE), [0, 12])
-  t.strictSame(versions.get(API_KEY.FETCH), [4, 17])
-  broker.wire.write(rawRequest(API_KEY.PRODUCE, 2, 1))
-  await broker.wire.closed
-})
+t.test(
+  'with asVersion 4.0, a broker advertises Produce from v0 on, but disconnects a client that sends Produce v2',
+  async (t) => {
+    const broker = await TestBroker.start(t, { asVersion: '4.0' })
+    const { versions } = await offered(broker)
+    t.strictSame(versions.get(API_KEY.PRODUCE), [0, 12])
+    t.strictSame(versions.get(API_KEY.FETCH), [4, 17])
+    broker.wire.write(rawRequest(API_KEY.PRODUCE, 2, 1))
+    await broker.wire.closed
+  },
+)
 
 t.test(
-  'with asVersion 4.x, a broker offers the API versions of that Kafka release, as far as it implements them',
+  'with asVersion 4.x, a broker offers the API versions that both the named Kafka release and Odradek implement',
   async (t) => {
     type Range = { min: number; max: number; unstable?: number } | null
     const facts = kafkaFacts<{ key: number } & Record<string, Range>>('api-versions')
@@ -94,7 +97,7 @@ t.test('a new cluster has the feature levels of asVersion, and refuses higher le
 })
 
 t.test(
-  'a broker that starts on the data directory of a newer release reports the feature levels of its asVersion',
+  'a broker reports the feature levels of the Kafka release that asVersion names, even if the data directory was created with higher levels',
   async (t) => {
     const dataDir = t.testdir()
     const newer = await startBroker({ dataDir })

@@ -55,7 +55,7 @@ t.test('a damaged bytecode cache of the library is replaced', async (t) => {
 })
 
 t.test(
-  'the bytecode cache is written again when the first broker stops, so that it includes the code that has run since the start',
+  'the broker that created the bytecode cache rewrites the cache when stopping, to add the code that has run since the start',
   async (t) => {
     const { node } = copyOfLibrary(t)
     const [atStart, atStop] = await node(`

@@ -20,7 +20,10 @@ const PASSWORD = 'a password that must stay secret'
 const LINKS = ['raft-client', '-fetcher', '-to-controller', '-transactions', '-rebalancer']
 const WORDS = [RECORD, PASSWORD, 'orders', 'GET /metrics', 'odradek-node', ...LINKS]
 
-/** Listens at `address`, passes connections on to `target`, and keeps their bytes in each direction. */
+/**
+ * Listens at `address` and forwards each connection to `target`. For each direction of a connection, adds an array to
+ * `seen` that collects the forwarded bytes.
+ */
 async function relay(address: HostPort, target: HostPort, seen: Buffer[][]) {
   const server = net.createServer((outside) => {
     const inside = net.connect(target)

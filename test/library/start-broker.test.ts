@@ -56,7 +56,8 @@ t.test(
     await wire.closed
     await broker.stop()
     const after = new Set(readdirSync(tmpdir()))
-    // Other tests create directories at the same time, so this only checks that one of the new directories was removed.
+    // `made` may also contain the temporary directories of other tests that run at the same time. So the test only
+    // checks that at least one directory in `made` was removed.
     t.ok(made.some((name) => !after.has(name)))
     await t.rejects(Wire.open(broker.port), { code: 'ECONNREFUSED' })
     await using again = await startBroker({ port: broker.port })
@@ -76,7 +77,8 @@ t.test('a start that fails releases the lock on the data directory', async (t) =
     ['QuorumError', {}, damaged],
   ] as const) {
     await t.rejects(startBroker({ dataDir, config }), { name })
-    // If the directory were still locked, the second attempt would fail with a DiskError.
+    // The second start must fail with the same error as the first. If the first start had left the data directory
+    // locked, the second start would fail with a DiskError instead.
     await t.rejects(startBroker({ dataDir, config }), { name })
   }
 })

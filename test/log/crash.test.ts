@@ -12,8 +12,8 @@ const SMALL = { 'internal.segment.bytes': 1500, 'index.interval.bytes': 200, 'se
 class Killed extends Error {}
 
 /**
- * Records which batches the test's workload had appended, and how far it had written and flushed the log, when it was
- * killed.
+ * The progress of `run` at the moment of the simulated kill: the batches that were appended, and the offsets up to
+ * which the log was written to its file and flushed to disk.
  */
 interface Trace {
   /** The stored batches by base offset. Batches that a truncation has removed are left out. */
@@ -111,8 +111,8 @@ function check(t: Test, { disk, trace }: { disk: MemoryDisk; trace: Trace }, nam
   }
   for (const [offset, bytes] of found) {
     const known = trace.appended.get(offset)
-    // The log may have a batch at an offset where the test expects none, because an interrupted truncation can leave
-    // records behind.
+    // A batch at an offset that `trace.appended` does not list is not a failure, because an interrupted truncation can
+    // leave records behind.
     if (known !== undefined && !known.equals(bytes)) t.fail(`${name}: something else is at ${offset}`)
   }
   if (world.log.logEndOffset < trace.written)
@@ -162,15 +162,18 @@ function describe(log: Log) {
 }
 
 for (const partly of [false, true]) {
-  t.test(`a kill at any disk operation${partly ? ', with partial writes,' : ''} loses no written record`, async (t) => {
-    let at = 1
-    for (; ; at++) {
-      const outcome = await runUntil(at, partly)
-      if (outcome === null) break
-      check(t, outcome, `operation ${at}`)
-    }
-    t.ok(at > 100, `${at} operations`)
-  })
+  t.test(
+    `a kill at any disk operation${partly ? ', with partial writes,' : ''} loses no record that was written to a segment file`,
+    async (t) => {
+      let at = 1
+      for (; ; at++) {
+        const outcome = await runUntil(at, partly)
+        if (outcome === null) break
+        check(t, outcome, `operation ${at}`)
+      }
+      t.ok(at > 100, `${at} operations`)
+    },
+  )
 }
 
 t.test('a power failure loses nothing below the recovery point', async (t) => {
@@ -252,7 +255,7 @@ function withRoot(disk: MemoryDisk): void {
 }
 
 t.test(
-  'a full disk or an I/O error at any disk operation loses no written record, and the log reports the failure',
+  'a full disk or an I/O error at any disk operation loses no record that was written to a segment file, and the log reports the failure',
   async (t) => {
     for (let at = 1; ; at++) {
       const disk = new MemoryDisk()

@@ -60,7 +60,7 @@ for (const [what, text] of [
 }
 
 t.test(
-  'leader epochs are not rebuilt from the log just because the log start offset has moved past the first epoch',
+  'moving the log start offset past the first leader epoch does not cause a rebuild of leader-epoch-checkpoint when the log is next opened',
   async (t) => {
     const { world } = await written()
     world.log.advanceLogStart(100)

@@ -44,8 +44,9 @@ t.test(
 )
 
 /**
- * Returns a log with many producers. Its clock advances so fast that a long-running task, such as writing a producer
- * snapshot, yields to the event loop at every opportunity.
+ * Returns a LogWorld whose log has many producers. The monotonic clock advances by 5 ms each time it is read. A task
+ * that yields to the event loop after working for some time, such as writing a producer snapshot, therefore yields at
+ * every opportunity.
  */
 function withManyProducers(): LogWorld {
   const w = new LogWorld()

@@ -126,8 +126,8 @@ t.test(
 )
 
 /**
- * Returns a closed log in which compaction has removed the offsets 2 and 5. The log has no file segment-gap-checkpoint,
- * like the logs that Apache Kafka and earlier releases write.
+ * Returns a closed log in which compaction has removed the offsets 2 and 5. The file segment-gap-checkpoint is deleted,
+ * to imitate a log written by Apache Kafka or by an earlier release of Odradek.
  */
 async function compactedWithoutList(): Promise<LogWorld> {
   const w = await filled('abxcdxefxg')
@@ -150,7 +150,7 @@ t.test(
 )
 
 t.test(
-  'after a crash, gaps missing from segment-gap-checkpoint count as lost records, even after a later clean shutdown',
+  'after a crash, an offset gap that segment-gap-checkpoint does not list counts as lost records, even after a later clean shutdown',
   async (t) => {
     const w = await compactedWithoutList()
     t.equal(w.open({ clean: false, recoveryPoint: 9, compactedTo: 9 }).holeOffset, 2)
@@ -210,7 +210,7 @@ t.test(
   },
 )
 
-t.test('a truncation that fails at its second segment leaves a prefix of the log', async (t) => {
+t.test('a truncation that removes one segment and fails to remove the next leaves a prefix of the log', async (t) => {
   const w = await filled()
   w.disk.hook = ({ path }) => (path === name(6) ? new DiskError('EIO', 'cannot remove') : undefined)
   t.throws(() => w.log.truncateTo(0), { code: 'EIO' })

@@ -82,7 +82,7 @@ t.test('offset index', async (t) => {
     index.append(6, 20)
   })
 
-  t.test('the index is full at its capacity', async (t) => {
+  t.test('the index is full when another entry would exceed the maximum size of the index file', async (t) => {
     const index = new OffsetIndex(disk(), '/d/i', 0, 20, true)
     index.append(1, 1)
     t.notOk(index.isFull)
@@ -90,21 +90,24 @@ t.test('offset index', async (t) => {
     t.ok(index.isFull)
   })
 
-  t.test('a truncated index can be extended and read back', async (t) => {
-    const d = disk()
-    const index = new OffsetIndex(d, '/d/i', 0, 1024, true)
-    index.preallocate()
-    for (let i = 1; i <= 50; i++) index.append(i * 10, i)
-    index.trim()
-    index.truncateTo(300)
-    t.same(index.last(), { offset: 290, position: 29 })
-    index.append(299, 1000)
-    index.trim()
-    const again = new OffsetIndex(d, '/d/i', 0, 1024, false)
-    t.equal(again.count, 30)
-    t.same(again.entry(29), { offset: 299, position: 1000 })
-    t.same(again.entry(28), { offset: 290, position: 29 })
-  })
+  t.test(
+    'an entry that is appended after a truncation is read back from the index file, together with the entries that were kept',
+    async (t) => {
+      const d = disk()
+      const index = new OffsetIndex(d, '/d/i', 0, 1024, true)
+      index.preallocate()
+      for (let i = 1; i <= 50; i++) index.append(i * 10, i)
+      index.trim()
+      index.truncateTo(300)
+      t.same(index.last(), { offset: 290, position: 29 })
+      index.append(299, 1000)
+      index.trim()
+      const again = new OffsetIndex(d, '/d/i', 0, 1024, false)
+      t.equal(again.count, 30)
+      t.same(again.entry(29), { offset: 299, position: 1000 })
+      t.same(again.entry(28), { offset: 290, position: 29 })
+    },
+  )
 
   t.test('zeros after the entries of a preallocated file are ignored', async (t) => {
     const d = disk()
@@ -219,7 +222,7 @@ t.test('transaction index', async (t) => {
 })
 
 t.test(
-  'a closed index is dropped from memory and reloaded on demand, unless it has entries that are not written yet',
+  'releasing an index drops its entries from memory until they are needed again, unless some entries are not yet in the index file',
   async (t) => {
     const d = disk()
     const index = new OffsetIndex(d, '/d/i', 0, 1 << 20, true)
@@ -256,7 +259,7 @@ t.test(
 )
 
 t.test(
-  'when closed indexes exceed their shared memory limit, the oldest large one is dropped from memory, and small ones do not count towards the limit',
+  'when the indexes of closed segments exceed their shared memory limit, the oldest large index is dropped from memory, and small indexes do not count towards the limit',
   async (t) => {
     const memory = new IndexMemory(20_000)
     const released: string[] = []

@@ -34,7 +34,7 @@ t.test('an epoch without records is removed when the next epoch is assigned', as
   t.equal(await text(), '0\n2\n0 0\n2 10\n')
 })
 
-t.test('assigning a known epoch again changes its start offset only if the new offset is lower', async (t) => {
+t.test('assigning a known epoch again can lower the start offset of that epoch, but cannot raise it', async (t) => {
   const { cache, list } = epochs([0, 0], [3, 10])
   cache.assign(3, 15)
   t.same(list(), [
@@ -94,7 +94,7 @@ t.test('the end offset of an epoch is the start offset of the next epoch', async
   t.equal(cache.previous(5), 3)
 })
 
-t.test('epochs are read back from the file', async (t) => {
+t.test('saved leader epochs are read back from the checkpoint file', async (t) => {
   const { disk, cache } = epochs([1, 10], [3, 20])
   t.equal(await cache.save(30), true)
   t.equal(await cache.save(30), false)
@@ -126,16 +126,19 @@ t.test('each new checkpoint file is synced before it replaces the previous file'
   )
 })
 
-t.test('a truncation discards a write of the checkpoint file that is in progress', async (t) => {
-  const { cache, text } = epochs([1, 10])
-  await cache.save(20)
-  cache.assign(2, 20)
-  const writing = cache.save(30)
-  cache.truncateEnd(20)
-  cache.saveNow(20)
-  await writing
-  t.equal(await text(), '0\n1\n1 10\n')
-})
+t.test(
+  'a write of the checkpoint file that began before a truncation does not bring back the truncated epochs',
+  async (t) => {
+    const { cache, text } = epochs([1, 10])
+    await cache.save(20)
+    cache.assign(2, 20)
+    const writing = cache.save(30)
+    cache.truncateEnd(20)
+    cache.saveNow(20)
+    await writing
+    t.equal(await text(), '0\n1\n1 10\n')
+  },
+)
 
 t.test('reading a damaged checkpoint file returns no epochs, and says what is wrong with the file', async (t) => {
   const disk = new MemoryDisk()

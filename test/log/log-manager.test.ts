@@ -168,8 +168,8 @@ t.test('a clean shutdown syncs each file once, and does not sync the log directo
   t.equal(manager.flushed, undefined)
   await manager.shutdown()
   t.equal(manager.flushed, count, 'progress')
-  // Three files are synced for each partition: the log, its time index and its leader epochs. The four additional files
-  // are the checkpoint files and the marker file of a clean shutdown.
+  // Three files are synced for each partition: the segment file, the time index and the leader epoch checkpoint. Four
+  // more files are synced for the log directory as a whole: its checkpoint files and the clean shutdown file.
   t.strictSame(syncs, { files: 3 * count + 4, partitionDirs: count, logDirs: 4 })
 
   w.disk.hook = undefined
@@ -184,7 +184,7 @@ t.test('a clean shutdown syncs each file once, and does not sync the log directo
   t.strictSame(changed, [], 'a restart without appends writes nothing for a partition, even with a new epoch')
 })
 
-t.test('the clean shutdown file that is removed at startup stays removed after a power failure', async (t) => {
+t.test('startup removes the clean shutdown file, and a later power failure does not bring the file back', async (t) => {
   const w = new World()
   await (await w.open()).shutdown(42n)
   t.equal((await w.open()).lastBrokerEpoch, 42n)
@@ -193,23 +193,27 @@ t.test('the clean shutdown file that is removed at startup stays removed after a
   t.equal((await w.open()).lastBrokerEpoch, undefined)
 })
 
-t.test('periodic checkpoints survive a kill', async (t) => {
-  const w = new World()
-  const manager = await w.open()
-  const log = create(manager, 't')
-  append(log, 5)
-  log.highWatermark = 5
-  await log.flush()
-  w.time.advance(60_000)
-  await w.time.settle()
-  t.equal(w.text('/a/replication-offset-checkpoint'), '0\n1\nt 0 5\n')
-  // The recovery point does not advance past the active segment, because that segment's indexes are not written yet.
-  t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
-  w.disk.crash('written')
-  const again = await w.open()
-  t.match(again.get('t', 0), { logEndOffset: 5, highWatermark: 5, recoveryPoint: 4 })
-  t.equal(again.lastBrokerEpoch, undefined)
-})
+t.test(
+  'after the broker process is killed, a log gets its high watermark and recovery point from the periodic checkpoints',
+  async (t) => {
+    const w = new World()
+    const manager = await w.open()
+    const log = create(manager, 't')
+    append(log, 5)
+    log.highWatermark = 5
+    await log.flush()
+    w.time.advance(60_000)
+    await w.time.settle()
+    t.equal(w.text('/a/replication-offset-checkpoint'), '0\n1\nt 0 5\n')
+    // The checkpointed recovery point stays within the active segment (4, not the log end offset 5), because the index
+    // entries of that segment are not yet in the index files.
+    t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
+    w.disk.crash('written')
+    const again = await w.open()
+    t.match(again.get('t', 0), { logEndOffset: 5, highWatermark: 5, recoveryPoint: 4 })
+    t.equal(again.lastBrokerEpoch, undefined)
+  },
+)
 
 t.test('a recovery point lowered by truncation is checkpointed at once', async (t) => {
   const w = new World()
@@ -251,7 +255,7 @@ t.test(
 )
 
 t.test(
-  'a shutdown does not count as clean if the last segment or the directory of a log has disappeared afterwards',
+  'a start reports an unclean shutdown if the last segment or the directory of a log disappeared while the broker was stopped',
   async (t) => {
     for (const lost of ['/a/other', '/a/t-0/00000000000000000001.log', '/a/t-0']) {
       const w = new World()
@@ -268,7 +272,7 @@ t.test(
 )
 
 t.test(
-  'checkpointed offsets that a truncation has made invalid are rewritten before a new segment begins',
+  'after a log is truncated below its checkpointed recovery point and compaction offset, both checkpoints are lowered before a new segment begins',
   async (t) => {
     const w = new World()
     const manager = await w.open()
@@ -367,27 +371,30 @@ t.test('the directory of a deleted partition is renamed, and removed later', asy
   t.ok(w.names('/a').includes('t-0'))
 })
 
-t.test('the event loop runs between the removals of many directories', async (t) => {
-  const w = new World()
-  const manager = await w.open()
-  for (let i = 0; i < 50; i++) create(manager, 't', i)
-  for (let i = 0; i < 50; i++) manager.delete('t', i)
-  let removed = 0
-  // The clock is patched so that removing a directory appears to take 3 ms.
-  const { time } = w
-  const monotonicMs = time.monotonicMs.bind(time)
-  time.monotonicMs = () => monotonicMs() + 3 * removed
-  const removeTree = w.disk.removeTree.bind(w.disk)
-  w.disk.removeTree = (dir) => {
-    removed++
-    removeTree(dir)
-  }
-  time.advance(60_000)
-  t.equal(removed, 1)
-  await time.run(1000)
-  t.equal(removed, 50)
-  t.notOk(w.names('/a').some((name) => name.endsWith('-delete')))
-})
+t.test(
+  'when the directories of many deleted partitions are removed, the event loop runs between the removals',
+  async (t) => {
+    const w = new World()
+    const manager = await w.open()
+    for (let i = 0; i < 50; i++) create(manager, 't', i)
+    for (let i = 0; i < 50; i++) manager.delete('t', i)
+    let removed = 0
+    // The clock is patched so that removing a directory appears to take 3 ms.
+    const { time } = w
+    const monotonicMs = time.monotonicMs.bind(time)
+    time.monotonicMs = () => monotonicMs() + 3 * removed
+    const removeTree = w.disk.removeTree.bind(w.disk)
+    w.disk.removeTree = (dir) => {
+      removed++
+      removeTree(dir)
+    }
+    time.advance(60_000)
+    t.equal(removed, 1)
+    await time.run(1000)
+    t.equal(removed, 50)
+    t.notOk(w.names('/a').some((name) => name.endsWith('-delete')))
+  },
+)
 
 t.test('after a crash, a recreated topic does not inherit the checkpointed offsets of the deleted topic', async (t) => {
   const w = new World()
@@ -507,41 +514,48 @@ t.test(
   },
 )
 
-t.test('a failure reported twice takes the directory offline once', { skip: withoutUnixPaths }, async (t) => {
-  const w = new World()
-  const manager = await w.open()
-  const log = create(manager, 't')
-  const failed: string[] = []
-  manager.onDirFailure((dir) => failed.push(dir))
-  manager.failDir(log.dir, new DiskError('EIO', 'broken'))
-  manager.failDir(log.dir, new DiskError('EIO', 'broken'))
-  t.same(failed, ['/a'])
-  t.ok(log.failure)
-})
+t.test(
+  'if the failure of a log directory is reported twice, the failure listeners are called only once',
+  { skip: withoutUnixPaths },
+  async (t) => {
+    const w = new World()
+    const manager = await w.open()
+    const log = create(manager, 't')
+    const failed: string[] = []
+    manager.onDirFailure((dir) => failed.push(dir))
+    manager.failDir(log.dir, new DiskError('EIO', 'broken'))
+    manager.failDir(log.dir, new DiskError('EIO', 'broken'))
+    t.same(failed, ['/a'])
+    t.ok(log.failure)
+  },
+)
 
-t.test('a log directory that fails while loading goes offline, unless it is the last online directory', async (t) => {
-  const w = new World()
-  const first = await w.open({ dirs: ['/a', '/b'] })
-  append(create(first, 't', 0))
-  append(create(first, 't', 1))
-  await first.shutdown()
-  w.disk.remove('/a/.kafka_cleanshutdown')
-  w.disk.open('/a/t-0/00000000000000000000.log').write(79, [Buffer.alloc(5)])
-  w.disk.hook = ({ path }) => (path.startsWith('/a/t-0') ? new DiskError('EIO', 'broken') : undefined)
-  const manager = await w.open({ dirs: ['/a', '/b'] })
-  t.same(
-    manager.dirs.map(({ isOnline }) => isOnline),
-    [false, true],
-  )
-  t.equal(manager.get('t', 1)?.logEndOffset, 1)
-  manager.abandon()
-  w.disk.replaceFile('/b/x', '')
-  await t.rejects(w.open({ dirs: ['/a'] }), { code: 'EIO' })
-  w.disk.hook = undefined
-  await w.open({ dirs: ['/a'] })
-})
+t.test(
+  'a log directory that fails while its logs are loaded goes offline, and the start fails if no other log directory is online',
+  async (t) => {
+    const w = new World()
+    const first = await w.open({ dirs: ['/a', '/b'] })
+    append(create(first, 't', 0))
+    append(create(first, 't', 1))
+    await first.shutdown()
+    w.disk.remove('/a/.kafka_cleanshutdown')
+    w.disk.open('/a/t-0/00000000000000000000.log').write(79, [Buffer.alloc(5)])
+    w.disk.hook = ({ path }) => (path.startsWith('/a/t-0') ? new DiskError('EIO', 'broken') : undefined)
+    const manager = await w.open({ dirs: ['/a', '/b'] })
+    t.same(
+      manager.dirs.map(({ isOnline }) => isOnline),
+      [false, true],
+    )
+    t.equal(manager.get('t', 1)?.logEndOffset, 1)
+    manager.abandon()
+    w.disk.replaceFile('/b/x', '')
+    await t.rejects(w.open({ dirs: ['/a'] }), { code: 'EIO' })
+    w.disk.hook = undefined
+    await w.open({ dirs: ['/a'] })
+  },
+)
 
-t.test('the recent batches that an idle log keeps in memory are released', async (t) => {
+t.test('when a log has been idle for some time, its recent batches are dropped from memory', async (t) => {
   const w = new World()
   const manager = await w.open()
   append(create(manager, 't'), 10)
@@ -631,7 +645,7 @@ t.test(
 )
 
 t.test(
-  'two future logs of the same partition are rejected, and so are two current logs',
+  'the start fails if a partition has two future logs or two current logs',
   { skip: withoutUnixPaths },
   async (t) => {
     for (const suffix of [`.${'0'.repeat(32)}-future`, '']) {
@@ -647,7 +661,7 @@ t.test(
 )
 
 t.test(
-  'if a partition has logs in two directories, the log in the directory that the cluster metadata names is kept',
+  'if a partition has logs in two log directories, the log in the directory named by the cluster metadata is kept, and the other log gets the suffix -stray',
   { skip: withoutUnixPaths },
   async (t) => {
     for (const home of [0, 1]) {

@@ -103,23 +103,26 @@ t.test('the offset index gets one entry for every 4096 bytes of the segment', as
   )
 })
 
-t.test('each batch can get its own index entry, even if several batches are appended in one call', async (t) => {
-  const w = new LogWorld({ 'index.interval.bytes': 100 })
-  const fetched = [0, 1, 2, 3].map((i) => batchOf(200, { baseOffset: i, leaderEpoch: 2, timestamp: NOW_MS + 10 * i }))
-  w.log.appendAsFollower(Buffer.concat(fetched), { leaderEpoch: 2 })
-  w.log.write()
-  const { offsetIndex, timeIndex } = w.log.segments[0]!
-  t.same(
-    [0, 1, 2].map((i) => offsetIndex.entry(i)),
-    [
-      { offset: 1, position: 200 },
-      { offset: 2, position: 400 },
-      { offset: 3, position: 600 },
-    ],
-  )
-  t.same(timeIndex.entry(0), { timestamp: NOW_MS + 10, offset: 1 })
-  t.equal(w.log.latestEpoch, 2)
-})
+t.test(
+  'index.interval.bytes is checked for each batch, even if several batches are appended in one call',
+  async (t) => {
+    const w = new LogWorld({ 'index.interval.bytes': 100 })
+    const fetched = [0, 1, 2, 3].map((i) => batchOf(200, { baseOffset: i, leaderEpoch: 2, timestamp: NOW_MS + 10 * i }))
+    w.log.appendAsFollower(Buffer.concat(fetched), { leaderEpoch: 2 })
+    w.log.write()
+    const { offsetIndex, timeIndex } = w.log.segments[0]!
+    t.same(
+      [0, 1, 2].map((i) => offsetIndex.entry(i)),
+      [
+        { offset: 1, position: 200 },
+        { offset: 2, position: 400 },
+        { offset: 3, position: 600 },
+      ],
+    )
+    t.same(timeIndex.entry(0), { timestamp: NOW_MS + 10, offset: 1 })
+    t.equal(w.log.latestEpoch, 2)
+  },
+)
 
 t.test('rolling a full segment writes a producer snapshot and flushes the old segment', async (t) => {
   const w = new LogWorld({ 'internal.segment.bytes': 1000 })
@@ -171,17 +174,20 @@ t.test('a full index rolls the segment', async (t) => {
   )
 })
 
-t.test('a segment is rolled when an offset is too far from its base offset', async (t) => {
-  const w = new LogWorld()
-  w.log.appendAsFollower(batch({ baseOffset: 0, leaderEpoch: 0 }), { leaderEpoch: 0 })
-  w.log.appendAsFollower(batch({ baseOffset: 2 ** 31 - 1, leaderEpoch: 0 }), { leaderEpoch: 0 })
-  t.equal(w.log.segments.length, 1)
-  w.log.appendAsFollower(batch({ baseOffset: 2 ** 31, leaderEpoch: 0 }), { leaderEpoch: 0 })
-  t.same(
-    w.log.segments.map(({ baseOffset }) => baseOffset),
-    [0, 2 ** 31],
-  )
-})
+t.test(
+  'a segment is rolled when a new offset, relative to the base offset of the segment, does not fit in an int32',
+  async (t) => {
+    const w = new LogWorld()
+    w.log.appendAsFollower(batch({ baseOffset: 0, leaderEpoch: 0 }), { leaderEpoch: 0 })
+    w.log.appendAsFollower(batch({ baseOffset: 2 ** 31 - 1, leaderEpoch: 0 }), { leaderEpoch: 0 })
+    t.equal(w.log.segments.length, 1)
+    w.log.appendAsFollower(batch({ baseOffset: 2 ** 31, leaderEpoch: 0 }), { leaderEpoch: 0 })
+    t.same(
+      w.log.segments.map(({ baseOffset }) => baseOffset),
+      [0, 2 ** 31],
+    )
+  },
+)
 
 t.test('segment.jitter.ms shortens the time until a roll', async (t) => {
   const w = new LogWorld({ 'segment.ms': DAY, 'segment.jitter.ms': DAY })
@@ -260,7 +266,7 @@ t.test(
 )
 
 t.test(
-  'a read outside the log fails with OFFSET_OUT_OF_RANGE, and a read omits any batch that has an offset at or above upTo',
+  'a read of an offset outside the log fails with OFFSET_OUT_OF_RANGE, and a read returns only batches that end below its upTo offset',
   async (t) => {
     for (const cold of [false, true]) {
       const w = new LogWorld()
@@ -296,7 +302,7 @@ t.test('a sequential reader gets every batch once', async (t) => {
   )
 })
 
-t.test('a read_committed read returns the aborted transactions it overlaps', async (t) => {
+t.test('a read_committed read lists the aborted transactions that overlap the returned offsets', async (t) => {
   const w = new LogWorld({ 'internal.segment.bytes': 700, 'index.interval.bytes': 0 })
   const txn = (producerId: number, baseSequence = 0) =>
     batchOf(200, { producerId, producerEpoch: 0, baseSequence, isTransactional: true })
@@ -369,7 +375,7 @@ t.test('Log.batches throws on damaged data instead of ending early', async (t) =
   t.equal(slice.bytes, 900, 'a fetch returns the damaged bytes')
 })
 
-t.test('moving a log while it is read or flushed does not take its directory offline', async (t) => {
+t.test('moving a log to a new path during a read or a flush is not reported as a disk failure', async (t) => {
   let failed = false
   const w = new LogWorld({}, { onFailure: () => (failed = true) })
   for (let i = 0; i < 3; i++) w.append(batchOf(300))
@@ -412,7 +418,7 @@ t.test('once flush.messages records have been appended, Log.write returns a prom
   w.disk.crash('synced')
 })
 
-t.test('a log with unflushed records needs a flush once flush.ms has passed', async (t) => {
+t.test('a flush is due after flush.ms only if the log has unflushed records', async (t) => {
   const w = new LogWorld({ 'flush.ms': 100 })
   t.notOk(w.log.isFlushDue(NOW_MS + 1000), 'nothing to flush')
   w.append(batch())
@@ -488,7 +494,7 @@ t.test('truncating to an offset below the first segment empties the log and rest
 })
 
 t.test(
-  "truncating to the log start keeps the first segment, so that a crash cannot lose the log's start offset",
+  'truncating to the log start offset does not delete the first segment file, so that the file name preserves that offset in a crash',
   (t) => {
     const w = new LogWorld({ 'internal.segment.bytes': 1000 })
     w.log.truncateFullyAndStartAt(50)
@@ -506,19 +512,22 @@ t.test(
   },
 )
 
-t.test('an empty log keeps its end offset if a crash happens while its segment is being recreated', (t) => {
-  const w = new LogWorld()
-  w.log.truncateFullyAndStartAt(50)
-  w.disk.hook = () => {
-    t.ok(w.disk.exists(`${DIR}/00000000000000000050.log`))
-    return undefined
-  }
-  w.log.config = configWith({ 'segment.index.bytes': 24 })
-  w.log.roll()
-  t.equal(w.files()['00000000000000000050.index'], 24)
-  t.equal(w.append(batch()).firstOffset, 50)
-  t.end()
-})
+t.test(
+  'rolling an empty log recreates the segment without ever removing the segment file, so that a crash cannot lose the log end offset',
+  (t) => {
+    const w = new LogWorld()
+    w.log.truncateFullyAndStartAt(50)
+    w.disk.hook = () => {
+      t.ok(w.disk.exists(`${DIR}/00000000000000000050.log`))
+      return undefined
+    }
+    w.log.config = configWith({ 'segment.index.bytes': 24 })
+    w.log.roll()
+    t.equal(w.files()['00000000000000000050.index'], 24)
+    t.equal(w.append(batch()).firstOffset, 50)
+    t.end()
+  },
+)
 
 t.test('a read during a truncation returns no removed records', async (t) => {
   const w = new LogWorld()
@@ -560,7 +569,7 @@ t.test('a message set in the legacy format v0 is stored as one record batch', as
 })
 
 t.test(
-  'a former leader forgets a leader epoch in which it wrote nothing when it replicates records of an older epoch',
+  'if a former leader appended no records in its leader epoch, replicating records of an older epoch removes the unused epoch',
   async (t) => {
     const w = new LogWorld()
     w.log.assignEpoch(6, 0)

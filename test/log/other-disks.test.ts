@@ -110,7 +110,7 @@ t.test('on Windows a deleted topic is recreated once the pending reads of its ol
 })
 
 t.test(
-  'if another program holds the directory of a deleted log, the broker reports this and removes the directory once it is free',
+  'if another program has a file of a deleted log open, the broker logs an error, and removes the directory of that log once the file is closed',
   async (t) => {
     const w = await World.start({ disk: diskThat('locksOpenFiles') })
     const error = t.capture(w.logs.environment.logger, 'error')
@@ -124,7 +124,8 @@ t.test(
     t.equal(w.replicas.partition('t', 0), undefined)
     scanner.close()
     await w.time.run(10_000)
-    // Any metadata change, such as this new topic, makes the broker retry the failed rename.
+    // The broker could not rename the directory of the deleted log while the file was open. Any metadata change, such
+    // as this new topic, makes the broker try the rename again.
     w.createTopic('other')
     t.match(await w.produce(batch(['new'])), { errorCode: ErrorCode.NONE, baseOffset: 0 })
     const deleted = `/data/${w.disk.list('/data').find(({ name }) => name.endsWith('-delete'))!.name}`
@@ -168,11 +169,14 @@ t.test(
   },
 )
 
-t.test('on Windows a rename is repeated while another program has the file open', async (t) => {
-  const failing = (code: string, times: number) => () => {
-    if (times-- > 0) throw Object.assign(new Error(code), { code })
-  }
-  t.doesNotThrow(() => retryWhileShared(failing('EPERM', 3), undefined, 'win32'))
-  t.throws(() => retryWhileShared(failing('ENOENT', 1), undefined, 'win32'), { code: 'ENOENT' })
-  t.throws(() => retryWhileShared(failing('EPERM', 1), undefined, 'linux'), { code: 'EPERM' })
-})
+t.test(
+  'on Windows a rename is retried if it fails because another program has the source or target file open',
+  async (t) => {
+    const failing = (code: string, times: number) => () => {
+      if (times-- > 0) throw Object.assign(new Error(code), { code })
+    }
+    t.doesNotThrow(() => retryWhileShared(failing('EPERM', 3), undefined, 'win32'))
+    t.throws(() => retryWhileShared(failing('ENOENT', 1), undefined, 'win32'), { code: 'ENOENT' })
+    t.throws(() => retryWhileShared(failing('EPERM', 1), undefined, 'linux'), { code: 'EPERM' })
+  },
+)

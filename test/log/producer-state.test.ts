@@ -176,7 +176,7 @@ t.test(
 )
 
 t.test(
-  'the first batch of a new producer epoch ends the pending transaction verification, even if the old transaction is still open',
+  'the first batch of a new producer epoch ends the pending transaction verification, even if a transaction of the previous epoch is still open',
   async () => {
     const w = new World()
     w.append({ baseSequence: 0, isTransactional: true })
@@ -343,7 +343,7 @@ t.test('a damaged producer snapshot is removed, and the previous snapshot is use
 })
 
 t.test(
-  'producer snapshots whose offset is not the base offset of a segment are removed, but the latest snapshot is kept if its offset is above all base offsets',
+  'a producer snapshot is kept only if it is at the base offset of a segment, or is the latest snapshot and lies above all base offsets',
   async (t) => {
     const w = new World()
     for (const offset of [10, 20, 25, 30, 40]) w.snapshots.write(offset, Buffer.alloc(10))

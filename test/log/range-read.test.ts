@@ -68,7 +68,7 @@ t.test(
 )
 
 t.test(
-  'if a read has returned a range of the segment file, truncating those records leaves the bytes of that range unchanged',
+  'if a read has returned records as a range of the segment file, a truncation that removes those records leaves the bytes of the range unchanged',
   async (t) => {
     const world = new World()
     const before = world.file(SEGMENT)
@@ -179,7 +179,7 @@ t.test(
   },
 )
 
-t.test('file ranges can hold open at most half of the maximum number of open files', async (t) => {
+t.test('the files that are held open for file ranges take up at most half of the limit on open files', async (t) => {
   const disk = new MemoryDisk()
   const paths = ['/a', '/b', '/c']
   for (const path of paths) disk.replaceFile(path, 'bytes')

@@ -99,29 +99,29 @@ t.test('bytes that were read ahead are not returned after a truncation', async (
   t.ok(read.equals(world.stored(8)))
 })
 
-t.test('a read that overlaps a truncation does not leave a cached file position of the removed batches', async (t) => {
-  const world = new World()
-  await world.beginSequence()
-  const reading = world.read(8)
-  world.log.truncateTo(9)
-  await reading
-  for (let i = 0; i < 40; i++) world.append(batchOf(BATCH_BYTES / 2))
-  world.forgetTail()
-  t.equal(BatchView.at(await world.read(12)).baseOffset, 12)
-})
-
 t.test(
-  'after a read-ahead fails, the next read gets the bytes from the disk itself, and the log stays online',
+  'a read that is in progress during a truncation does not cache the file position of a removed batch, so later reads find the right batch',
   async (t) => {
     const world = new World()
-    world.log.segments[0]!.readInto = () => Promise.reject(new DiskError('EIO', 'cannot read'))
     await world.beginSequence()
-    t.ok((await world.read(8)).equals(world.stored(8)))
-    t.equal(world.log.failure, undefined)
+    const reading = world.read(8)
+    world.log.truncateTo(9)
+    await reading
+    for (let i = 0; i < 40; i++) world.append(batchOf(BATCH_BYTES / 2))
+    world.forgetTail()
+    t.equal(BatchView.at(await world.read(12)).baseOffset, 12)
   },
 )
 
-t.test('a read-ahead buffer is reused if its reader sends no further read', async (t) => {
+t.test('after a read-ahead fails, the next read makes its own disk read, and the log stays online', async (t) => {
+  const world = new World()
+  world.log.segments[0]!.readInto = () => Promise.reject(new DiskError('EIO', 'cannot read'))
+  await world.beginSequence()
+  t.ok((await world.read(8)).equals(world.stored(8)))
+  t.equal(world.log.failure, undefined)
+})
+
+t.test('if a reader stops reading, its read-ahead buffer is returned to the pool of free buffers', async (t) => {
   const world = new World()
   const { readAhead, slabs } = world.environment
   await world.beginSequence()

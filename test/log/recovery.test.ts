@@ -114,11 +114,14 @@ t.test('damage below the recovery point is not detected', async (t) => {
   t.equal(w.reopenUnclean({ recoveryPoint: 6 }).logEndOffset, 10)
 })
 
-t.test('recovery checks that base offsets increase, since no checksum covers them', async (t) => {
-  const w = await filled()
-  w.disk.open(`${DIR}/${SECOND}`).write(300, [Buffer.alloc(8)])
-  t.equal(w.reopenUnclean().logEndOffset, 4)
-})
+t.test(
+  'recovery truncates the log at a batch whose base offset does not increase, which is damage that the batch checksum cannot detect',
+  async (t) => {
+    const w = await filled()
+    w.disk.open(`${DIR}/${SECOND}`).write(300, [Buffer.alloc(8)])
+    t.equal(w.reopenUnclean().logEndOffset, 4)
+  },
+)
 
 t.test('zeros after the last batch, as a power failure can leave them, are truncated', async (t) => {
   const w = await filled()
@@ -155,7 +158,7 @@ t.test('recovery rebuilds the indexes, the transaction state, the leader epochs 
 })
 
 t.test(
-  'after a clean shutdown a missing offset index is rebuilt, and index files without a log are removed',
+  'after a clean shutdown a missing offset index is rebuilt, and index files without a segment file are removed',
   async (t) => {
     const w = await filled()
     await w.log.close()
@@ -395,17 +398,20 @@ t.test('after a clean shutdown, bytes after the last batch are truncated', async
   }
 })
 
-t.test('a read that reaches the truncated end of a closed segment continues in the next segment', async (t) => {
-  for (const left of [20, 250]) {
-    const w = await filled()
-    await w.log.close()
-    w.disk.open(`${DIR}/${SECOND}`).truncate(300 + left)
-    const log = w.open({ clean: true })
-    const read = (offset: number) => log.read({ offset, maxBytes: 10_000, upTo: 10, minOneBatch: true })
-    await read(3)
-    t.match(await read(4), { segmentBaseOffset: 6, bytes: 900 }, `${left} bytes of a batch are left`)
-  }
-})
+t.test(
+  'if the file of a closed segment was cut short within a batch, a read of that batch continues in the next segment',
+  async (t) => {
+    for (const left of [20, 250]) {
+      const w = await filled()
+      await w.log.close()
+      w.disk.open(`${DIR}/${SECOND}`).truncate(300 + left)
+      const log = w.open({ clean: true })
+      const read = (offset: number) => log.read({ offset, maxBytes: 10_000, upTo: 10, minOneBatch: true })
+      await read(3)
+      t.match(await read(4), { segmentBaseOffset: 6, bytes: 900 }, `${left} bytes of a batch are left`)
+    }
+  },
+)
 
 t.test('records are found despite a damaged index of a closed segment', async (t) => {
   const entry = (offset: number, position: number) => {

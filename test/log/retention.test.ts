@@ -6,7 +6,8 @@ import { batchOf, LogWorld, NOW_MS } from './world.ts'
 const MINUTE_MS = 60_000
 
 /**
- * Creates a log of committed 400-byte batches. Each batch has its own segment, and the batches are one minute apart.
+ * Creates a log of 400-byte batches that are all below the high watermark. Each batch has its own segment, and the
+ * timestamps of the batches are one minute apart.
  */
 function filled(config: Record<string, unknown>, count = 6, options: Partial<LogOptions> = {}): LogWorld {
   const w = new LogWorld({ 'internal.segment.bytes': 500, ...config }, options)
@@ -15,17 +16,20 @@ function filled(config: Record<string, unknown>, count = 6, options: Partial<Log
   return w
 }
 
-t.test('retention.bytes removes the oldest segments as long as the log stays at or above that size', async (t) => {
-  const w = filled({ 'retention.bytes': 1000 })
-  t.equal(w.log.applyRetention(), 3 * 400)
-  t.equal(w.log.logStartOffset, 3)
-  t.equal(w.log.sizeBytes, 1200)
-  t.equal(w.log.applyRetention(), 0)
-  w.log.config = { ...w.log.config, 'retention.bytes': 800 }
-  t.equal(w.log.applyRetention(), 400, 'a change takes effect with the next check')
-})
+t.test(
+  'retention removes the oldest segments as long as the remaining log is at least retention.bytes in size',
+  async (t) => {
+    const w = filled({ 'retention.bytes': 1000 })
+    t.equal(w.log.applyRetention(), 3 * 400)
+    t.equal(w.log.logStartOffset, 3)
+    t.equal(w.log.sizeBytes, 1200)
+    t.equal(w.log.applyRetention(), 0)
+    w.log.config = { ...w.log.config, 'retention.bytes': 800 }
+    t.equal(w.log.applyRetention(), 400, 'a change takes effect with the next check')
+  },
+)
 
-t.test('retention.ms removes segments whose newest record is older than the limit', async (t) => {
+t.test('retention removes segments whose newest record is older than retention.ms', async (t) => {
   const w = filled({ 'retention.ms': 10 * MINUTE_MS })
   await w.time.run(12 * MINUTE_MS)
   t.equal(w.log.applyRetention(), 2 * 400, 'a record of exactly that age stays')
@@ -76,7 +80,7 @@ t.test('the age of a segment without timestamps is taken from the modification t
 })
 
 t.test(
-  'during a move between log directories, the future log deletes only what the current log has deleted',
+  'during a move between log directories, the copy in the new directory ignores retention.ms and deletes only segments below the log start offset',
   async (t) => {
     const dir = `/data/${futureDirName({ topic: 't', partition: 0 }, '0'.repeat(32))}`
     const w = filled({ 'retention.ms': 1000 }, 6, { dir })

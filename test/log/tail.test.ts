@@ -50,7 +50,7 @@ t.test('small batches from a large request buffer are copied, and adjacent batch
 })
 
 t.test(
-  'a pooled buffer that holds several cached batches counts against the memory limit once, with its full size',
+  'the cache counts the full size of a pooled buffer only once, even if the buffer holds several cached batches',
   async (t) => {
     const feed = new Feed()
     const slab = own(160 * KIB)
@@ -61,7 +61,7 @@ t.test(
   },
 )
 
-t.test('a log caches its newest batches up to its memory limit', async (t) => {
+t.test('the cache of a log keeps only the newest batches that fit within the memory limit for that log', async (t) => {
   const feed = new Feed(100 * KIB)
   for (let i = 0; i < 10; i++) feed.add(own(30 * KIB))
   t.equal(feed.tail.read(6, KIB, 10, true), undefined)
@@ -114,7 +114,7 @@ t.test('cached batches that are not read for a while are released', async (t) =>
 })
 
 t.test(
-  'logs without a lagging reader cache at most 4 MiB in total, and a busy log takes over the cache memory of idle logs',
+  'if no reader lags, all logs together cache at most 4 MiB, and a busy log can use the memory that the caches of idle logs have released',
   async (t) => {
     const memory = new TailMemory()
     const feeds = Array.from({ length: 64 }, () => new Feed(undefined, undefined, memory))
@@ -126,17 +126,20 @@ t.test(
   },
 )
 
-t.test('reading a cached batch keeps it and all later batches in memory', async (t) => {
-  let nowMs = 0
-  const feed = new Feed(1000 * KIB, 0, new TailMemory(1000 * KIB, () => nowMs))
-  for (let count = 0; count < 3; count++) feed.add(own(20 * KIB), S, 1000)
-  nowMs = 2000
-  t.ok(feed.tail.read(1, KIB, 3, true))
-  t.ok(feed.memory.evictIdle(1500))
-  t.equal(feed.tail.read(0, KIB, 3, true), undefined)
-  t.ok(feed.tail.read(1, KIB, 3, true))
-  t.ok(feed.tail.read(2, KIB, 3, true))
-})
+t.test(
+  'after a cached batch is read, the eviction of idle batches spares that batch and all later batches',
+  async (t) => {
+    let nowMs = 0
+    const feed = new Feed(1000 * KIB, 0, new TailMemory(1000 * KIB, () => nowMs))
+    for (let count = 0; count < 3; count++) feed.add(own(20 * KIB), S, 1000)
+    nowMs = 2000
+    t.ok(feed.tail.read(1, KIB, 3, true))
+    t.ok(feed.memory.evictIdle(1500))
+    t.equal(feed.tail.read(0, KIB, 3, true), undefined)
+    t.ok(feed.tail.read(1, KIB, 3, true))
+    t.ok(feed.tail.read(2, KIB, 3, true))
+  },
+)
 
 t.test('a read from the cache returns batches of only one segment', async (t) => {
   const feed = new Feed()
@@ -177,7 +180,7 @@ t.test('a pooled buffer is not reused while a log caches it or a reader holds it
 })
 
 t.test(
-  'batches queued for writing keep their buffer until they are written, even if the cache evicts them',
+  'the buffer of a batch in the write queue is not released until the batch is written to its segment, even if the cache evicts the batch',
   async (t) => {
     const pool = new SlabPool()
     const feed = new Feed(10 * KIB)

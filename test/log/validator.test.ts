@@ -55,18 +55,21 @@ function recordErrors(records: Buffer, config?: Record<string, unknown>): Record
   throw new Error('not rejected')
 }
 
-t.test('a valid batch is stored in place, with only base offset and leader epoch changed', async (t) => {
-  for (const codec of [Codec.NONE, Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
-    const sent = batch({ count: 3, codec, producerId: 5, producerEpoch: 1, baseSequence: 9 })
-    const before = Buffer.from(sent)
-    const [stored] = validate(sent)
-    t.equal(stored!.buffer, sent)
-    t.equal(stored!.baseOffset, 100)
-    t.equal(stored!.lastOffset, 102)
-    t.equal(stored!.partitionLeaderEpoch, 7)
-    t.same(sent.subarray(16), before.subarray(16))
-  }
-})
+t.test(
+  'the validator does not copy a valid batch, and changes only the base offset and the leader epoch of the batch',
+  async (t) => {
+    for (const codec of [Codec.NONE, Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
+      const sent = batch({ count: 3, codec, producerId: 5, producerEpoch: 1, baseSequence: 9 })
+      const before = Buffer.from(sent)
+      const [stored] = validate(sent)
+      t.equal(stored!.buffer, sent)
+      t.equal(stored!.baseOffset, 100)
+      t.equal(stored!.lastOffset, 102)
+      t.equal(stored!.partitionLeaderEpoch, 7)
+      t.same(sent.subarray(16), before.subarray(16))
+    }
+  },
+)
 
 t.test('a produced batch whose base offset is not 0 is rejected', async (t) => refused(t, 87, batch({ baseOffset: 1 })))
 
@@ -94,7 +97,7 @@ t.test('a batch is rejected if it is incomplete or has an invalid checksum, size
 })
 
 t.test(
-  'a Produce request is rejected if its version does not support the format or the codec of its records',
+  'a Produce request is rejected if the records use a format or a codec that the request version does not support',
   async (t) => {
     refused(t, 87, Buffer.concat([batch(), batch()]))
     refused(t, 87, buildMessageSet({ magic: 1, records: [{ offset: 0, timestamp: NOW_MS, key: null, value: null }] }))
@@ -128,7 +131,7 @@ t.test('a batch from a client is rejected if its header is inconsistent or if it
   refused(t, 87, batch({ producerId: 3, producerEpoch: 0, baseSequence: -1 }))
 })
 
-t.test('a record count that does not match the records is rejected', async (t) => {
+t.test('a batch is rejected if the record count in its header differs from the actual number of records', async (t) => {
   for (const count of [1, 3]) {
     refused(
       t,
@@ -209,7 +212,7 @@ t.test('clients may not set the timestamp type LogAppendTime', async (t) => {
 })
 
 t.test(
-  'a batch with several invalid records fails with INVALID_TIMESTAMP if any timestamp is invalid, and its message lists at most three errors',
+  'a batch with several invalid records fails with INVALID_TIMESTAMP if any timestamp is invalid, and the error message lists at most three of the invalid records',
   async (t) => {
     const records = [null, Buffer.from('k')].map((key) => ({ timestamp: 0, key, value: null }))
     const config = { 'cleanup.policy': ['compact'], 'message.timestamp.before.max.ms': HOUR }
@@ -334,7 +337,7 @@ t.test('message sets of old producers are converted to one batch', async (t) => 
 })
 
 t.test(
-  'a legacy message set with mixed codecs becomes one batch that uses the last of these codecs, and the set is rejected if a message is damaged',
+  'a legacy message set with mixed codecs becomes one batch with the last codec of the set, and a legacy message set with a damaged message is rejected',
   async (t) => {
     const set = Buffer.concat([golden('v0_none'), golden('v0_snappy'), golden('v0_lz4'), Buffer.alloc(9)])
     const [stored] = validate(set, {}, { version: 1 })
@@ -359,12 +362,15 @@ t.test('recompressing a batch renumbers its records with consecutive offsets', a
   )
 })
 
-t.test('max.decompressed.message.bytes limits each compressed record, not the batch', async (t) => {
-  const config = { 'max.decompressed.message.bytes': 100_000 }
-  t.equal(validate(batch({ count: 200, valueBytes: 1000, codec: Codec.GZIP }), config).length, 1)
-  t.equal(validate(batch({ valueBytes: 100_001 }), config).length, 1)
-  refused(t, 87, batch({ valueBytes: 100_001, codec: Codec.GZIP }), config)
-})
+t.test(
+  'max.decompressed.message.bytes limits the decompressed size of each record in a compressed batch, not the size of the whole batch',
+  async (t) => {
+    const config = { 'max.decompressed.message.bytes': 100_000 }
+    t.equal(validate(batch({ count: 200, valueBytes: 1000, codec: Codec.GZIP }), config).length, 1)
+    t.equal(validate(batch({ valueBytes: 100_001 }), config).length, 1)
+    refused(t, 87, batch({ valueBytes: 100_001, codec: Codec.GZIP }), config)
+  },
+)
 
 t.test('the error for a batch lists at most 1,000 of its invalid records', async (t) => {
   const error = recordErrors(batch({ count: 3000, key: null, codec: Codec.GZIP }), { 'cleanup.policy': ['compact'] })
@@ -385,18 +391,21 @@ t.test('control batches of a coordinator are stored uncompressed', async (t) => 
   t.match(stored, { codec: 0, isControl: true, isTransactional: true, baseOffset: 100, sizeInBytes: 78 })
 })
 
-t.test('batches appended by Raft keep their order, and are assigned offsets and the leader epoch', async (t) => {
-  const change = buildControlBatch({
-    timestamp: NOW_MS,
-    records: [{ type: ControlType.LEADER_CHANGE, value: Buffer.alloc(8) }],
-  })
-  const stored = validate(Buffer.concat([change, batch({ count: 3 }), batch()]), {}, { origin: 'raft' })
-  t.same(
-    stored.map(({ baseOffset }) => baseOffset),
-    [100, 101, 104],
-  )
-  t.ok(stored.every((b) => b.partitionLeaderEpoch === 7 && b.verifyCrc()))
-})
+t.test(
+  'the validator assigns offsets and the leader epoch to batches that Raft appends, and keeps the order of the batches',
+  async (t) => {
+    const change = buildControlBatch({
+      timestamp: NOW_MS,
+      records: [{ type: ControlType.LEADER_CHANGE, value: Buffer.alloc(8) }],
+    })
+    const stored = validate(Buffer.concat([change, batch({ count: 3 }), batch()]), {}, { origin: 'raft' })
+    t.same(
+      stored.map(({ baseOffset }) => baseOffset),
+      [100, 101, 104],
+    )
+    t.ok(stored.every((b) => b.partitionLeaderEpoch === 7 && b.verifyCrc()))
+  },
+)
 
 t.test(
   'a follower accepts only complete, intact and ordered batches, and keeps the offsets that the leader assigned',

@@ -36,8 +36,8 @@ export class LogWorld {
   }
 
   /**
-   * Returns a scheduler for background work that runs its time slices one directly after another, so that the test does
-   * not have to advance the clock.
+   * Returns a scheduler for background work. The scheduler runs the time slices of the work without a pause between
+   * them, so that the test does not have to advance the clock.
    */
   get slices(): Slices {
     return new Slices({ clock: this.time, timers: { after: this.time.after.bind(this.time), soon: queueMicrotask } })

@@ -81,18 +81,21 @@ t.test(
   },
 )
 
-t.test('a PartitionChange keeps omitted fields, and raises the leader epoch if it names a leader', async (t) => {
-  const isr = first(replay(base, change(0, { isr: [1] })).image)
-  t.match(isr, { isr: [1], leader: 1, leaderEpoch: 0, partitionEpoch: 1 })
-  const same = first(replay(base, change(0, { leader: 1 })).image)
-  t.match(same, { leader: 1, leaderEpoch: 1, partitionEpoch: 1 }, 'naming the same leader starts an epoch too')
-  const none = first(replay(base, change(0, { leader: -1 })).image)
-  t.match(none, { leader: -1, leaderEpoch: 1 })
-  const cleared = first(replay(base, change(0, { isr: [] })).image)
-  t.match(cleared, { isr: [], partitionEpoch: 1 })
-  const twice = first(replay(base, change(0, { leader: 2 }), change(0, { leader: 1, leaderRecoveryState: 1 })).image)
-  t.match(twice, { leaderEpoch: 2, partitionEpoch: 2, leaderRecoveryState: 1 })
-})
+t.test(
+  'a PartitionChangeRecord leaves omitted fields unchanged, and raises the leader epoch if the record sets the leader field',
+  async (t) => {
+    const isr = first(replay(base, change(0, { isr: [1] })).image)
+    t.match(isr, { isr: [1], leader: 1, leaderEpoch: 0, partitionEpoch: 1 })
+    const same = first(replay(base, change(0, { leader: 1 })).image)
+    t.match(same, { leader: 1, leaderEpoch: 1, partitionEpoch: 1 }, 'naming the same leader starts an epoch too')
+    const none = first(replay(base, change(0, { leader: -1 })).image)
+    t.match(none, { leader: -1, leaderEpoch: 1 })
+    const cleared = first(replay(base, change(0, { isr: [] })).image)
+    t.match(cleared, { isr: [], partitionEpoch: 1 })
+    const twice = first(replay(base, change(0, { leader: 2 }), change(0, { leader: 1, leaderRecoveryState: 1 })).image)
+    t.match(twice, { leaderEpoch: 2, partitionEpoch: 2, leaderRecoveryState: 1 })
+  },
+)
 
 t.test(
   'if a partition record lists no directories, its replicas get the reserved directory id MIGRATING',
@@ -103,7 +106,7 @@ t.test(
 )
 
 t.test(
-  'a new replica is assigned to the log directory of its broker if the broker has exactly one, and gets a reserved directory id otherwise',
+  'a new replica on a broker with exactly one log directory is assigned to that directory, and a new replica on any other broker gets a reserved directory id',
   async (t) => {
     const { image } = replay(
       EMPTY_IMAGE,
@@ -126,21 +129,27 @@ t.test(
   },
 )
 
-t.test('ClearElr raises the partition epoch only of partitions that had eligible leaders', async (t) => {
-  const { image } = replay(base, change(0, { eligibleLeaderReplicas: [2], lastKnownElr: [2] }))
-  const { delta, image: after } = replay(image, record('ClearElrRecord', 0, { topicName: '' }))
-  t.match(first(after), { elr: [], lastKnownElr: [], partitionEpoch: 2, leaderEpoch: 0 })
-  t.strictSame([...delta.topics.changed.get(ID)!.partitions.keys()], [0])
-  t.throws(() => replay(base, record('ClearElrRecord', 0, { topicName: 'nope' })))
-})
+t.test(
+  'a ClearElrRecord clears the eligible leader replicas (ELR), and raises the partition epoch only of partitions that had such replicas',
+  async (t) => {
+    const { image } = replay(base, change(0, { eligibleLeaderReplicas: [2], lastKnownElr: [2] }))
+    const { delta, image: after } = replay(image, record('ClearElrRecord', 0, { topicName: '' }))
+    t.match(first(after), { elr: [], lastKnownElr: [], partitionEpoch: 2, leaderEpoch: 0 })
+    t.strictSame([...delta.topics.changed.get(ID)!.partitions.keys()], [0])
+    t.throws(() => replay(base, record('ClearElrRecord', 0, { topicName: 'nope' })))
+  },
+)
 
-t.test('a ClearElrRecord has no effect on a deleted topic, but applies to a new topic of the same name', async (t) => {
-  const gone = [record('RemoveTopicRecord', 0, { topicId: ID }), record('ClearElrRecord', 0, { topicName: 't' })]
-  t.equal(replay(base, ...gone).image.topics.byName.size, 0)
-  const elr = partition(0, { eligibleLeaderReplicas: [2] }, OTHER)
-  const { image } = replay(base, gone[0]!, topic('t', OTHER), elr, gone[1]!)
-  t.strictSame(image.topics.byName.get('t')!.partitions.get(0)!.elr, [])
-})
+t.test(
+  'a ClearElrRecord that follows the deletion of the named topic has no effect, unless a new topic of that name was created in between',
+  async (t) => {
+    const gone = [record('RemoveTopicRecord', 0, { topicId: ID }), record('ClearElrRecord', 0, { topicName: 't' })]
+    t.equal(replay(base, ...gone).image.topics.byName.size, 0)
+    const elr = partition(0, { eligibleLeaderReplicas: [2] }, OTHER)
+    const { image } = replay(base, gone[0]!, topic('t', OTHER), elr, gone[1]!)
+    t.strictSame(image.topics.byName.get('t')!.partitions.get(0)!.elr, [])
+  },
+)
 
 t.test('a metadata delta tells a broker which changed partitions to lead, to follow and to delete', async (t) => {
   const { delta } = replay(
@@ -191,42 +200,51 @@ t.test('a topic that is created and deleted in one delta leaves no trace', async
   t.equal(image.topics.byId.size, 0)
 })
 
-t.test('a new broker is fenced, and a registration change affects only the flags that it sets', async (t) => {
-  const { image } = replay(EMPTY_IMAGE, broker(1, 5n))
-  t.match(image.cluster.brokers.get(1), { fenced: true, epoch: 5 })
-  const flags = (what: object) =>
-    replay(
-      image,
-      record('BrokerRegistrationChangeRecord', 2, { brokerId: 1, brokerEpoch: 5n, ...what }),
-    ).image.cluster.brokers.get(1)
-  t.match(flags({ fenced: -1 }), { fenced: false, inControlledShutdown: false })
-  t.match(flags({ inControlledShutdown: 1 }), { fenced: true, inControlledShutdown: true })
-  t.match(flags({ logDirs: [ID] }), { fenced: true, logDirs: [ID] })
-  t.throws(() => replay(image, record('BrokerRegistrationChangeRecord', 2, { brokerId: 1, brokerEpoch: 6n })), /epoch/)
-  const gone = record('UnregisterBrokerRecord', 0, { brokerId: 1, brokerEpoch: 5n })
-  const { delta, image: after } = replay(image, gone)
-  t.equal(after.cluster.brokers.size, 0)
-  t.equal(delta.cluster.brokers.get(1), null)
-})
+t.test(
+  'a newly registered broker is fenced, and a BrokerRegistrationChangeRecord changes only the fields that are set in the record',
+  async (t) => {
+    const { image } = replay(EMPTY_IMAGE, broker(1, 5n))
+    t.match(image.cluster.brokers.get(1), { fenced: true, epoch: 5 })
+    const flags = (what: object) =>
+      replay(
+        image,
+        record('BrokerRegistrationChangeRecord', 2, { brokerId: 1, brokerEpoch: 5n, ...what }),
+      ).image.cluster.brokers.get(1)
+    t.match(flags({ fenced: -1 }), { fenced: false, inControlledShutdown: false })
+    t.match(flags({ inControlledShutdown: 1 }), { fenced: true, inControlledShutdown: true })
+    t.match(flags({ logDirs: [ID] }), { fenced: true, logDirs: [ID] })
+    t.throws(
+      () => replay(image, record('BrokerRegistrationChangeRecord', 2, { brokerId: 1, brokerEpoch: 6n })),
+      /epoch/,
+    )
+    const gone = record('UnregisterBrokerRecord', 0, { brokerId: 1, brokerEpoch: 5n })
+    const { delta, image: after } = replay(image, gone)
+    t.equal(after.cluster.brokers.size, 0)
+    t.equal(delta.cluster.brokers.get(1), null)
+  },
+)
 
-t.test('a null value removes a config, and level 0 removes a feature', async (t) => {
-  const set = (name: string, value: string | null) =>
-    record('ConfigRecord', 0, { resourceType: RESOURCE.TOPIC, resourceName: 't', name, value })
-  const { image, delta } = replay(base, set('b', '2'), set('a', '1'))
-  t.strictSame(
-    [...image.configs.of(RESOURCE.TOPIC, 't')],
-    [
-      ['a', '1'],
-      ['b', '2'],
-    ],
-  )
-  t.strictSame([...delta.configs], ['2:t'])
-  t.equal(replay(image, set('a', null), set('b', null)).image.configs.resources.size, 0)
-  const level = (name: string, featureLevel: number) => record('FeatureLevelRecord', 0, { name, featureLevel })
-  const on = replay(base, level('group.version', 1), level('metadata.version', 30)).image
-  t.equal(on.features.metadataVersion, 30)
-  t.strictSame([...replay(on, level('group.version', 0)).image.features.levels], [['metadata.version', 30]])
-})
+t.test(
+  'a ConfigRecord with a null value removes the config key, and a FeatureLevelRecord with level 0 removes the feature',
+  async (t) => {
+    const set = (name: string, value: string | null) =>
+      record('ConfigRecord', 0, { resourceType: RESOURCE.TOPIC, resourceName: 't', name, value })
+    const { image, delta } = replay(base, set('b', '2'), set('a', '1'))
+    t.strictSame(
+      [...image.configs.of(RESOURCE.TOPIC, 't')],
+      [
+        ['a', '1'],
+        ['b', '2'],
+      ],
+    )
+    t.strictSame([...delta.configs], ['2:t'])
+    t.equal(replay(image, set('a', null), set('b', null)).image.configs.resources.size, 0)
+    const level = (name: string, featureLevel: number) => record('FeatureLevelRecord', 0, { name, featureLevel })
+    const on = replay(base, level('group.version', 1), level('metadata.version', 30)).image
+    t.equal(on.features.metadataVersion, 30)
+    t.strictSame([...replay(on, level('group.version', 0)).image.features.levels], [['metadata.version', 30]])
+  },
+)
 
 t.test(
   'the replay ignores a feature level record for kraft.version, and fails on an unsupported or unknown feature level',

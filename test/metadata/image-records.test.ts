@@ -169,7 +169,10 @@ function replayed(records: Iterable<MetadataRecord>, on = EMPTY_IMAGE): Metadata
   return delta.apply()
 }
 
-/** Returns an image as plain data that does not depend on the order in which it was built. */
+/**
+ * Converts a metadata image, or a part of one, to plain data. The result does not depend on the order in which the
+ * image was built.
+ */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return value
   if (Array.isArray(value)) return value.map(plain)
@@ -200,8 +203,9 @@ t.test('a metadata image is unchanged after it is written as a snapshot and read
 t.test(
   'loading a snapshot over an older metadata image results in the image that the snapshot was taken from',
   async (t) => {
-    // The second image must be a possible successor of the first. It gets a higher next producer id, because that id
-    // only grows. It also gets other topic ids, because an existing topic never loses partitions.
+    // The image `wanted` must be a possible successor of the image `before`. So `wanted` gets a higher next producer
+    // id, because that id only grows. `wanted` also gets different topic ids: with the same ids, a topic could have
+    // fewer partitions than in `before`, but an existing topic never loses partitions.
     const later = record('ProducerIdsRecord', 0, { brokerId: 1, brokerEpoch: 1n, nextProducerId: 20_000n })
     const otherIds = ['WWWWWWWWWWWWWWWWWWWWWQ', 'XXXXXXXXXXXXXXXXXXXXXQ', 'YYYYYYYYYYYYYYYYYYYYYQ']
     fc.assert(

@@ -34,7 +34,7 @@ t.test('the loader publishes one new metadata image per batch, after the last re
 })
 
 t.test(
-  'the changes of a metadata transaction that spans several batches are published only when it ends',
+  'if a metadata transaction spans several batches, the loader publishes the changes only when the transaction ends',
   async (t) => {
     const { loader, seen, handle } = watched()
     handle(topic('a', 'A'), begin, topic('b', 'B'))
@@ -69,13 +69,16 @@ t.test('a new subscriber first gets the whole metadata image as one delta', asyn
   t.strictSame(late, [['a', 'b'], ['c']])
 })
 
-t.test('a loader without subscribers builds the metadata image when the image is read', async (t) => {
-  const loader = new MetadataLoader()
-  loader.handle([topic('a', 'A')], 0, 1)
-  loader.handle([begin, topic('b', 'B')], 2, 1)
-  t.strictSame([...loader.image.topics.byName.keys()], ['a'])
-  t.equal(loader.image.offset, 0)
-  loader.handle([end, topic('c', 'C')], 4, 2)
-  t.strictSame([...loader.image.topics.byName.keys()].sort(), ['a', 'b', 'c'])
-  t.strictSame([loader.image.offset, loader.image.epoch], [4, 2])
-})
+t.test(
+  'even without subscribers, reading loader.image returns the current metadata, except for the changes of an open transaction',
+  async (t) => {
+    const loader = new MetadataLoader()
+    loader.handle([topic('a', 'A')], 0, 1)
+    loader.handle([begin, topic('b', 'B')], 2, 1)
+    t.strictSame([...loader.image.topics.byName.keys()], ['a'])
+    t.equal(loader.image.offset, 0)
+    loader.handle([end, topic('c', 'C')], 4, 2)
+    t.strictSame([...loader.image.topics.byName.keys()].sort(), ['a', 'b', 'c'])
+    t.strictSame([loader.image.offset, loader.image.epoch], [4, 2])
+  },
+)

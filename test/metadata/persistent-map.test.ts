@@ -11,31 +11,34 @@ const steps = fc.array(fc.record({ key: keys, value: fc.option(fc.nat(3), { nil:
   size: 'max',
 })
 
-t.test('the map behaves like a Map, and a change does not affect earlier versions', async (t) => {
-  fc.assert(
-    fc.property(steps, (steps) => {
-      const model = new Map<string, number>()
-      let map = PersistentMap.empty<number>()
-      const history: [PersistentMap<number>, [string, number][]][] = []
-      for (const { key, value } of steps) {
-        if (value === undefined) {
-          model.delete(key)
-          map = map.without(key)
-        } else {
-          model.set(key, value)
-          map = map.with(key, value)
+t.test(
+  'a PersistentMap behaves like a built-in Map, except that a change returns a new map and leaves earlier maps unchanged',
+  async (t) => {
+    fc.assert(
+      fc.property(steps, (steps) => {
+        const model = new Map<string, number>()
+        let map = PersistentMap.empty<number>()
+        const history: [PersistentMap<number>, [string, number][]][] = []
+        for (const { key, value } of steps) {
+          if (value === undefined) {
+            model.delete(key)
+            map = map.without(key)
+          } else {
+            model.set(key, value)
+            map = map.with(key, value)
+          }
+          if (map.size !== model.size || map.get(key) !== value || map.has(key) !== (value !== undefined)) return false
+          if (history.length < 20) history.push([map, [...model].sort()])
         }
-        if (map.size !== model.size || map.get(key) !== value || map.has(key) !== (value !== undefined)) return false
-        if (history.length < 20) history.push([map, [...model].sort()])
-      }
-      const same = (map: PersistentMap<number>, entries: [string, number][]) =>
-        JSON.stringify([...map].sort()) === JSON.stringify(entries)
-      return same(map, [...model].sort()) && history.every(([map, entries]) => same(map, entries))
-    }),
-    { numRuns: 300 },
-  )
-  t.pass()
-})
+        const same = (map: PersistentMap<number>, entries: [string, number][]) =>
+          JSON.stringify([...map].sort()) === JSON.stringify(entries)
+        return same(map, [...model].sort()) && history.every(([map, entries]) => same(map, entries))
+      }),
+      { numRuns: 300 },
+    )
+    t.pass()
+  },
+)
 
 t.test('the iteration order depends only on the keys', async (t) => {
   fc.assert(
@@ -50,7 +53,7 @@ t.test('the iteration order depends only on the keys', async (t) => {
   t.pass()
 })
 
-t.test('keys with the same hash are kept apart', async (t) => {
+t.test('two keys with the same hash are stored as separate entries', async (t) => {
   const both = PersistentMap.from(TWINS.map((key) => [key, key.length]))
   t.equal(both.size, 2)
   for (const key of TWINS) t.equal(both.get(key), key.length)

@@ -163,7 +163,7 @@ t.test('responses that are ready at the same time are sent in one write', async 
   t.equal(client.chunks, 1)
 })
 
-t.test('a flood of requests on one connection does not block others', async (t) => {
+t.test('a flood of requests on one connection does not block other connections', async (t) => {
   const order: string[] = []
   const { connect, settle } = await memoryServer({
     dispatch: (request) => {
@@ -295,21 +295,24 @@ t.test('a negative connections.max.idle.ms keeps idle connections open', async (
   t.notOk(client.closed)
 })
 
-t.test('closing the server sends the responses that are ready, and drops requests in flight', async (t) => {
-  const { connect, settle, held, server } = await memoryServer()
-  const client = await connect()
-  client.send(smallRequest(API_KEY.PRODUCE, 1), smallRequest(API_KEY.PRODUCE, 2))
-  await settle()
-  held[0]!.answer()
-  const closed = server.close()
-  await settle()
-  await closed
-  t.same(client.answers, [1])
-  t.ok(client.closed)
-  held[1]!.answer()
-  await settle()
-  t.same(client.answers, [1], 'a late response is dropped')
-})
+t.test(
+  'when the server closes, it sends the responses that are ready, and does not answer requests that are still being handled',
+  async (t) => {
+    const { connect, settle, held, server } = await memoryServer()
+    const client = await connect()
+    client.send(smallRequest(API_KEY.PRODUCE, 1), smallRequest(API_KEY.PRODUCE, 2))
+    await settle()
+    held[0]!.answer()
+    const closed = server.close()
+    await settle()
+    await closed
+    t.same(client.answers, [1])
+    t.ok(client.closed)
+    held[1]!.answer()
+    await settle()
+    t.same(client.answers, [1], 'a late response is dropped')
+  },
+)
 
 t.test('closing the server destroys the connection of a client that does not read', async (t) => {
   const { connect, time, server } = await memoryServer({ dispatch: (request) => replyTo(request, 1 << 20) })
@@ -355,7 +358,7 @@ t.test('clients that announce large requests and send nothing use none of queued
 })
 
 t.test(
-  'if a half-sent request exhausts queued.max.request.bytes, small requests are still served, and large requests wait until the stalled client disconnects',
+  'if a client stalls in the middle of a request that exhausts queued.max.request.bytes, small requests of other clients are still served, but large requests wait until the stalled client disconnects',
   async (t) => {
     const { connect, settle, held } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
     const [half, waits, small] = [await connect(), await connect(), await connect()]
@@ -430,44 +433,47 @@ t.test(
   },
 )
 
-t.test('a pooled buffer in a response is released when the client has read all of it', async (t) => {
-  const slabs = new SlabPool({ poison: true })
-  const bytes = 2_000_000
-  const { connect, settle } = await memoryServer({
-    slabs,
-    dispatch: (request) => {
-      const lentPart = slabs.take(bytes).fill(request.header.correlationId)
-      lend(lentPart)
-      release(lentPart)
-      const correlationId = Buffer.alloc(4)
-      correlationId.writeInt32BE(request.header.correlationId)
-      return { kind: 'reply', chunks: [correlationId, lentPart] }
-    },
-  })
-  const slow = await connect()
-  slow.socket.pause()
-  slow.send(smallRequest(API_KEY.FETCH, 7))
-  await settle()
-  t.equal(slabs.freeBytes, 0)
-  const quick = await connect()
-  for (let id = 20; id < 30; id++) {
-    quick.send(smallRequest(API_KEY.FETCH, id))
+t.test(
+  'a pooled buffer that holds part of a response returns to the pool when the client has read the whole buffer',
+  async (t) => {
+    const slabs = new SlabPool({ poison: true })
+    const bytes = 2_000_000
+    const { connect, settle } = await memoryServer({
+      slabs,
+      dispatch: (request) => {
+        const lentPart = slabs.take(bytes).fill(request.header.correlationId)
+        lend(lentPart)
+        release(lentPart)
+        const correlationId = Buffer.alloc(4)
+        correlationId.writeInt32BE(request.header.correlationId)
+        return { kind: 'reply', chunks: [correlationId, lentPart] }
+      },
+    })
+    const slow = await connect()
+    slow.socket.pause()
+    slow.send(smallRequest(API_KEY.FETCH, 7))
     await settle()
-    t.equal(quick.answers.at(-1), id)
-    t.ok(
-      quick.frames
-        .at(-1)!
-        .subarray(4)
-        .every((byte) => byte === id),
-    )
-    t.ok(slabs.freeBytes > 0, 'one slab serves ten responses')
-  }
-  slow.socket.resume()
-  await settle()
-  t.equal(slow.answers[0], 7)
-  t.ok(slow.frames[0]!.subarray(4).every((byte) => byte === 7))
-  t.ok(slabs.freeBytes >= 2 * bytes)
-})
+    t.equal(slabs.freeBytes, 0)
+    const quick = await connect()
+    for (let id = 20; id < 30; id++) {
+      quick.send(smallRequest(API_KEY.FETCH, id))
+      await settle()
+      t.equal(quick.answers.at(-1), id)
+      t.ok(
+        quick.frames
+          .at(-1)!
+          .subarray(4)
+          .every((byte) => byte === id),
+      )
+      t.ok(slabs.freeBytes > 0, 'one slab serves ten responses')
+    }
+    slow.socket.resume()
+    await settle()
+    t.equal(slow.answers[0], 7)
+    t.ok(slow.frames[0]!.subarray(4).every((byte) => byte === 7))
+    t.ok(slabs.freeBytes >= 2 * bytes)
+  },
+)
 
 t.test(
   'a pooled response buffer does not return to the pool if the connection is destroyed before the client has read the response',

@@ -15,7 +15,7 @@ function takeAll(reader: FrameReader): Buffer[] {
   return frames
 }
 
-t.test('frames are reassembled wherever the bytes are split in two', async (t) => {
+t.test('frames that arrive in two chunks are reassembled, no matter where the first chunk ends', async (t) => {
   const payloads = [Buffer.from('first'), Buffer.alloc(0), Buffer.from('x'), Buffer.alloc(300, 7), Buffer.from('last')]
   const stream = Buffer.concat(payloads.map(framed))
   for (let split = 0; split <= stream.length; split++) {
@@ -137,17 +137,20 @@ t.test(
   },
 )
 
-t.test('the pooled buffer of a dropped incomplete frame is not reused, as bytes may still arrive in it', async (t) => {
-  const pool = new SlabPool()
-  release(pool.take(100_000))
-  const reader = new FrameReader(1 << 20, pool)
-  reader.push(framed(Buffer.alloc(100_000)).subarray(0, 10))
-  reader.clear()
-  t.equal(pool.freeBytes, 0)
-  t.equal(reader.space(), undefined)
-  release(pool.take(100_000))
-  t.ok(pool.takeAhead(100_000), 'its size no longer counts as allocated ahead')
-})
+t.test(
+  'when the reader drops an incomplete frame, the buffer of the frame does not return to the pool, because the socket may still read into that buffer',
+  async (t) => {
+    const pool = new SlabPool()
+    release(pool.take(100_000))
+    const reader = new FrameReader(1 << 20, pool)
+    reader.push(framed(Buffer.alloc(100_000)).subarray(0, 10))
+    reader.clear()
+    t.equal(pool.freeBytes, 0)
+    t.equal(reader.space(), undefined)
+    release(pool.take(100_000))
+    t.ok(pool.takeAhead(100_000), 'its size no longer counts as allocated ahead')
+  },
+)
 
 t.test(
   'frames received in one chunk share one copy of the chunk, and a frame that spans chunks has its own buffer',

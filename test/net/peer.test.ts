@@ -146,20 +146,23 @@ t.test('requests fail when the connection is closed', async (t) => {
   await t.rejects(peer.send(API_KEY.METADATA, { topics: [] }), PeerError)
 })
 
-t.test('connecting fails without a server, and with a server that is not a broker', async (t) => {
-  const { open, system, time } = await world(() => ({ kind: 'none' }))
-  await t.rejects(open({ address: { host: 'localhost', port: 1 } }), {
-    code: 'ECONNREFUSED',
-    message: /nothing listens on localhost:1; is the broker running there\?/,
-  })
-  await system.network.listen({ host: 'localhost', port: 80 }, (socket) => {
-    socket.handle({ onData: () => socket.write([Buffer.from('HTTP/1.1 400 Bad')]), onDrain() {}, onClose() {} })
-  })
-  const web = open({ address: { host: 'localhost', port: 80 } })
-  web.catch(() => {})
-  await time.run(0)
-  await t.rejects(web, { code: 'EPROTOCOL', message: /is it a Kafka broker/ })
-})
+t.test(
+  'connecting fails if nothing listens on the port, or if the server on the port is not a Kafka broker',
+  async (t) => {
+    const { open, system, time } = await world(() => ({ kind: 'none' }))
+    await t.rejects(open({ address: { host: 'localhost', port: 1 } }), {
+      code: 'ECONNREFUSED',
+      message: /nothing listens on localhost:1; is the broker running there\?/,
+    })
+    await system.network.listen({ host: 'localhost', port: 80 }, (socket) => {
+      socket.handle({ onData: () => socket.write([Buffer.from('HTTP/1.1 400 Bad')]), onDrain() {}, onClose() {} })
+    })
+    const web = open({ address: { host: 'localhost', port: 80 } })
+    web.catch(() => {})
+    await time.run(0)
+    await t.rejects(web, { code: 'EPROTOCOL', message: /is it a Kafka broker/ })
+  },
+)
 
 t.test('requests beyond the limit of 256 in flight wait, and are sent in order', async (t) => {
   const answers: (() => void)[] = []
@@ -224,23 +227,26 @@ t.test('sendOneWay does not wait for a response', async (t) => {
   t.equal(peer.inFlight, 0)
 })
 
-t.test('queued requests are sent even if the socket emits no drain event and no response arrives', async (t) => {
-  const { open, settle, system } = await world(() => ({ kind: 'none' }))
-  const socket = system.network.connect({ host: 'localhost', port: 9092 }, { timeoutMs: 1000 })
-  system.network.connect = () => socket
-  const peer = await open()
-  let writes = 0
-  // Makes the socket behave as if the operating system accepted any amount of data at once.
-  Object.assign(await socket, { write: () => ++writes > 0 })
-  const topicData = [{ name: 't', partitionData: [{ index: 0, records: Buffer.alloc(5_000_000) }] }]
-  for (let i = 0; i < 3; i++)
-    void peer.sendOneWay(API_KEY.PRODUCE, { acks: 0, timeoutMs: 1, topicData }, { version: 9 })
-  await settle()
-  t.equal(writes, 3)
-})
+t.test(
+  'if the socket accepts every write immediately, a Peer sends all queued requests without waiting for a drain event or a response',
+  async (t) => {
+    const { open, settle, system } = await world(() => ({ kind: 'none' }))
+    const socket = system.network.connect({ host: 'localhost', port: 9092 }, { timeoutMs: 1000 })
+    system.network.connect = () => socket
+    const peer = await open()
+    let writes = 0
+    // Makes the socket behave as if the operating system accepted any amount of data at once.
+    Object.assign(await socket, { write: () => ++writes > 0 })
+    const topicData = [{ name: 't', partitionData: [{ index: 0, records: Buffer.alloc(5_000_000) }] }]
+    for (let i = 0; i < 3; i++)
+      void peer.sendOneWay(API_KEY.PRODUCE, { acks: 0, timeoutMs: 1, topicData }, { version: 9 })
+    await settle()
+    t.equal(writes, 3)
+  },
+)
 
 t.test(
-  'when a Peer receives an oversized response, its error does not name a configuration key of the broker',
+  'the error for an oversized response states the size limit of the Peer, and does not attribute that limit to a configuration key of the broker',
   async (t) => {
     const { system, time } = await memoryServer()
     const size = Buffer.alloc(4)

@@ -121,46 +121,52 @@ t.test('if a port is in use, the error names the program that uses it, and no li
   await first.close()
 })
 
-t.test('bind errors other than a port in use come with an explanation', async (t) => {
-  const spec = specs('PLAINTEXT://127.0.0.1:0')[0]!
-  const openFailing = (code: string, host: string) => {
-    const listen = async () => {
-      throw new NetworkError(code, `listen ${code}`)
+t.test(
+  'if a listener cannot open because of an unusable address or missing TLS settings, the error states the cause',
+  async (t) => {
+    const spec = specs('PLAINTEXT://127.0.0.1:0')[0]!
+    const openFailing = (code: string, host: string) => {
+      const listen = async () => {
+        throw new NetworkError(code, `listen ${code}`)
+      }
+      return realServer([{ ...spec, host }], { network: { ...system.network, listen } })
     }
-    return realServer([{ ...spec, host }], { network: { ...system.network, listen } })
-  }
-  await t.rejects(openFailing('EADDRNOTAVAIL', '203.0.113.1'), {
-    message: 'listener PLAINTEXT: 203.0.113.1 is not an address of this machine',
-  })
-  await t.rejects(openFailing('ENOTFOUND', 'no-such-host.invalid'), {
-    message: 'listener PLAINTEXT: the host name no-such-host.invalid cannot be resolved',
-  })
-  await t.rejects(openFailing('EINVAL', '127.0.0.1'), {
-    message: 'listener PLAINTEXT cannot listen on 127.0.0.1:0: listen EINVAL',
-  })
-  await t.rejects(realServer([{ ...spec, securityProtocol: 'SSL' }]), { message: /lacks its TLS settings/ })
-})
+    await t.rejects(openFailing('EADDRNOTAVAIL', '203.0.113.1'), {
+      message: 'listener PLAINTEXT: 203.0.113.1 is not an address of this machine',
+    })
+    await t.rejects(openFailing('ENOTFOUND', 'no-such-host.invalid'), {
+      message: 'listener PLAINTEXT: the host name no-such-host.invalid cannot be resolved',
+    })
+    await t.rejects(openFailing('EINVAL', '127.0.0.1'), {
+      message: 'listener PLAINTEXT cannot listen on 127.0.0.1:0: listen EINVAL',
+    })
+    await t.rejects(realServer([{ ...spec, securityProtocol: 'SSL' }]), { message: /lacks its TLS settings/ })
+  },
+)
 
-t.test('the server tries another port if the port that it picked is already in use on ::1', async (t) => {
-  const { system: memory } = await memoryServer()
-  const taken = await memory.network.listen({ host: '::1', port: 49152 }, () => {})
-  const server = new NetServer({
-    system: memory,
-    logger: silentLogger,
-    config: netConfigWith(),
-    listeners: specs('PLAINTEXT://localhost:0'),
-    hostName: 'localhost',
-    principal: ANONYMOUS,
-    dispatch: (request) => replyTo(request),
-    pipelined: () => false,
-  })
-  await server.open()
-  t.equal(server.listeners[0]?.advertised.port, 49153)
-  const free = await memory.network.listen({ host: '127.0.0.1', port: 49152 }, () => {})
-  await Promise.all([taken.close(), free.close(), server.close()])
-})
+t.test(
+  'a listener on localhost:0 tries another port if the port that was assigned on 127.0.0.1 is already in use on ::1',
+  async (t) => {
+    const { system: memory } = await memoryServer()
+    const taken = await memory.network.listen({ host: '::1', port: 49152 }, () => {})
+    const server = new NetServer({
+      system: memory,
+      logger: silentLogger,
+      config: netConfigWith(),
+      listeners: specs('PLAINTEXT://localhost:0'),
+      hostName: 'localhost',
+      principal: ANONYMOUS,
+      dispatch: (request) => replyTo(request),
+      pipelined: () => false,
+    })
+    await server.open()
+    t.equal(server.listeners[0]?.advertised.port, 49153)
+    const free = await memory.network.listen({ host: '127.0.0.1', port: 49152 }, () => {})
+    await Promise.all([taken.close(), free.close(), server.close()])
+  },
+)
 
-t.test('the server binds its port at once, but answers requests only after serve() is called', async (t) => {
+t.test('the server binds its port in open(), but answers requests only after serve() is called', async (t) => {
   const server = await realServer(specs('PLAINTEXT://127.0.0.1:0'))
   const client = await connect('127.0.0.1', server.listeners[0]!.advertised.port)
   client.send(smallRequest(API_KEY.METADATA, 1))

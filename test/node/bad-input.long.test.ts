@@ -43,7 +43,7 @@ const size = (bytes: number): Buffer => {
 
 t.test('the broker closes a connection without a response after each kind of bad input', async (t) => {
   const garbage = Buffer.from(Array.from({ length: 300 }, (_, index) => (index * 167 + 13) & 0xff))
-  /** Returns a Metadata request v1 whose array of topics claims this length. */
+  /** Returns a Metadata request v1 that declares an array of `length` topics but contains no topics. */
   const arrayOf = (length: number) => rawRequest(API_KEY.METADATA, 1, 1, size(length))
   /** A Produce request v2 whose records claim to be longer than the frame. */
   const produce = requestBytes(API_KEY.PRODUCE, 2, {
@@ -109,7 +109,7 @@ t.test('the broker closes the connection if the client ends its stream in the mi
 })
 
 t.test(
-  'for every version of every API, the broker either answers a request with a garbage body or closes the connection',
+  'for every version of every API, a request with a garbage body is either answered or makes the broker close the connection',
   async (t) => {
     let hash = 1
     const nextByte = () => {
@@ -184,7 +184,8 @@ t.test('memory stays bounded while', { skip }, async (t) => {
     await Promise.all(sockets.map((socket) => new Promise((resolve) => socket.write(half, resolve))))
     await isHealthy(t)
     const grown = residentBytes() - before
-    // The broker has received only 5 MB, but each incomplete request may occupy a whole pooled buffer.
+    // The limit is far above the 5 MB that the broker has received, because each incomplete request may occupy a whole
+    // pooled buffer.
     t.ok(grown < 150 * MIB, `grew by ${Math.round(grown / MIB)} MiB`)
     for (const socket of sockets) socket.destroy()
     await isHealthy(t)

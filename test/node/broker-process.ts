@@ -18,8 +18,8 @@ export interface ProcessOptions {
   env?: Readonly<Record<string, string>>
   cwd?: string
   /**
-   * A wrapper command to put before the program's command line, such as `ip netns exec NAME`. It must start the program
-   * with `exec`.
+   * A wrapper command to put before the program's command line, such as `ip netns exec NAME`. The wrapper must start
+   * the program with `exec`.
    */
   prefix?: readonly string[]
 }
@@ -67,8 +67,9 @@ export class Program {
   }
 
   /**
-   * Calls `found` as the process prints output, and resolves with the first result that is not undefined, null or
-   * false. Rejects if the process exits first.
+   * Calls `found` at once, and again each time that the process prints output. Resolves with the first result that is
+   * not undefined, null or false. If the process exits first, rejects with an error that uses `what` to describe the
+   * awaited event.
    */
   waitFor<T>(what: string, found: (program: Program) => T | undefined | null | false): Promise<T> {
     return new Promise((resolve, reject) => {

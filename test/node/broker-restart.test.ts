@@ -3,7 +3,10 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { scenario } from '../scenarios/cluster.ts'
 import { register, registration } from '../scenarios/registrations.ts'
 
-/** The time limit for the restart. It is far below broker.session.timeout.ms, which is 9 seconds. */
+/**
+ * The time within which a restarted broker must be up. The limit is far below broker.session.timeout.ms (9 seconds), so
+ * a broker that waits for its old session to expire fails the test.
+ */
 const RESTART_MS = 2500
 
 for (const [what, controllers] of [

@@ -27,8 +27,9 @@ t.test('a broker with a record in each of 300 partitions stops cleanly', async (
 })
 
 /**
- * Sends SIGTERM to a process whose shutdown takes `stopMs`, and returns its exit code. The shutdown has a time limit of
- * 200 ms, which is extended while logs are being flushed.
+ * Sends SIGTERM to a process whose shutdown takes `stopMs`, and returns the exit code of the process. The shutdown has
+ * a time limit of 200 ms, which is extended while logs are being flushed. `flushedLogs` is a JavaScript expression that
+ * gives the number of logs flushed so far, or undefined if no flush is in progress.
  */
 async function exitCode(stopMs: number, flushedLogs: string): Promise<number> {
   const module = pathToFileURL(join(ROOT, 'dist/src/process/process-shutdown.js')).href
@@ -47,7 +48,7 @@ async function exitCode(stopMs: number, flushedLogs: string): Promise<number> {
 }
 
 t.test(
-  'the shutdown timeout does not interrupt a log flush, but ends a shutdown that hangs',
+  'the shutdown timeout does not interrupt a log flush, but makes the process exit with code 1 if the shutdown hangs',
   { skip: withoutSignals },
   async (t) => {
     t.equal(await exitCode(1000, 'stopping ? 1 : undefined'), 0)

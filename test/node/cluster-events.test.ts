@@ -10,7 +10,10 @@ import { clusterOf, replayed } from '../controller/harness.ts'
 
 const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAABQ'
 
-/** Returns an image with three brokers and a topic with a replica on each, led by broker 1. */
+/**
+ * Returns a metadata image with three brokers and one topic. Each partition has a replica on every broker, and its
+ * leader is broker 1.
+ */
 function cluster(partitions: number): MetadataImage {
   const replicas = [1, 2, 3]
   return replayed(clusterOf(...replicas), [
@@ -70,12 +73,15 @@ t.test('a log message reports partitions that lose their leader or get a leader 
   t.strictSame(written(), ['info a leader again: 1 partition (t-0)'])
 })
 
-t.test('changes that are undone within a second are not logged', async (t) => {
-  const { commit, written } = world(cluster(1))
-  commit(change(0, { leader: -1, isr: [1, 2] }))
-  commit(change(0, { leader: 2, isr: [1, 2, 3] }))
-  t.strictSame(written(), [])
-})
+t.test(
+  'the loss of a leader or of an ISR member is not logged if the partition recovers within a second',
+  async (t) => {
+    const { commit, written } = world(cluster(1))
+    commit(change(0, { leader: -1, isr: [1, 2] }))
+    commit(change(0, { leader: 2, isr: [1, 2, 3] }))
+    t.strictSame(written(), [])
+  },
+)
 
 t.test('a log message reports that a broker was unfenced or unregistered', async (t) => {
   const { commit, written } = world(cluster(1))

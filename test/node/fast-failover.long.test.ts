@@ -10,7 +10,7 @@ const BEFORE_TIMEOUT_MS = 6000
 const isFenced = (c: ScenarioCluster, id: number) => c.hasController && c.image.cluster.brokers.get(id)!.fenced
 
 t.test(
-  'writes resume soon after a leader is killed, even if the followers are waiting in a Fetch to the new leader for another partition',
+  'writes to a partition resume soon after its leader is killed, even if the new leader is still holding the Fetch requests that followers sent for another partition',
   async (t) => {
     const c = await scenario(t, {
       controllers: 1,
@@ -66,12 +66,15 @@ t.test(
   },
 )
 
-t.test('a live broker is not fenced if the controller has never been able to connect to its address', async (t) => {
-  const nodeConfig = (id: number) => (id === 3 ? { 'advertised.listeners': 'PLAINTEXT://n3:19092' } : {})
-  const c = await scenario(t, { controllers: 1, nodeConfig })
-  await c.run(60_000)
-  t.same(c.partitionChanges, [])
-})
+t.test(
+  'a live broker is not fenced if its advertised address has never been reachable from the controller',
+  async (t) => {
+    const nodeConfig = (id: number) => (id === 3 ? { 'advertised.listeners': 'PLAINTEXT://n3:19092' } : {})
+    const c = await scenario(t, { controllers: 1, nodeConfig })
+    await c.run(60_000)
+    t.same(c.partitionChanges, [])
+  },
+)
 
 t.test('a broker that is connected to the controller is not fenced when its client port closes', async (t) => {
   const c = await scenario(t, { controllers: 1 })

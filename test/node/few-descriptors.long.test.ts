@@ -33,7 +33,8 @@ for (const [system, command] of Object.entries(COMMANDS))
       for (let i = 0; i < LIMIT; i++) {
         const socket = connect({ port, host: '127.0.0.1' }).on('error', () => {})
         leaked.push(socket)
-        // Connects one at a time, because the operating system delays or drops connections beyond the listen backlog.
+        // Waits until the broker has answered or closed this connection before opening the next one, because the
+        // operating system delays or drops connections beyond the listen backlog.
         await new Promise((resolve) => {
           socket.on('close', () => resolve(refused++))
           socket.on('data', resolve)

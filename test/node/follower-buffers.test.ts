@@ -2,7 +2,7 @@ import t from 'tap'
 import { scenario } from '../scenarios/cluster.ts'
 
 t.test(
-  'a follower does not reuse the buffers of large batches that it has fetched, and serves them intact once it is the leader',
+  'a follower does not reuse the buffers that hold large fetched batches, so the batches are intact when the follower becomes the leader',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     const values = [9000, 20_000, 9000, 20_000, 20_000, 9000].map((bytes, at) => String(at).repeat(bytes))

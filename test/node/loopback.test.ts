@@ -27,7 +27,7 @@ startBroker().then(use).then(() => startCluster({ brokers: 2 })).then(use)
 `
 
 t.test(
-  'brokers and clusters start on a machine with one loopback address',
+  'brokers and clusters start on a machine that has only one of the loopback addresses 127.0.0.1 and ::1',
   { skip: !canRun && 'needs unshare and ip' },
   async (t) => {
     const without4 = runWithout('127.0.0.1/8', PROGRAM)

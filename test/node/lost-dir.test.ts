@@ -136,38 +136,45 @@ for (const kind of ['clean stop', 'crash'] as const) {
   })
 }
 
-t.test('an empty log directory is refused until it is formatted, if another log directory holds data', async (t) => {
-  const disk = new MemoryDisk({ wallMs: () => Date.now() })
-  const { here, there } = await filled(t, disk)
-  disk.rename('/two', '/unmounted')
-  await t.rejects(start(t, disk), {
-    name: 'LogDirError',
-    message:
-      /^log directory \/two is empty, while \/one is in use by node \d+: mount its disk, or, .* storage format --ignore-f/,
-  })
-  t.strictSame(
-    disk.list('/two').filter(({ name }) => name !== '.lock'),
-    [],
-    'untouched',
-  )
-  t.ok(disk.exists('/one/.kafka_cleanshutdown'), 'the other directory keeps its mark of a clean shutdown')
-  disk.removeTree('/two')
-  disk.rename('/unmounted', '/two')
-  const mounted = await start(t, disk)
-  t.strictSame(await mounted.values(there[0]!), ['kept'])
-  await mounted.stop()
+t.test(
+  'if one log directory holds data and another is empty, the broker refuses to start until the empty directory is formatted',
+  async (t) => {
+    const disk = new MemoryDisk({ wallMs: () => Date.now() })
+    const { here, there } = await filled(t, disk)
+    disk.rename('/two', '/unmounted')
+    await t.rejects(start(t, disk), {
+      name: 'LogDirError',
+      message:
+        /^log directory \/two is empty, while \/one is in use by node \d+: mount its disk, or, .* storage format --ignore-f/,
+    })
+    t.strictSame(
+      disk.list('/two').filter(({ name }) => name !== '.lock'),
+      [],
+      'untouched',
+    )
+    t.ok(disk.exists('/one/.kafka_cleanshutdown'), 'the other directory keeps its mark of a clean shutdown')
+    disk.removeTree('/two')
+    disk.rename('/unmounted', '/two')
+    const mounted = await start(t, disk)
+    t.strictSame(await mounted.values(there[0]!), ['kept'])
+    await mounted.stop()
 
-  disk.removeTree('/two')
-  const { config } = setupOf('/one,/two')
-  const options = { clusterId: mounted.broker.clusterId, firstVoters: { kind: 'none' }, ignoreFormatted: true } as const
-  t.strictSame(formatStorage({ ...createSystem(), disk }, { config: config.values, ...options }), ['/two'])
-  const accepted = await start(t, disk)
-  t.strictSame(await accepted.values(here[0]!), ['kept'])
-  for (const partition of there) {
-    t.equal((await accepted.leaders()).get(partition), -1, 'a new empty log does not lead')
-  }
-  await accepted.stop()
-})
+    disk.removeTree('/two')
+    const { config } = setupOf('/one,/two')
+    const options = {
+      clusterId: mounted.broker.clusterId,
+      firstVoters: { kind: 'none' },
+      ignoreFormatted: true,
+    } as const
+    t.strictSame(formatStorage({ ...createSystem(), disk }, { config: config.values, ...options }), ['/two'])
+    const accepted = await start(t, disk)
+    t.strictSame(await accepted.values(here[0]!), ['kept'])
+    for (const partition of there) {
+      t.equal((await accepted.leaders()).get(partition), -1, 'a new empty log does not lead')
+    }
+    await accepted.stop()
+  },
+)
 
 for (const when of ['before the start', 'while running'] as const) {
   t.test(

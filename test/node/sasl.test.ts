@@ -114,17 +114,23 @@ t.test('the broker of a single-node cluster with SASL needs no inter-broker cred
   }
 })
 
-t.test('--port is refused if it would replace a configured listener that requires authentication', (t) => {
-  const file = { listeners: 'SASL_PLAINTEXT://:9092' }
-  t.throws(() => setUp({ port: 0, file }), {
-    name: 'ConfigError',
-    message: /--port and --host would replace listeners=SASL_PLAINTEXT:\/\/:9092 by a PLAINTEXT listener/,
-  })
-  const environment = {
-    KAFKA_LISTENERS: 'INSIDE://:9092',
-    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'INSIDE:SASL_PLAINTEXT',
-  }
-  t.throws(() => setUp({ host: '127.0.0.1', environment }), { name: 'ConfigError' })
-  t.equal(setUp({ port: 0, dataDir: 'x', file: { listeners: 'PLAINTEXT://:9092' } }).config.values.listeners.length, 1)
-  t.end()
-})
+t.test(
+  '--port is refused if the PLAINTEXT listener that the flag creates would replace a configured listener that requires authentication',
+  (t) => {
+    const file = { listeners: 'SASL_PLAINTEXT://:9092' }
+    t.throws(() => setUp({ port: 0, file }), {
+      name: 'ConfigError',
+      message: /--port and --host would replace listeners=SASL_PLAINTEXT:\/\/:9092 by a PLAINTEXT listener/,
+    })
+    const environment = {
+      KAFKA_LISTENERS: 'INSIDE://:9092',
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'INSIDE:SASL_PLAINTEXT',
+    }
+    t.throws(() => setUp({ host: '127.0.0.1', environment }), { name: 'ConfigError' })
+    t.equal(
+      setUp({ port: 0, dataDir: 'x', file: { listeners: 'PLAINTEXT://:9092' } }).config.values.listeners.length,
+      1,
+    )
+    t.end()
+  },
+)

@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  'a waiting Fetch releases the segment file if a later Fetch in the same fetch session has superseded it',
+  'a waiting Fetch that is superseded by a later Fetch in the same fetch session releases the segment file',
   withSendfile,
   async (t) => {
     const { wire, connect, files, replicas } = await start(t, 5)
@@ -158,7 +158,7 @@ t.test(
 )
 
 t.test(
-  'if another program has cut a segment short, the first Fetch loses its connection and the next Fetch gets the batches that remain in the file',
+  'if another program has truncated a segment file, the broker closes the connection during the first Fetch, and the next Fetch gets the batches that remain in the file',
   withSendfile,
   async (t) => {
     const { wire, connect, dataDir } = await start(t, 5)

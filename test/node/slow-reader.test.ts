@@ -44,7 +44,8 @@ async function produce(wire: Wire, letter: string): Promise<void> {
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
     const { responses } = await wire.send(API_KEY.PRODUCE, 9, { acks: 1, timeoutMs: 10_000, topicData })
     if (responses[0]!.partitionResponses[0]!.errorCode !== 0) throw new Error('not appended')
-    // A read of older batches makes the log keep more of its newest batches in memory.
+    // The test needs many of the newest batches to stay in memory. This Fetch reads older batches, which makes the log
+    // keep more of its newest batches in memory.
     if (i === 1) await wire.send(API_KEY.FETCH, 11, fetchBody(BATCHES))
   }
 }
@@ -65,7 +66,8 @@ const partition = (batches: number) => ({
 })
 
 /**
- * Returns a string with the first character of each batch's first value. At a damaged batch it appends `!` and stops.
+ * Returns a string with one character per batch: the first character of the value of the batch's first record. If a
+ * batch has a wrong checksum, the string ends with `!` in the place of that batch.
  */
 function letters(records: Buffer): string {
   let found = ''

@@ -35,8 +35,9 @@ function listenerWith(settings: Texts) {
 }
 
 /**
- * Sets up a TLS listener. Returns the error message if that fails, and otherwise the listener's warnings. A SHA-1
- * certificate causes a warning with newer versions of OpenSSL, and an error with older ones, which refuse to load it.
+ * Sets up a TLS listener. Returns the error message if the setup fails, and otherwise the listener's warnings. One
+ * function returns both because the outcome for a SHA-1 certificate depends on OpenSSL: with newer versions the
+ * certificate causes a warning, and older versions refuse to load the certificate.
  */
 function complaintAtStart(settings: Texts): string {
   try {
@@ -85,21 +86,24 @@ const withIssuers = (own: KeyAndCertificate, ...issuers: KeyAndCertificate[]) =>
   cert: [own, ...issuers].map(({ cert }) => cert).join(''),
 })
 
-t.test('a non-CA certificate in the trust store is accepted, but certificates signed by it are refused', async (t) => {
-  const pinned = certificate('pinned', { extensions: ['keyCertSign'] })
-  const forged = certificate('admin', { issuer: pinned })
-  const forgedCa = certificate('ca', { issuer: pinned, extensions: ['ca'] })
-  const notCa = /its issuer CN=pinned is not a CA; .* basicConstraints=CA:TRUE$/
-  t.equal(await verdictOn(pinned, [pinned, ca]), 'served')
-  t.match(await verdictOn(forged, [pinned, ca]), notCa)
-  t.match(await verdictOn(withIssuers(certificate('admin', { issuer: forgedCa }), forgedCa), [pinned]), notCa)
-  t.match(await handshake(stores(forged, [ca]), stores(server, [pinned])), notCa, 'a client checks a server too')
+t.test(
+  'a peer may authenticate with a non-CA certificate that is in the trust store, but not with a certificate that the non-CA certificate has signed',
+  async (t) => {
+    const pinned = certificate('pinned', { extensions: ['keyCertSign'] })
+    const forged = certificate('admin', { issuer: pinned })
+    const forgedCa = certificate('ca', { issuer: pinned, extensions: ['ca'] })
+    const notCa = /its issuer CN=pinned is not a CA; .* basicConstraints=CA:TRUE$/
+    t.equal(await verdictOn(pinned, [pinned, ca]), 'served')
+    t.match(await verdictOn(forged, [pinned, ca]), notCa)
+    t.match(await verdictOn(withIssuers(certificate('admin', { issuer: forgedCa }), forgedCa), [pinned]), notCa)
+    t.match(await handshake(stores(forged, [ca]), stores(server, [pinned])), notCa, 'a client checks a server too')
 
-  const middle = certificate('middle', { issuer: ca, extensions: ['ca'] })
-  const version1 = certificate('old CA')
-  t.equal(await verdictOn(withIssuers(certificate('alice', { issuer: middle }), middle), [pinned, ca]), 'served')
-  t.equal(await verdictOn(certificate('alice', { issuer: version1 }), [pinned, version1]), 'served')
-})
+    const middle = certificate('middle', { issuer: ca, extensions: ['ca'] })
+    const version1 = certificate('old CA')
+    t.equal(await verdictOn(withIssuers(certificate('alice', { issuer: middle }), middle), [pinned, ca]), 'served')
+    t.equal(await verdictOn(certificate('alice', { issuer: version1 }), [pinned, version1]), 'served')
+  },
+)
 
 t.test(
   'a non-CA certificate in the trust store does not lock out a CA-signed client that sends its chain out of order',
@@ -107,7 +111,8 @@ t.test(
     const upper = certificate('upper', { issuer: ca, extensions: ['ca'] })
     const lower = certificate('lower', { issuer: upper, extensions: ['ca'] })
     const alice = certificate('alice', { issuer: lower })
-    // The context is built by hand, because loading the chain from a PEM file would sort its certificates.
+    // The client's TLS context is built by hand so that its certificate chain stays out of order. Loading the chain
+    // from a PEM file would sort the certificates.
     const context = {
       ...clientTls(system.disk, stores(alice, [ca])).context(),
       chain: withIssuers(alice, upper, lower).cert,

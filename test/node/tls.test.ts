@@ -199,29 +199,35 @@ t.test("ssl.cipher.suites accepts Java's cipher suite names, and the admin liste
   await node.stop()
 })
 
-t.test("a stalled handshake is closed after its time limit, and a client checks the server's host name", async (t) => {
-  const ca = testCa(t.testdir())
-  const { context } = clientTls(system.disk, { 'ssl.keystore.location': ca.keyStore('a.pem', { hosts: ['a.test'] }) })
-  const outcomes: Handshake[] = []
-  const server = { context, clientAuth: 'none' as const, timeoutMs: 20 }
-  const listening = await system.network.listen(
-    { host: '127.0.0.1', port: 0 },
-    (socket) => {
-      socket.onHandshake!((outcome) => outcomes.push(outcome))
-      socket.handle({ onData: () => {}, onDrain: () => {}, onClose: () => {} })
-    },
-    { tls: server },
-  )
-  const stalled = net.connect(listening.bound.port, '127.0.0.1').resume()
-  stalled.write(Buffer.of(0x16, 3, 1))
-  await once(stalled, 'close')
-  t.strictSame(outcomes, [{ problem: 'it was not complete after 20 ms' }])
-  server.timeoutMs = 30_000
-  const connect = (algorithm: string) => {
-    const properties = { 'ssl.truststore.location': ca.trustStore, 'ssl.endpoint.identification.algorithm': algorithm }
-    return system.network.connect(listening.bound, { timeoutMs: 30_000, tls: clientTls(system.disk, properties) })
-  }
-  await t.rejects(connect('https'), { code: 'ETLS', message: /does not match certificate's altnames/ })
-  ;(await connect('')).destroy()
-  await listening.close()
-})
+t.test(
+  'a server closes a connection whose TLS handshake does not complete in time, and a client checks the host name in the certificate of the server',
+  async (t) => {
+    const ca = testCa(t.testdir())
+    const { context } = clientTls(system.disk, { 'ssl.keystore.location': ca.keyStore('a.pem', { hosts: ['a.test'] }) })
+    const outcomes: Handshake[] = []
+    const server = { context, clientAuth: 'none' as const, timeoutMs: 20 }
+    const listening = await system.network.listen(
+      { host: '127.0.0.1', port: 0 },
+      (socket) => {
+        socket.onHandshake!((outcome) => outcomes.push(outcome))
+        socket.handle({ onData: () => {}, onDrain: () => {}, onClose: () => {} })
+      },
+      { tls: server },
+    )
+    const stalled = net.connect(listening.bound.port, '127.0.0.1').resume()
+    stalled.write(Buffer.of(0x16, 3, 1))
+    await once(stalled, 'close')
+    t.strictSame(outcomes, [{ problem: 'it was not complete after 20 ms' }])
+    server.timeoutMs = 30_000
+    const connect = (algorithm: string) => {
+      const properties = {
+        'ssl.truststore.location': ca.trustStore,
+        'ssl.endpoint.identification.algorithm': algorithm,
+      }
+      return system.network.connect(listening.bound, { timeoutMs: 30_000, tls: clientTls(system.disk, properties) })
+    }
+    await t.rejects(connect('https'), { code: 'ETLS', message: /does not match certificate's altnames/ })
+    ;(await connect('')).destroy()
+    await listening.close()
+  },
+)

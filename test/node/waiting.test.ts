@@ -7,42 +7,45 @@ import { Node } from '../../src/node/node.ts'
 import { createMemorySystem } from '../../src/testing/memory-system.ts'
 import { STANDARD_AUTHORIZER } from '../api/authorization.ts'
 
-t.test('a broker that finds no quorum warns every 5 s, and can be stopped', async (t) => {
-  const system = createMemorySystem(1)
-  system.disk.makeDir('/data')
-  const flags = {
-    'process.roles': 'broker',
-    'node.id': '5',
-    listeners: 'PLAINTEXT://localhost:9092',
-    'controller.listener.names': 'CONTROLLER',
-    'controller.quorum.voters': '1@localhost:9093,2@localhost:9094,3@localhost:9095',
-  }
-  const warnings: string[] = []
-  const logger: Logger = {
-    ...silentLogger,
-    warn: (message, fields) => warnings.push(`${message} ${JSON.stringify(fields)}`),
-    child: () => logger,
-  }
-  const broker = new Node(system, setUp({ flags, dataDir: '/data' }), logger, (error) => {
-    throw error
-  })
-  broker.start().catch(() => {})
-  await system.time.run(4000)
-  t.strictSame(warnings, [])
-  await system.time.run(7000)
-  t.equal(warnings.length, 2)
-  for (const line of warnings) t.match(line, /no controller leads the quorum yet .*1@localhost:9093,2@localhost:9094/)
-  let isStopped = false
-  broker.stop().then(() => {
-    isStopped = true
-  })
-  await system.time.run(1000)
-  t.ok(isStopped)
-  await system.time.run(20_000)
-  t.equal(warnings.length, 2, 'no warnings after the stop')
-})
+t.test(
+  'a broker that waits for a controller quorum logs a warning every 5 s, and the broker can be stopped during the wait',
+  async (t) => {
+    const system = createMemorySystem(1)
+    system.disk.makeDir('/data')
+    const flags = {
+      'process.roles': 'broker',
+      'node.id': '5',
+      listeners: 'PLAINTEXT://localhost:9092',
+      'controller.listener.names': 'CONTROLLER',
+      'controller.quorum.voters': '1@localhost:9093,2@localhost:9094,3@localhost:9095',
+    }
+    const warnings: string[] = []
+    const logger: Logger = {
+      ...silentLogger,
+      warn: (message, fields) => warnings.push(`${message} ${JSON.stringify(fields)}`),
+      child: () => logger,
+    }
+    const broker = new Node(system, setUp({ flags, dataDir: '/data' }), logger, (error) => {
+      throw error
+    })
+    broker.start().catch(() => {})
+    await system.time.run(4000)
+    t.strictSame(warnings, [])
+    await system.time.run(7000)
+    t.equal(warnings.length, 2)
+    for (const line of warnings) t.match(line, /no controller leads the quorum yet .*1@localhost:9093,2@localhost:9094/)
+    let isStopped = false
+    broker.stop().then(() => {
+      isStopped = true
+    })
+    await system.time.run(1000)
+    t.ok(isStopped)
+    await system.time.run(20_000)
+    t.equal(warnings.length, 2, 'no warnings after the stop')
+  },
+)
 
-t.test('a node warns if super.users lacks the principal with which it logs in to other nodes', async (t) => {
+t.test('a node warns if super.users lacks the principal with which the node logs in to other nodes', async (t) => {
   const warningsOf = (flags: Readonly<Record<string, string>>) => {
     const warnings: string[] = []
     const { values } = setUp({ flags, dataDir: '/data' }).config

@@ -53,7 +53,7 @@ t.test('start --brokers takes settings from a file and the environment', async (
   t.equal((await program.exited).code, 0)
 })
 
-t.test('start --brokers refuses to replace a configured listener that requires authentication', async (t) => {
+t.test('start --brokers fails if it would replace a configured SASL listener with a PLAINTEXT listener', async (t) => {
   const result = await run(['start', '--brokers', '2', '-c', 'listeners=SASL_PLAINTEXT://:9092'])
   t.equal(result.code, 1)
   t.match(result.stderr, /--brokers would replace listeners=SASL_PLAINTEXT:\/\/:9092 by a PLAINTEXT listener/)

@@ -65,7 +65,7 @@ for (const [layout, flags] of Object.entries(LAYOUTS)) {
 }
 
 t.test(
-  'if the dump command cannot write its files, it fails and removes the incomplete files',
+  'if the output files cannot be written, the dump command removes the incomplete files and exits with code 1',
   { skip: withoutSignals },
   async (t) => {
     const { broker } = await start(t, {}, { load })

@@ -21,37 +21,41 @@ const FLAGS = Object.entries(SETTINGS).flatMap(([key, value]) => ['-c', `${key}=
 const start = (dir: string) =>
   ready(new Program({ args: ['start', '-d', dir, ...FLAGS, '--processes', '3', '--topic', 'spread:3'] }))
 
-t.test('start --processes runs brokers that share a rack, stop together and keep their records', async (t) => {
-  const dir = t.testdir()
-  const first = await start(dir)
-  const wire = await Wire.open(first.port)
-  const { brokers, topics } = await wire.send(API_KEY.METADATA, 9, { topics: [{ name: 'spread' }] })
-  wire.close()
-  t.same(
-    brokers.map(({ rack }) => rack),
-    Array(3).fill(hostname()),
-  )
-  t.same(topics[0]!.partitions.map(({ leaderId }) => leaderId).sort(), [1, 1001, 2001])
-  for (const partition of ['0', '1', '2'])
-    await run(['produce', 'spread', '--partition', partition, '-b', first.bootstrap], { input: `${partition}\n` })
-  process.kill(Number(/^node 1001: .* pid (\d+)/m.exec(first.program.stdout)![1]), 'SIGKILL')
-  t.equal((await first.program.exited).code, 1)
-  t.match(first.program.stderr, /node 1001 has ended .*the other nodes of this machine stop/)
+t.test(
+  'the brokers of start --processes share a rack, all stop if one broker is killed, and still have their records after a restart',
+  async (t) => {
+    const dir = t.testdir()
+    const first = await start(dir)
+    const wire = await Wire.open(first.port)
+    const { brokers, topics } = await wire.send(API_KEY.METADATA, 9, { topics: [{ name: 'spread' }] })
+    wire.close()
+    t.same(
+      brokers.map(({ rack }) => rack),
+      Array(3).fill(hostname()),
+    )
+    t.same(topics[0]!.partitions.map(({ leaderId }) => leaderId).sort(), [1, 1001, 2001])
+    for (const partition of ['0', '1', '2'])
+      await run(['produce', 'spread', '--partition', partition, '-b', first.bootstrap], { input: `${partition}\n` })
+    process.kill(Number(/^node 1001: .* pid (\d+)/m.exec(first.program.stdout)![1]), 'SIGKILL')
+    t.equal((await first.program.exited).code, 1)
+    t.match(first.program.stderr, /node 1001 has ended .*the other nodes of this machine stop/)
 
-  t.match(await run(['start', '-d', dir, ...FLAGS]), {
-    code: 1,
-    stderr: /other nodes \(node-1, node-1001, node-2001\)/,
-  })
+    t.match(await run(['start', '-d', dir, ...FLAGS]), {
+      code: 1,
+      stderr: /other nodes \(node-1, node-1001, node-2001\)/,
+    })
 
-  // Killing the parent also waits until its child processes have ended, because they share its output pipes.
-  await (await start(dir)).program.kill()
+    // `kill()` kills the parent process and waits until the output pipes of the parent close. The child processes share
+    // those pipes, so `kill()` also waits until the child processes have ended.
+    await (await start(dir)).program.kill()
 
-  const last = await start(dir)
-  const { stdout } = await run(['consume', 'spread', '--from-beginning', '--max-messages', '3', '-b', last.bootstrap])
-  t.same(stdout.trim().split('\n').sort(), ['0', '1', '2'])
-  last.program.signal('SIGTERM')
-  t.equal((await last.program.exited).code, 0)
-})
+    const last = await start(dir)
+    const { stdout } = await run(['consume', 'spread', '--from-beginning', '--max-messages', '3', '-b', last.bootstrap])
+    t.same(stdout.trim().split('\n').sort(), ['0', '1', '2'])
+    last.program.signal('SIGTERM')
+    t.equal((await last.program.exited).code, 0)
+  },
+)
 
 t.test('with --console, the first process serves one console for all nodes', async (t) => {
   const args = ['start', '-d', t.testdir(), ...FLAGS, '--processes', '2', '--topic', 'spread:2', '--console', '0']

@@ -47,7 +47,7 @@ t.test(
   },
 )
 
-t.test('help and -h print the help', async (t) => {
+t.test('both "odradek help produce" and "odradek produce -h" print the help text of the produce command', async (t) => {
   for (const args of [
     ['help', 'produce'],
     ['produce', '-h'],

@@ -36,7 +36,7 @@ const environment = (extra: Record<string, string>) => ({
   ...extra,
 })
 
-/** Sends an HTTP request to the Kafka port, for which the broker logs a warning. Resolves when the connection ends. */
+/** Makes the broker log a warning, by sending an HTTP request to the Kafka port. Resolves when the connection ends. */
 async function provokeWarning(port: number): Promise<void> {
   const sent = request({ host: '127.0.0.1', port, timeout: 10_000 }).end()
   await new Promise((resolve) => sent.on('error', resolve).on('response', resolve))
@@ -45,7 +45,7 @@ async function provokeWarning(port: number): Promise<void> {
 const portIn = (file: string) =>
   Number(existsSync(file) && /^bootstrap: .*:(\d+)$/m.exec(readFileSync(file, 'utf8'))?.[1])
 
-t.test('SIGHUP stops the broker cleanly, also if it comes twice', { skip: withoutSignals }, async (t) => {
+t.test('SIGHUP stops the broker cleanly, even if the signal is sent twice', { skip: withoutSignals }, async (t) => {
   const tmp = newDir()
   const { program } = await startBrokerProcess({ env: { TMPDIR: tmp } })
   program.signal('SIGHUP')
@@ -127,7 +127,7 @@ t.test('under npm', { skip: !linux }, async (t) => {
     ['npm', 'run', 'kafka'],
   ]) {
     for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-      t.test(`the broker stops when ${args.slice(0, 2).join(' ')} ends by ${signal}`, async (t) => {
+      t.test(`the broker stops when ${args.slice(0, 2).join(' ')} is killed with ${signal}`, async (t) => {
         const { npm, port } = await start(args)
         npm.kill(signal)
         while (await serves(port)) await new Promise((resolve) => setTimeout(resolve, 100))

@@ -12,7 +12,10 @@ t.teardown(() => rmSync(home, { recursive: true, force: true }))
 let directories = 0
 const newDir = () => join(home, `${directories++}`)
 
-/** Checks for exit code 1, an empty standard output, and a message without a stack on standard error. */
+/**
+ * Checks that the exit code is 1, that standard output is empty, and that standard error has a message that matches
+ * `text` and has no stack trace.
+ */
 function isRefused(t: Test, result: { code: number | null; stdout: string; stderr: string }, text: RegExp): void {
   t.equal(result.code, 1)
   t.equal(result.stdout, '')
@@ -22,7 +25,7 @@ function isRefused(t: Test, result: { code: number | null; stdout: string; stder
 }
 
 t.test('the banner', async (t) => {
-  t.test('has the bootstrap address, the listeners, the data directory and the start time', async (t) => {
+  t.test('shows the bootstrap address, the listeners, the data directory and how long the start took', async (t) => {
     const dataDir = newDir()
     const { program, host, port } = await startBrokerProcess({ args: ['--data-dir', dataDir] })
     t.match(program.stdout, /^odradek \d+\.\d+\.\d+ {2}node 1 {2}cluster [\w-]{22}$/m)
@@ -42,7 +45,7 @@ t.test('the banner', async (t) => {
   })
 
   t.test(
-    'says that the data directory is temporary, and the directory is removed when a signal stops the broker',
+    'says that the default data directory is temporary, and the broker removes that directory on SIGTERM or SIGINT',
     async (t) => {
       const tmp = newDir()
       mkdirSync(tmp)
@@ -214,7 +217,7 @@ t.test('signals', async (t) => {
     t.strictSame(readdirSync(tmp), [])
   })
 
-  t.test('end the broker with exit code 0 or 1 if SIGINT follows SIGTERM at once', async (t) => {
+  t.test('make the broker exit with code 0 or 1 if SIGINT is sent immediately after SIGTERM', async (t) => {
     const { program } = await startBrokerProcess({ args: ['--data-dir', newDir()] })
     program.signal('SIGTERM')
     program.signal('SIGINT')
@@ -223,14 +226,14 @@ t.test('signals', async (t) => {
   })
 })
 
-t.test('the port is closed after a stop', async (t) => {
+t.test('the port of a broker refuses connections after SIGTERM has stopped the broker', async (t) => {
   const { program, port } = await startBrokerProcess({ args: ['--data-dir', newDir()] })
   program.signal('SIGTERM')
   await program.exited
   await t.rejects(Wire.open(port), { code: 'ECONNREFUSED' })
 })
 
-t.test('a broker that was killed has its cluster id and topics after a restart', async (t) => {
+t.test('a broker that is killed and restarted still has the same cluster id and the same topics', async (t) => {
   const dataDir = newDir()
   const clusterIdOf = (stdout: string) => /cluster ([\w-]{22})/.exec(stdout)?.[1]
   const first = await startBrokerProcess({ args: ['--data-dir', dataDir, '--topic', 'kept:2'] })

@@ -4,8 +4,8 @@ import { defaultOf, type FieldSpec, isPresent, type StructType, type Type } from
 import { uuidFromBytes } from '../../protocol/wire/uuid.ts'
 
 /**
- * Generates any value that a decoder can return for a version of a message: fields that the version lacks have their
- * default.
+ * Generates any value that a decoder can return for one version of a message. If that version lacks a field, the field
+ * has its default value, as it does in a decoded message.
  */
 export const arbitraryMessage = ({ struct, version }: Layout): fc.Arbitrary<Record<string, unknown>> =>
   arbitraryStruct(struct, version)

@@ -52,17 +52,20 @@ t.test(
   },
 )
 
-t.test('the CRC-32C of a large buffer, which uses a separate algorithm, agrees with the crc-32 package', async (t) => {
-  const random = new SeededRandom(1)
-  const data = random.bytes(100_000)
-  const around = (size: number) => Array.from({ length: 67 }, (_, at) => size - 33 + at)
-  // The CRC-32C code reduces a large input, chunk by chunk, to a shorter one with the same checksum. These sizes lie
-  // around the smallest input that is reduced, and around the ends of the first two chunks.
-  const sizes = [...around(32_768), ...around(5275 + 32_768), ...around(5275 + 65_536), 99_000]
-  const wrong = sizes.filter((size) => {
-    const [start, sofar] = [random.below(100), random.bytes(4).readUInt32LE()]
-    const expected = plainCrc32c.buf(data.subarray(start, start + size), sofar) >>> 0
-    return crc32c(data, start, start + size, sofar) !== expected
-  })
-  t.same(wrong, [])
-})
+t.test(
+  'our separate CRC-32C algorithm for large buffers gives the same checksums as the npm package crc-32',
+  async (t) => {
+    const random = new SeededRandom(1)
+    const data = random.bytes(100_000)
+    const around = (size: number) => Array.from({ length: 67 }, (_, at) => size - 33 + at)
+    // The CRC-32C code first shortens a large input, chunk by chunk, in a way that keeps the checksum the same. These
+    // sizes lie around the size at which the code begins to shorten inputs, and around the ends of the first two chunks.
+    const sizes = [...around(32_768), ...around(5275 + 32_768), ...around(5275 + 65_536), 99_000]
+    const wrong = sizes.filter((size) => {
+      const [start, sofar] = [random.below(100), random.bytes(4).readUInt32LE()]
+      const expected = plainCrc32c.buf(data.subarray(start, start + size), sofar) >>> 0
+      return crc32c(data, start, start + size, sofar) !== expected
+    })
+    t.same(wrong, [])
+  },
+)

@@ -24,13 +24,15 @@ const LEFT_OUT = [
   /^ListClientMetricsResources(Request|Response)$/,
   // These records belonged to the early-access version of share groups, and were never in a 4.x release.
   /^ShareGroupPartitionMetadata(Key|Value)$/,
-  // This is an entry of a transaction index, which src/log reads and writes.
+  // AbortedTxn is an entry of a transaction index. The code in src/log reads and writes these entries without a message
+  // definition.
   /^AbortedTxn$/,
   // This is stored as JSON, which protocol/checkpoint reads and writes.
   /^QuorumStateData$/,
   // Kafka Streams clients put this message into the opaque user data of their subscription. No broker reads it.
   /^SubscriptionInfoData$/,
-  // This is the key of a control record, which protocol/records/control reads and writes.
+  // ControlRecordTypeSchema is the key of a control record. The code in protocol/records/control reads and writes these
+  // keys without a message definition.
   /^ControlRecordTypeSchema$/,
 ]
 
@@ -115,8 +117,9 @@ function ourLayout(fields: readonly NamedField[], version: number): LayoutField[
 }
 
 /**
- * Removes the tagged fields that are in our definition (`ours`) but not in Apache Kafka's definition (`fact`). A later
- * Kafka release can add such fields to an existing message version.
+ * Returns the fields of our definition (`ours`) without the tagged fields that Apache Kafka's definition (`fact`)
+ * lacks. This is needed for a comparison with an older Kafka release, because a later release can add tagged fields to
+ * an existing message version.
  */
 const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField[] =>
   ours.flatMap((field) => {
@@ -125,7 +128,10 @@ const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField
     return { ...field, fields: field.fields && withoutLaterTags(field.fields, known?.fields ?? []) }
   })
 
-/** Returns the default of a field in Apache Kafka, in the form of our definitions. */
+/**
+ * Returns the default value that Apache Kafka's definition gives to `field`, converted to the representation that our
+ * definitions use.
+ */
 function factDefault(field: FactField, spec: FieldSpec): unknown {
   const { default: value } = field
   // In Apache Kafka's definitions, a struct field defaults to null only if its `default` attribute is the string
@@ -172,8 +178,9 @@ function compareFields(t: Test, fields: FactField[], ours: readonly NamedField[]
 }
 
 /**
- * Returns the record type of a coordinator record's key. Before Kafka 4.1, the definition of such a key stated the
- * record type as its version number, although the key has only one layout.
+ * If `fact` defines the key of a coordinator record in the style used before Kafka 4.1, returns the number that
+ * identifies the record type. In that style, the definition states the record type in place of a version number,
+ * although the key has only one layout.
  */
 const keyType = (fact: Fact): number | undefined =>
   fact.name.endsWith('Key') && fact.type === 'data' ? range(fact.validVersions)[1] : undefined
@@ -219,7 +226,8 @@ tap.test('every message definition agrees with that of Apache Kafka', async (t) 
     if (keyType(newest) !== undefined) continue
     const stable = range(newest.validVersions)[1] - (newest.latestVersionUnstable ? 1 : 0)
     if (name !== 'InitProducerIdResponse') t.equal(message.newest, stable, `newest version of ${name}`)
-    // The share group APIs are left out, because their v0 was only an early-access version.
+    // The oldest version of a share group API is taken only from the newest Kafka release, because the v0 in older
+    // releases was only an early-access version.
     const oldest = known.filter(({ name }) => !name.startsWith('Share')).map((fact) => range(fact.validVersions)[0])
     t.equal(message.oldest, Math.min(range(newest.validVersions)[0], ...oldest), `oldest version of ${name}`)
   }

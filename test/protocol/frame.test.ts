@@ -39,11 +39,14 @@ t.test('every version of the ApiVersions response has header version 0', (t) => 
   t.end()
 })
 
-t.test('the header of an ApiVersions request with an unknown version is decoded without its body', (t) => {
-  const header = Buffer.from('0012' + '0063' + '00000001' + 'ffff' + '00', 'hex')
-  t.match(decodeRequestHeader(header), { api: API_VERSIONS, version: 99, correlationId: 1, clientId: null })
-  t.end()
-})
+t.test(
+  'the header of an ApiVersions request can be decoded even if the request has an unknown version and no body',
+  (t) => {
+    const header = Buffer.from('0012' + '0063' + '00000001' + 'ffff' + '00', 'hex')
+    t.match(decodeRequestHeader(header), { api: API_VERSIONS, version: 99, correlationId: 1, clientId: null })
+    t.end()
+  },
+)
 
 t.test('decoding a request with an unknown API key throws DecodeError', (t) => {
   t.throws(() => decodeRequestHeader(Buffer.from('000400000000000100', 'hex')), { message: 'unknown API key 4' })

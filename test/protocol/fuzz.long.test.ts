@@ -39,7 +39,10 @@ function weight(value: unknown): number {
   return Object.values(value).reduce((sum: number, inner) => sum + weight(inner), own)
 }
 
-/** Generates damaged input: either a valid message in which bytes were changed or removed, or random bytes. */
+/**
+ * Generates input for a decoder. The input is either random bytes, or the encoding of a valid message in which up to
+ * four bytes are then overwritten and the end may be cut off.
+ */
 function hostileBytes(message: AnyMessage, version: number): fc.Arbitrary<Buffer> {
   const valid = arbitraryMessage(message.layout(version)).map((value) => {
     const writer = new Writer()

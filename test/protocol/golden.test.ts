@@ -4,8 +4,8 @@ import t from 'tap'
 import { apiByKey } from '../../protocol/api/index.ts'
 import { decodeRequestHeader, decodeResponse, encodeRequest, encodeResponse } from '../../protocol/frame.ts'
 
-// These tests decode frames that were recorded from other clients and from Apache Kafka, and check that encoding them
-// again gives the same bytes.
+// These tests decode recorded frames that Kafka clients and Apache Kafka have sent. Encoding a decoded frame must give
+// the recorded bytes again.
 
 const GOLDEN = resolve('test/golden')
 

@@ -25,7 +25,7 @@ t.test(
 )
 
 t.test(
-  'formerDefaultsOf returns only config keys that the broker accepts, and only defaults that a later Kafka release has changed',
+  'formerDefaultsOf(release) returns only config keys that the broker accepts and whose default changed after that Kafka release',
   async (t) => {
     const keys = { ...brokerConfig, ...acceptedKeys() }
     for (const [release, next] of KAFKA_RELEASES.slice(1).map(
@@ -72,7 +72,7 @@ t.test('featuresOf returns the highest metadata.version that Apache Kafka suppor
   const levels = kafkaFacts<Version>('metadata-versions')
   for (const release of KAFKA_RELEASES.filter((release) => release >= '3.3')) {
     const known = levels.filter((version) => version.release === release).map(({ level }) => level)
-    // Kafka 4.1 and 4.2 are skipped, because the reference data has no metadata.version levels for these releases.
+    // Kafka 4.1 and 4.2 are skipped, because the fixture 'metadata-versions' has no levels for these two releases.
     if (known.length > 0) t.equal(featuresOf(release).get('metadata.version')?.highest, Math.max(...known), release)
   }
 })

@@ -18,7 +18,7 @@ t.test('a metadata record begins with frame version 1, followed by the record ty
   t.end()
 })
 
-t.test('metadata records with an unknown frame version, type or version are refused', (t) => {
+t.test('a metadata record with an unknown frame version, record type or record version is refused', (t) => {
   for (const frame of ['00', '02', '', `0002000261${ONE}00`, `0202000261${ONE}00`]) {
     t.throws(() => decodeMetadataRecord(Buffer.from(frame, 'hex')), { name: 'DecodeError' })
   }
@@ -61,16 +61,19 @@ t.test('group records of an unknown type are skipped, and those of an unknown ve
   t.end()
 })
 
-t.test('offset commit records of old releases have key type 0, and the same layout as current records', (t) => {
-  const key = { group: 'g', topic: 't', partition: 0 }
-  const value = { offset: 1, metadata: 'm', commitTimestamp: 2 }
-  const legacy = encodeGroupRecord({ type: 'LegacyOffsetCommit', key, version: 0, value })
-  const later = encodeGroupRecord({ type: 'OffsetCommit', key, version: 0, value })
-  t.equal(legacy.key.readInt16BE(0), 0)
-  t.same(legacy.key.subarray(2), later.key.subarray(2))
-  t.same(legacy.value, later.value)
-  t.end()
-})
+t.test(
+  'a LegacyOffsetCommit record has record type 0 in its key, and otherwise has the same bytes as an OffsetCommit record',
+  (t) => {
+    const key = { group: 'g', topic: 't', partition: 0 }
+    const value = { offset: 1, metadata: 'm', commitTimestamp: 2 }
+    const legacy = encodeGroupRecord({ type: 'LegacyOffsetCommit', key, version: 0, value })
+    const later = encodeGroupRecord({ type: 'OffsetCommit', key, version: 0, value })
+    t.equal(legacy.key.readInt16BE(0), 0)
+    t.same(legacy.key.subarray(2), later.key.subarray(2))
+    t.same(legacy.value, later.value)
+    t.end()
+  },
+)
 
 t.test('the key of a transaction record or a share record begins with the record type', (t) => {
   const transaction = encodeTransactionRecord({

@@ -6,29 +6,32 @@ import { QuorumCluster, topic } from './cluster.ts'
 
 const NOT_CONTROLLER = { code: ErrorCode.NOT_CONTROLLER }
 
-t.test('three static voters elect a leader and store it in quorum-state', async (t) => {
-  const cluster = new QuorumCluster()
-  cluster.startAll()
-  const leader = await cluster.elected()
-  await cluster.settled()
-  const epoch = leader.claimed!
-  for (const node of cluster.nodes) {
-    t.strictSame(node.quorum.leader, {
-      id: leader.id,
-      epoch,
-      endpoint: { host: `c${leader.id}`, port: 9090 + leader.id },
-    })
-    t.equal(node.claimed, node === leader ? epoch : undefined)
-    t.equal(node.quorum.kraftVersion, 0)
-    const { votedId } = JSON.parse(node.state)
-    t.equal(
-      node.state,
-      `{"clusterId":"","leaderId":${leader.id},"leaderEpoch":${epoch},"votedId":${votedId},"appliedOffset":0,` +
-        '"currentVoters":[{"voterId":1},{"voterId":2},{"voterId":3}],"data_version":0}',
-    )
-    t.strictSame(node.contents[0], { offset: 0, epoch, types: [ControlType.LEADER_CHANGE] })
-  }
-})
+t.test(
+  "three static voters elect a leader, and each voter stores the leader's id in its quorum-state file",
+  async (t) => {
+    const cluster = new QuorumCluster()
+    cluster.startAll()
+    const leader = await cluster.elected()
+    await cluster.settled()
+    const epoch = leader.claimed!
+    for (const node of cluster.nodes) {
+      t.strictSame(node.quorum.leader, {
+        id: leader.id,
+        epoch,
+        endpoint: { host: `c${leader.id}`, port: 9090 + leader.id },
+      })
+      t.equal(node.claimed, node === leader ? epoch : undefined)
+      t.equal(node.quorum.kraftVersion, 0)
+      const { votedId } = JSON.parse(node.state)
+      t.equal(
+        node.state,
+        `{"clusterId":"","leaderId":${leader.id},"leaderEpoch":${epoch},"votedId":${votedId},"appliedOffset":0,` +
+          '"currentVoters":[{"voterId":1},{"voterId":2},{"voterId":3}],"data_version":0}',
+      )
+      t.strictSame(node.contents[0], { offset: 0, epoch, types: [ControlType.LEADER_CHANGE] })
+    }
+  },
+)
 
 t.test('a record that the leader appends is committed, and the logs of all nodes have the same bytes', async (t) => {
   const cluster = new QuorumCluster({ observers: [4] })
@@ -129,7 +132,7 @@ t.test('a leader that shuts down is replaced at once', async (t) => {
   await stopped
 })
 
-t.test('a leader that resigns stays in the quorum', async (t) => {
+t.test('a leader that resigns keeps running and learns who wins the next election', async (t) => {
   const cluster = new QuorumCluster()
   cluster.startAll()
   const first = await cluster.elected()

@@ -261,7 +261,10 @@ export class QuorumNode {
     }
   }
 
-  /** Stops the node like `kill -9` ('written') or like a power failure ('synced'). */
+  /**
+   * Stops the node abruptly. If `kind` is 'written', the disk keeps all written data, as after `kill -9`. If `kind` is
+   * 'synced', the disk keeps only the synced data, as after a power failure.
+   */
   kill(kind: CrashKind = 'written'): void {
     this.#life?.system.kill()
     this.#life?.end()

@@ -6,11 +6,11 @@ import { Writer } from '../../protocol/wire/writer.ts'
 import { CLUSTER_ID, directoryOf } from '../controller/harness.ts'
 import { QuorumCluster, topic } from './cluster.ts'
 
-/** Generates small numbers, both valid and just outside the valid range. */
+/** Generates small integers for request fields such as epochs and sizes, including invalid values such as -2. */
 const small = fc.integer({ min: -2, max: 6 })
 /**
- * Generates node ids that do not belong to voters. Voters' ids are avoided because a fetch from a voter acknowledges
- * records, so a forged one could break the quorum.
+ * Generates node ids that do not belong to voters. The leader counts a Fetch request from a voter as an acknowledgement
+ * of records, so a forged Fetch request with a voter's id could break the quorum.
  */
 const notVoter = fc.constantFrom(-2, -1, 0, 4, 5)
 const topicId = fc.constantFrom('AAAAAAAAAAAAAAAAAAAAAQ', 'AAAAAAAAAAAAAAAAAAAAAA')

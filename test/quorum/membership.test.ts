@@ -60,44 +60,50 @@ t.test('an observer becomes a voter, and a leader that is removed from the voter
 })
 
 // This test covers scenario F18 of the list in test/scenarios/README.md.
-t.test('a voter with a new disk does not vote until it is removed and added again', async (t) => {
-  const cluster = new QuorumCluster({ dynamic: true })
-  cluster.startAll()
-  await cluster.elected()
-  await write(cluster, 'a')
-  const lost = cluster.nodes.find((node) => node !== cluster.leader)!
-  lost.kill()
-  const old = lost.directoryId
-  lost.replaceDisk()
-  lost.start()
-  await write(cluster, 'b')
-  await cluster.settled()
-  t.strictSame(lost.names, ['a', 'b'])
-  t.match(JSON.parse(lost.state), { votedId: -1 })
-  t.ok(lost.quorum.voters.some(({ directoryId }) => directoryId === old))
-  t.equal(await request(cluster, 80, lost), ErrorCode.DUPLICATE_VOTER)
-  t.equal(await request(cluster, 81, lost, old), ErrorCode.NONE)
-  await cluster.time.run(1000)
-  t.equal(await request(cluster, 80, lost), ErrorCode.NONE)
-  await cluster.time.run(1000)
-  for (const node of cluster.nodes) t.notOk(node.quorum.voters.some(({ directoryId }) => directoryId === old))
-})
+t.test(
+  'a voter whose disk was replaced does not vote until the node is removed from the voter set and added again',
+  async (t) => {
+    const cluster = new QuorumCluster({ dynamic: true })
+    cluster.startAll()
+    await cluster.elected()
+    await write(cluster, 'a')
+    const lost = cluster.nodes.find((node) => node !== cluster.leader)!
+    lost.kill()
+    const old = lost.directoryId
+    lost.replaceDisk()
+    lost.start()
+    await write(cluster, 'b')
+    await cluster.settled()
+    t.strictSame(lost.names, ['a', 'b'])
+    t.match(JSON.parse(lost.state), { votedId: -1 })
+    t.ok(lost.quorum.voters.some(({ directoryId }) => directoryId === old))
+    t.equal(await request(cluster, 80, lost), ErrorCode.DUPLICATE_VOTER)
+    t.equal(await request(cluster, 81, lost, old), ErrorCode.NONE)
+    await cluster.time.run(1000)
+    t.equal(await request(cluster, 80, lost), ErrorCode.NONE)
+    await cluster.time.run(1000)
+    for (const node of cluster.nodes) t.notOk(node.quorum.voters.some(({ directoryId }) => directoryId === old))
+  },
+)
 
-t.test('with auto-join a controller adds itself, also after its disk was replaced', async (t) => {
-  const config = { 'controller.quorum.auto.join.enable': true }
-  const cluster = new QuorumCluster({ dynamic: true, joiners: [4], config })
-  cluster.startAll()
-  await cluster.elected()
-  await cluster.until(() => cluster.nodes.every(({ quorum }) => quorum.voters.length === 4), 'four voters')
-  const lost = cluster.nodes.find((node) => node !== cluster.leader)!
-  lost.kill()
-  lost.replaceDisk()
-  lost.start()
-  const isIn = () => cluster.leader!.quorum.voters.some(({ directoryId }) => directoryId === lost.directoryId)
-  await cluster.until(isIn, 'the new directory id among the voters')
-  await cluster.time.run(1000)
-  t.strictSame([...idsOf(cluster.leader!)].sort(), [1, 2, 3, 4])
-})
+t.test(
+  'with auto-join, a controller adds itself to the voter set, and does so again after its disk is replaced',
+  async (t) => {
+    const config = { 'controller.quorum.auto.join.enable': true }
+    const cluster = new QuorumCluster({ dynamic: true, joiners: [4], config })
+    cluster.startAll()
+    await cluster.elected()
+    await cluster.until(() => cluster.nodes.every(({ quorum }) => quorum.voters.length === 4), 'four voters')
+    const lost = cluster.nodes.find((node) => node !== cluster.leader)!
+    lost.kill()
+    lost.replaceDisk()
+    lost.start()
+    const isIn = () => cluster.leader!.quorum.voters.some(({ directoryId }) => directoryId === lost.directoryId)
+    await cluster.until(isIn, 'the new directory id among the voters')
+    await cluster.time.run(1000)
+    t.strictSame([...idsOf(cluster.leader!)].sort(), [1, 2, 3, 4])
+  },
+)
 
 t.test('UpdateFeatures upgrades either kraft.version and all other requested features, or none of them', async (t) => {
   const cluster = new QuorumCluster({ voters: [1, 2] })
@@ -194,29 +200,32 @@ t.test(
   },
 )
 
-t.test('a static voter with a new disk still counts for the majority', async (t) => {
-  const cluster = new QuorumCluster()
-  cluster.startAll()
-  const leader = await cluster.elected()
-  await write(cluster, 'a')
-  const [lost, other] = cluster.nodes.filter((node) => node !== leader) as [QuorumNode, QuorumNode]
-  lost.kill()
-  lost.replaceDisk()
-  lost.start()
-  await cluster.settled()
-  other.kill()
-  await cluster.time.run(10_000)
-  t.equal(cluster.leader, leader, 'two voters are a majority')
-  await write(cluster, 'b')
-  await cluster.settled()
-  t.strictSame(lost.names, ['a', 'b'])
-  leader.kill()
-  other.start()
-  await cluster.elected(leader)
-  await write(cluster, 'c')
-  await cluster.settled()
-  t.strictSame(lost.names, ['a', 'b', 'c'])
-})
+t.test(
+  'in a quorum with static voters, a voter counts towards the majority even after its disk is replaced',
+  async (t) => {
+    const cluster = new QuorumCluster()
+    cluster.startAll()
+    const leader = await cluster.elected()
+    await write(cluster, 'a')
+    const [lost, other] = cluster.nodes.filter((node) => node !== leader) as [QuorumNode, QuorumNode]
+    lost.kill()
+    lost.replaceDisk()
+    lost.start()
+    await cluster.settled()
+    other.kill()
+    await cluster.time.run(10_000)
+    t.equal(cluster.leader, leader, 'two voters are a majority')
+    await write(cluster, 'b')
+    await cluster.settled()
+    t.strictSame(lost.names, ['a', 'b'])
+    leader.kill()
+    other.start()
+    await cluster.elected(leader)
+    await write(cluster, 'c')
+    await cluster.settled()
+    t.strictSame(lost.names, ['a', 'b', 'c'])
+  },
+)
 
 t.test('an upgrade of kraft.version writes the statically configured voters into the log', async (t) => {
   const cluster = new QuorumCluster({ observers: [4] })

@@ -56,17 +56,23 @@ async function addSnapshot(log: MetadataLog, offset: number): Promise<void> {
   await writer.finish(() => true)
 }
 
-t.test('if records above the latest snapshot are lost, all later records are removed too', async (t) => {
-  const { log, holeOffset, reopen } = filled()
-  t.ok(log.log.segments[2]!.baseOffset > holeOffset + 1)
-  await addSnapshot(log, holeOffset + 1)
-  const { startOffset, endOffset } = reopen()
-  t.same([startOffset, endOffset], [holeOffset + 1, holeOffset + 1])
-})
+t.test(
+  'if a power failure loses records that the latest snapshot does not cover, the records after the gap are removed too',
+  async (t) => {
+    const { log, holeOffset, reopen } = filled()
+    t.ok(log.log.segments[2]!.baseOffset > holeOffset + 1)
+    await addSnapshot(log, holeOffset + 1)
+    const { startOffset, endOffset } = reopen()
+    t.same([startOffset, endOffset], [holeOffset + 1, holeOffset + 1])
+  },
+)
 
-t.test('if records below the latest snapshot are lost, the later records are kept', async (t) => {
-  const { log, reopen } = filled()
-  await addSnapshot(log, 7)
-  const { startOffset, endOffset } = reopen()
-  t.same([startOffset, endOffset], [7, 9])
-})
+t.test(
+  'if a power failure loses only records that the latest snapshot covers, the records after the snapshot are kept',
+  async (t) => {
+    const { log, reopen } = filled()
+    await addSnapshot(log, 7)
+    const { startOffset, endOffset } = reopen()
+    t.same([startOffset, endOffset], [7, 9])
+  },
+)

@@ -305,8 +305,8 @@ t.test('pending calls settle when the quorum is closed or fails', async (t) => {
     const quorum = open(system, { onFailure: () => {} })
     const asked: Promise<unknown>[] = []
     quorum.onCommit(() => {
-      // Both calls are made while the Raft state machine is handling another input, so they have to wait until it has
-      // finished with that input.
+      // This listener runs while the Raft state machine is handling a commit. The two calls below therefore stay
+      // pending until the state machine has finished handling the commit.
       asked.push(quorum.resign(), quorum.upgradeKRaftVersion(1, { validateOnly: false }))
       if (ending === 'failed') throw new Error('the listener failed')
       void quorum.close()
@@ -323,7 +323,7 @@ t.test('pending calls settle when the quorum is closed or fails', async (t) => {
 })
 
 t.test(
-  'a new controller aborts an open metadata transaction, whose changes are not in the metadata image',
+  'a new controller aborts an open metadata transaction, and the changes of that transaction never reach the metadata image',
   async (t) => {
     const system = world()
     const quorum = open(system)
@@ -431,7 +431,7 @@ for (const [errorCode, what] of [
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, /is not in its super.users/],
 ] as const) {
   t.test(
-    `a node whose requests are rejected with error ${errorCode} logs the reason once for each controller`,
+    `if other controllers reject a node's requests with error ${errorCode}, the node logs one warning for each of those controllers`,
     async (t) => {
       const system = world()
       const warnings: unknown[] = []
@@ -508,13 +508,16 @@ t.test('a restart reads the latest snapshot and the log records that follow it',
   t.ok(alone.epoch > image.epoch)
 })
 
-t.test('a log that starts above 0 without a snapshot is refused', async (t) => {
-  const system = world()
-  const quorum = open(system)
-  quorum.log.truncateFullyAndStartAt(10)
-  system.disk.crash('written')
-  t.throws(() => open(system), /the snapshot of the records below is missing/)
-})
+t.test(
+  'a node refuses to start if its metadata log begins above offset 0 and no snapshot covers the earlier records',
+  async (t) => {
+    const system = world()
+    const quorum = open(system)
+    quorum.log.truncateFullyAndStartAt(10)
+    system.disk.crash('written')
+    t.throws(() => open(system), /the snapshot of the records below is missing/)
+  },
+)
 
 t.test('a truncated or damaged snapshot is refused', async (t) => {
   const system = world()

@@ -204,35 +204,38 @@ t.test('a damaged snapshot is removed and fetched again after increasing pauses'
   }
 })
 
-t.test('a snapshot is discarded if the log start offset moves past it while it is being flushed', async (t) => {
-  const cluster = new QuorumCluster({ config: { ...SMALL_SNAPSHOTS, 'metadata.max.retention.bytes': 3000 } })
-  cluster.startAll()
-  const leader = await cluster.elected()
-  const slow = cluster.nodes.find((node) => node !== leader)!
-  const flushes: (() => void)[] = []
-  const open = slow.disk.open.bind(slow.disk)
-  slow.disk.open = (name, options) => {
-    const file = open(name, options)
-    const flushed = new Promise<void>((resolve) => flushes.push(resolve))
-    if (name.endsWith('.part')) file.syncAsync = () => flushed
-    return file
-  }
-  for (let at = 0; at < 30; at += 10) await write(cluster, namesFrom(at, at + 10))
-  const files = () => slow.disk.list(LOG_DIR).filter(({ name }) => name.includes('.checkpoint'))
-  const partial = files().filter(({ name }) => name.endsWith('.part'))
-  t.equal(partial.length, files().length, 'none is synced')
-  t.ok(partial.length > 0)
-  cluster.isolated.add(slow.id)
-  for (let at = 30; at < 100; at += 10) await write(cluster, namesFrom(at, at + 10))
-  await cluster.time.run(61_000)
-  cluster.isolated.clear()
-  await cluster.until(() => slow.quorum.log.logStartOffset > 0, 'the snapshot of the leader')
-  for (const flushed of flushes) flushed()
-  await cluster.settled()
-  t.equal(files().length, 1)
-  t.strictSame(snapshotsOf(slow), [slow.quorum.log.logStartOffset])
-  t.equal(slow.failure, undefined)
-})
+t.test(
+  "a snapshot that is still being flushed to disk is discarded if the log start offset moves past the snapshot's offset",
+  async (t) => {
+    const cluster = new QuorumCluster({ config: { ...SMALL_SNAPSHOTS, 'metadata.max.retention.bytes': 3000 } })
+    cluster.startAll()
+    const leader = await cluster.elected()
+    const slow = cluster.nodes.find((node) => node !== leader)!
+    const flushes: (() => void)[] = []
+    const open = slow.disk.open.bind(slow.disk)
+    slow.disk.open = (name, options) => {
+      const file = open(name, options)
+      const flushed = new Promise<void>((resolve) => flushes.push(resolve))
+      if (name.endsWith('.part')) file.syncAsync = () => flushed
+      return file
+    }
+    for (let at = 0; at < 30; at += 10) await write(cluster, namesFrom(at, at + 10))
+    const files = () => slow.disk.list(LOG_DIR).filter(({ name }) => name.includes('.checkpoint'))
+    const partial = files().filter(({ name }) => name.endsWith('.part'))
+    t.equal(partial.length, files().length, 'none is synced')
+    t.ok(partial.length > 0)
+    cluster.isolated.add(slow.id)
+    for (let at = 30; at < 100; at += 10) await write(cluster, namesFrom(at, at + 10))
+    await cluster.time.run(61_000)
+    cluster.isolated.clear()
+    await cluster.until(() => slow.quorum.log.logStartOffset > 0, 'the snapshot of the leader')
+    for (const flushed of flushes) flushed()
+    await cluster.settled()
+    t.equal(files().length, 1)
+    t.strictSame(snapshotsOf(slow), [slow.quorum.log.logStartOffset])
+    t.equal(slow.failure, undefined)
+  },
+)
 
 t.test('FetchSnapshot returns at most maxBytes, and no bytes if maxBytes is negative', async (t) => {
   const cluster = new QuorumCluster({ config: SMALL_SNAPSHOTS })
@@ -274,27 +277,30 @@ t.test('caughtUp() of a new node resolves only when the node has all committed r
   }
 })
 
-t.test('the first leader writes into the log the initial voters with which the storage was formatted', async (t) => {
-  const cluster = new QuorumCluster({ observers: [4], dynamic: true })
-  cluster.startAll()
-  const leader = await cluster.elected()
-  await write(cluster, ['a'])
-  await cluster.settled()
-  const types = [ControlType.LEADER_CHANGE, ControlType.KRAFT_VERSION, ControlType.KRAFT_VOTERS]
-  t.strictSame(leader.contents[0]!.types, types)
-  for (const node of cluster.nodes) {
-    t.equal(node.quorum.kraftVersion, 1)
-    t.strictSame(node.quorum.voters, [1, 2, 3].map(voterOf))
-    // Node 4 wrote its quorum-state file before it knew the voters, so the file has version 0.
-    t.match(JSON.parse(node.state), { leaderId: leader.id, data_version: node.id === 4 ? 0 : 1 })
-  }
-  const voted = JSON.parse(leader.state)
-  t.equal(
-    leader.state,
-    `{"leaderId":${leader.id},"leaderEpoch":${leader.claimed},"votedId":${voted.votedId},` +
-      `"votedDirectoryId":"${voted.votedDirectoryId}","data_version":1}`,
-  )
-})
+t.test(
+  'if the storage was formatted with initial voters, the first leader writes those voters into the log',
+  async (t) => {
+    const cluster = new QuorumCluster({ observers: [4], dynamic: true })
+    cluster.startAll()
+    const leader = await cluster.elected()
+    await write(cluster, ['a'])
+    await cluster.settled()
+    const types = [ControlType.LEADER_CHANGE, ControlType.KRAFT_VERSION, ControlType.KRAFT_VOTERS]
+    t.strictSame(leader.contents[0]!.types, types)
+    for (const node of cluster.nodes) {
+      t.equal(node.quorum.kraftVersion, 1)
+      t.strictSame(node.quorum.voters, [1, 2, 3].map(voterOf))
+      // Node 4 wrote its quorum-state file before it knew the voters, so the file has version 0.
+      t.match(JSON.parse(node.state), { leaderId: leader.id, data_version: node.id === 4 ? 0 : 1 })
+    }
+    const voted = JSON.parse(leader.state)
+    t.equal(
+      leader.state,
+      `{"leaderId":${leader.id},"leaderEpoch":${leader.claimed},"votedId":${voted.votedId},` +
+        `"votedDirectoryId":"${voted.votedDirectoryId}","data_version":1}`,
+    )
+  },
+)
 
 t.test(
   'incomplete snapshots are removed at startup, and a downloaded snapshot is used only when it is complete',

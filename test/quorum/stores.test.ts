@@ -63,7 +63,7 @@ t.test(
 )
 
 t.test(
-  'the newest voter set applies, and the previous voter set applies again if the newest is truncated',
+  'VoterHistory returns the newest voter set, and returns the previous set again after a log truncation removes the newest set',
   async (t) => {
     const history = new VoterHistory()
     t.strictSame([history.latest, history.kraftVersion], [undefined, 0])

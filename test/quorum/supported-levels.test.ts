@@ -28,33 +28,36 @@ const SEGMENT = '__cluster_metadata-0/00000000000000000000.log'
 const SNAPSHOT = `__cluster_metadata-0/${snapshotName({ offset: 9, epoch: 1 })}`
 const FORMATTED = `__cluster_metadata-0/${snapshotName({ offset: 0, epoch: 0 })}`
 
-t.test('a directory with unsupported feature levels is refused and not changed', async (t) => {
-  const batchesOf = (...records: (typeof known)[]) =>
-    Buffer.concat(records.map((one, baseOffset) => encodeRecords([one, topic('t')], { ...place, baseOffset })))
-  for (const [what, files] of Object.entries({
-    'in the log': { [SEGMENT]: batchesOf(known, newer) },
-    'in a snapshot': { [SNAPSHOT]: snapshotOf(newer) },
-    'in the log above a snapshot': { [SNAPSHOT]: snapshotOf(known), [SEGMENT]: batchesOf(known, newer) },
-    'as formatted by 4.4': { [FORMATTED]: snapshotOf(newer) },
-    'as formatted by 4.3': { 'bootstrap.checkpoint': snapshotOf(newer) },
-    'an unknown feature': { [SEGMENT]: batchesOf(levelOf(1, 'new.version')) },
-  })) {
-    const disk = diskWith(files)
-    const before = [...disk.files()].map(([name, bytes]) => [name, String(bytes)])
-    t.throws(
-      () => ensureDirSupported(disk, DIR),
-      { name: 'QuorumError', message: /^The cluster uses .*\/disk\/data/ },
-      what,
-    )
-    t.strictSame(
-      [...disk.files()].map(([name, bytes]) => [name, String(bytes)]),
-      before,
-    )
-  }
-})
+t.test(
+  'a metadata directory that records an unsupported feature level is refused, and its files are not changed',
+  async (t) => {
+    const batchesOf = (...records: (typeof known)[]) =>
+      Buffer.concat(records.map((one, baseOffset) => encodeRecords([one, topic('t')], { ...place, baseOffset })))
+    for (const [what, files] of Object.entries({
+      'in the log': { [SEGMENT]: batchesOf(known, newer) },
+      'in a snapshot': { [SNAPSHOT]: snapshotOf(newer) },
+      'in the log above a snapshot': { [SNAPSHOT]: snapshotOf(known), [SEGMENT]: batchesOf(known, newer) },
+      'as formatted by 4.4': { [FORMATTED]: snapshotOf(newer) },
+      'as formatted by 4.3': { 'bootstrap.checkpoint': snapshotOf(newer) },
+      'an unknown feature': { [SEGMENT]: batchesOf(levelOf(1, 'new.version')) },
+    })) {
+      const disk = diskWith(files)
+      const before = [...disk.files()].map(([name, bytes]) => [name, String(bytes)])
+      t.throws(
+        () => ensureDirSupported(disk, DIR),
+        { name: 'QuorumError', message: /^The cluster uses .*\/disk\/data/ },
+        what,
+      )
+      t.strictSame(
+        [...disk.files()].map(([name, bytes]) => [name, String(bytes)]),
+        before,
+      )
+    }
+  },
+)
 
 t.test(
-  'the check of feature levels tolerates a damaged log, and ignores bootstrap.checkpoint if the directory has a log',
+  'the check for unsupported feature levels tolerates a damaged metadata log, and ignores bootstrap.checkpoint if a metadata log exists',
   async (t) => {
     const log = encodeRecords([known], place)
     for (const [what, files] of Object.entries({

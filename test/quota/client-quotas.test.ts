@@ -94,7 +94,7 @@ t.test(
 )
 
 t.test(
-  'the request quota counts working time but not waiting time, and throttles for at most one quota window',
+  'the request quota counts the time for which a request is processed but not the time for which it waits, and throttles a client for at most one quota window',
   async (t) => {
     const { time, request } = node({ request_percentage: 1 })
     const throttleMsAfter = (workMs: number, waitMs: number) => {
@@ -111,7 +111,7 @@ t.test(
 )
 
 t.test(
-  'creating one topic may overdraw the mutation quota, and further topics are refused until the quota has refilled',
+  'the creation of one topic is allowed to exceed the controller mutation quota, but further topics are then refused until the quota has refilled',
   async (t) => {
     const { time, request } = node({ controller_mutation_rate: 1 })
     const usage = request()

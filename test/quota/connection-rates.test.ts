@@ -51,7 +51,7 @@ t.test(
 )
 
 t.test(
-  'if two quotas spell the same IP address differently, the lower quota applies until it is removed',
+  'if two quotas name the same IP address in different ways, the lower quota applies, and the higher quota applies once the lower quota is removed',
   async (t) => {
     const limits = new AddressLimits()
     const quota = (address: string, rate: number) =>

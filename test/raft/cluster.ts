@@ -71,7 +71,7 @@ export interface Network {
   readonly random: SeededRandom
   /** Sends a request to another node, and calls `answer` exactly once with the result. */
   request(from: TestNode, request: OutgoingRequest, answer: (reply: Answer) => void): void
-  /** Calls `done` when the node's log is synced. The call may come before or after this method returns. */
+  /** Calls `done` when the node's log is synced. `done` may be called before or after `sync` returns. */
   sync(node: TestNode, done: () => void): void
   observe(node: TestNode, ready: Ready): void
 }
@@ -179,7 +179,7 @@ export class TestNode {
     this.#input(() => this.raft.receive({ ...request, token, listener: LISTENER } as RaftRequest))
   }
 
-  /** Completes the node's first pending request of this API, with `body` as the response. */
+  /** Gives this node the response `body` to the first unanswered request that the node has sent with `apiKey`. */
   answer(apiKey: number, body: object): void {
     this.#settle(apiKey, body as Answer)
   }

@@ -22,7 +22,7 @@ function isolatedVoter({ leaderId = -1 } = {}): { sim: Simulation; node: TestNod
 const votes = (sim: Simulation, node: TestNode, asked: Vote) => partitionOf(request(sim, node, 52, vote(asked)))
 
 t.test(
-  'an invalid Vote request is checked in the same order as in Apache Kafka, and gets the first error found',
+  'the checks of a Vote request run in the same order as in Apache Kafka, and the response has the error of the first check that fails',
   async (t) => {
     const { sim, node } = isolatedVoter()
     t.match(request(sim, node, 52, { ...vote({ id: 2, epoch: 9, last: NOW }), clusterId: 'other' }), {
@@ -118,7 +118,7 @@ t.test('the leader, and a follower that has fetched from it, refuse votes and pr
   t.match(votes(fresh.sim, fresh.node, { id: 3, epoch: 3, last: NOW }), { voteGranted: false })
 })
 
-t.test("a Vote response has the leader's endpoint for the listener of the request", async (t) => {
+t.test("a Vote response gives the leader's endpoint for the listener on which the Vote request arrived", async (t) => {
   const { sim, node } = isolatedVoter()
   request(sim, node, 53, begin(2, 3))
   const asked = vote({ id: 3, epoch: 3, last: NOW })
@@ -138,26 +138,33 @@ t.test(
   },
 )
 
-t.test('BeginQuorumEpoch makes the node a follower unless the request is invalid', async (t) => {
-  const { sim, node } = isolatedVoter()
-  const error = (body: object) => partitionOf(request(sim, node, 53, body)).errorCode
-  t.equal(error(begin(2, 2)), ErrorCode.FENCED_LEADER_EPOCH)
-  t.equal(error(begin(-1, 4)), ErrorCode.INVALID_REQUEST)
-  t.equal(error(begin(1, 4)), ErrorCode.INVALID_REQUEST, 'the leader cannot be this node')
-  t.equal(node.raft.leadership.epoch, 3)
-  t.equal(error(begin(2, 4, { voterId: 3 })), ErrorCode.INVALID_VOTER_KEY)
-  t.match(node.raft.leadership, { role: 'follower', epoch: 4, leaderId: 2 }, 'checked after following')
-  t.equal(error(begin(3, 4)), ErrorCode.INVALID_REQUEST, 'an epoch has one leader')
-  t.equal(node.raft.leadership.leaderId, 2)
-  t.equal(error(begin(3, 5, { leaderEndpoints: [] })), ErrorCode.NONE)
-  t.match(node.raft.leadership, { leaderId: 3, endpoints: voter(3).endpoints }, 'version 0: endpoints of the voter set')
-  t.equal(error(begin(8, 6, { leaderEndpoints: [] })), ErrorCode.NONE)
-  t.match(
-    node.raft.leadership,
-    { role: 'unattached', epoch: 6, leaderId: 8 },
-    'the endpoints of the leader are unknown',
-  )
-})
+t.test(
+  'a node that receives a BeginQuorumEpoch request becomes a follower, unless the request is invalid',
+  async (t) => {
+    const { sim, node } = isolatedVoter()
+    const error = (body: object) => partitionOf(request(sim, node, 53, body)).errorCode
+    t.equal(error(begin(2, 2)), ErrorCode.FENCED_LEADER_EPOCH)
+    t.equal(error(begin(-1, 4)), ErrorCode.INVALID_REQUEST)
+    t.equal(error(begin(1, 4)), ErrorCode.INVALID_REQUEST, 'the leader cannot be this node')
+    t.equal(node.raft.leadership.epoch, 3)
+    t.equal(error(begin(2, 4, { voterId: 3 })), ErrorCode.INVALID_VOTER_KEY)
+    t.match(node.raft.leadership, { role: 'follower', epoch: 4, leaderId: 2 }, 'checked after following')
+    t.equal(error(begin(3, 4)), ErrorCode.INVALID_REQUEST, 'an epoch has one leader')
+    t.equal(node.raft.leadership.leaderId, 2)
+    t.equal(error(begin(3, 5, { leaderEndpoints: [] })), ErrorCode.NONE)
+    t.match(
+      node.raft.leadership,
+      { leaderId: 3, endpoints: voter(3).endpoints },
+      'version 0: endpoints of the voter set',
+    )
+    t.equal(error(begin(8, 6, { leaderEndpoints: [] })), ErrorCode.NONE)
+    t.match(
+      node.raft.leadership,
+      { role: 'unattached', epoch: 6, leaderId: 8 },
+      'the endpoints of the leader are unknown',
+    )
+  },
+)
 
 t.test(
   'after the leader resigns, a follower delays its election according to its rank among the preferred successors',

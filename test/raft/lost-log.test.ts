@@ -4,8 +4,9 @@ import { partitionOf, request, type Vote, vote } from './request-helpers.ts'
 import { Simulation } from './simulation.ts'
 
 /**
- * Starts a voter of a static quorum with an empty log. No user has formatted its metadata directory, so the voter must
- * assume that it may have lost an earlier log.
+ * Starts a voter of a static quorum with an empty log. No user has formatted the voter's metadata directory, so the
+ * voter cannot tell whether it is new or has lost an earlier log. The voter must therefore assume that it may have lost
+ * a log.
  */
 function emptyVoter() {
   const sim = new Simulation(5)
@@ -25,16 +26,19 @@ t.test(
   },
 )
 
-t.test('voters of a new cluster elect the first leader and then vote as usual', async (t) => {
-  const { node, grants } = emptyVoter()
-  t.equal(grants({ id: 2, epoch: 1, last: { epoch: 0, offset: 0 } }), true)
-  t.notOk(node.raft.mayHaveLostLog)
-  t.equal(grants({ id: 2, epoch: 2, last: { epoch: 1, offset: 3 } }), true)
-})
+t.test(
+  'in a new cluster, a voter with an empty log votes for a candidate with an empty log, and after that also votes for a candidate whose log has records',
+  async (t) => {
+    const { node, grants } = emptyVoter()
+    t.equal(grants({ id: 2, epoch: 1, last: { epoch: 0, offset: 0 } }), true)
+    t.notOk(node.raft.mayHaveLostLog)
+    t.equal(grants({ id: 2, epoch: 2, last: { epoch: 1, offset: 3 } }), true)
+  },
+)
 
 for (const count of [2, 4]) {
   t.test(
-    `a voter that has lost its log still counts toward a majority, so it and ${count / 2} intact voters out of ${count} can elect a leader`,
+    `a voter that has lost its log still counts toward a majority: in a quorum of ${count}, that voter and ${count / 2} of the intact voters can elect a leader`,
     async (t) => {
       const sim = Simulation.of(7, { count, kraftVersion: 0 })
       sim.until('a leader', () => sim.leader !== undefined)

@@ -4,7 +4,10 @@ import { assert } from '../../src/base/assert.ts'
 import type { EpochEnd, LogView, SnapshotId, VoterSet } from '../../src/raft/types.ts'
 import { votersIn } from '../../src/raft/voters.ts'
 
-/** A record of the test log. Messages carry a JSON array of such records instead of record batches. */
+/**
+ * A record of the test log. In these tests, the nodes send each other JSON arrays of such records instead of Kafka
+ * record batches.
+ */
 export interface Entry {
   epoch: number
   value: string

@@ -30,7 +30,7 @@ const fetches = (sim: Simulation, node: TestNode, position: Position) =>
   partitionOf(request(sim, node, 1, fetch(position)))
 
 t.test(
-  'an invalid fetch is checked in the same order as in Apache Kafka, and gets the first error found',
+  'the checks of a Fetch request run in the same order as in Apache Kafka, and the response has the error of the first check that fails',
   async (t) => {
     const { sim, leader, epoch, follower } = quorum()
     const valid = { epoch, offset: 0, lastEpoch: 0 }
@@ -77,7 +77,7 @@ t.test(
   },
 )
 
-t.test('a fetch at the end of the log waits for new records or its timeout', async (t) => {
+t.test('a fetch at the end of the log waits until new records are appended or the fetch times out', async (t) => {
   const { sim, leader, epoch } = quorum()
   const end = { epoch, offset: leader.log.endOffset, lastEpoch: epoch, maxWaitMs: 300 }
   t.match(fetches(sim, leader, { ...end, maxWaitMs: 0 }), { errorCode: 0 })
@@ -254,7 +254,7 @@ t.test('DescribeQuorum lists voters and observers with their progress', async (t
 })
 
 t.test(
-  'an invalid AddRaftVoter is checked in the same order as in Apache Kafka, and gets the first error found',
+  'the checks of an AddRaftVoter request run in the same order as in Apache Kafka, and the response has the error of the first check that fails',
   async (t) => {
     const { sim, leader, follower } = quorum()
     const error = (body: object, node = leader, withinMs = 0) => request(sim, node, 80, body, withinMs).errorCode
@@ -279,7 +279,7 @@ t.test(
   },
 )
 
-t.test('static voters cannot be changed', async (t) => {
+t.test('voters cannot be added to or removed from a static quorum', async (t) => {
   const { sim, leader } = quorum(0)
   const refusal = { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage: /while the feature kraft.version is 0$/ }
   t.match(request(sim, leader, 80, addition(4)), refusal)
@@ -320,28 +320,31 @@ t.test(
   },
 )
 
-t.test('RemoveRaftVoter fails if the request is invalid, if it times out, or if the leader resigns', async (t) => {
-  const { sim, leader, follower } = quorum()
-  const error = (body: object, node = leader) => request(sim, node, 81, body).errorCode
-  t.equal(error(removal(2), follower), ErrorCode.NOT_LEADER_OR_FOLLOWER)
-  t.equal(error(removal(2, ZERO_UUID)), ErrorCode.INVALID_REQUEST)
-  t.equal(error(removal(7)), ErrorCode.VOTER_NOT_FOUND)
-  t.equal(error(removal(2, directoryId(8))), ErrorCode.VOTER_NOT_FOUND)
-  sim.isolate(leader.id)
-  t.match(request(sim, leader, 81, removal(follower.id), 2100), { errorCode: ErrorCode.REQUEST_TIMED_OUT })
-  const alone = Simulation.of(1, { count: 1, kraftVersion: 1 })
-  alone.run(10)
-  t.match(request(alone, alone.node(1), 81, removal(1)), { errorCode: ErrorCode.VOTER_NOT_FOUND }, 'the last voter')
-  const other = quorum()
-  other.sim.isolate(other.leader.id)
-  let answer: unknown
-  const body = { clusterId: null, ...removal(other.follower.id) }
-  other.leader.receive({ apiKey: 81, version: 0, body } as never, (response) => {
-    answer = response
-  })
-  other.leader.resign()
-  t.match(answer, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
-})
+t.test(
+  'RemoveRaftVoter fails if the request is invalid, if the request times out, or if the leader resigns',
+  async (t) => {
+    const { sim, leader, follower } = quorum()
+    const error = (body: object, node = leader) => request(sim, node, 81, body).errorCode
+    t.equal(error(removal(2), follower), ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    t.equal(error(removal(2, ZERO_UUID)), ErrorCode.INVALID_REQUEST)
+    t.equal(error(removal(7)), ErrorCode.VOTER_NOT_FOUND)
+    t.equal(error(removal(2, directoryId(8))), ErrorCode.VOTER_NOT_FOUND)
+    sim.isolate(leader.id)
+    t.match(request(sim, leader, 81, removal(follower.id), 2100), { errorCode: ErrorCode.REQUEST_TIMED_OUT })
+    const alone = Simulation.of(1, { count: 1, kraftVersion: 1 })
+    alone.run(10)
+    t.match(request(alone, alone.node(1), 81, removal(1)), { errorCode: ErrorCode.VOTER_NOT_FOUND }, 'the last voter')
+    const other = quorum()
+    other.sim.isolate(other.leader.id)
+    let answer: unknown
+    const body = { clusterId: null, ...removal(other.follower.id) }
+    other.leader.receive({ apiKey: 81, version: 0, body } as never, (response) => {
+      answer = response
+    })
+    other.leader.resign()
+    t.match(answer, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+  },
+)
 
 t.test(
   'UpdateRaftVoter writes a new voter set only if the request differs from what is stored about the voter',

@@ -60,31 +60,34 @@ t.test('a voter whose log is behind loses the pre-vote and does not raise the ep
 })
 
 // This test covers scenario F18 of the list in test/scenarios/README.md.
-t.test('a voter with a new empty disk does not vote until it is added again', async (t) => {
-  const sim = quorum(3)
-  const third = sim.nodes.find((node) => !node.leads)!
-  third.crash()
-  sim.nodes.splice(sim.nodes.indexOf(third), 1)
-  const directory = directoryId(40)
-  const wiped = sim.add({ ...third.options, directory, log: new MemoryLog(), stored: undefined })
-  sim.settle()
-  t.equal(wiped.raft.isVoter, false)
-  const leader = sim.leader!
-  const other = sim.nodes.find((node) => node !== wiped && node !== leader)!
-  other.crash()
-  const committed = leader.highWatermark
-  sim.append()
-  sim.run(1000)
-  t.equal(leader.highWatermark, committed, 'the new directory does not count for the majority')
-  other.start()
-  sim.settle()
-  const now = sim.leader!
-  t.match(request(sim, now, 80, addition(third.id, directory)), { errorCode: ErrorCode.DUPLICATE_VOTER })
-  t.match(request(sim, now, 81, removal(third.id), 2000), { errorCode: 0 })
-  sim.run(100)
-  t.match(request(sim, now, 80, addition(third.id, directory), 2000), { errorCode: 0 })
-  sim.until('a voter again', () => wiped.raft.isVoter)
-})
+t.test(
+  'a node whose disk was replaced by an empty one does not count as a voter until the node is removed from the voter set and added again',
+  async (t) => {
+    const sim = quorum(3)
+    const third = sim.nodes.find((node) => !node.leads)!
+    third.crash()
+    sim.nodes.splice(sim.nodes.indexOf(third), 1)
+    const directory = directoryId(40)
+    const wiped = sim.add({ ...third.options, directory, log: new MemoryLog(), stored: undefined })
+    sim.settle()
+    t.equal(wiped.raft.isVoter, false)
+    const leader = sim.leader!
+    const other = sim.nodes.find((node) => node !== wiped && node !== leader)!
+    other.crash()
+    const committed = leader.highWatermark
+    sim.append()
+    sim.run(1000)
+    t.equal(leader.highWatermark, committed, 'the new directory does not count for the majority')
+    other.start()
+    sim.settle()
+    const now = sim.leader!
+    t.match(request(sim, now, 80, addition(third.id, directory)), { errorCode: ErrorCode.DUPLICATE_VOTER })
+    t.match(request(sim, now, 81, removal(third.id), 2000), { errorCode: 0 })
+    sim.run(100)
+    t.match(request(sim, now, 80, addition(third.id, directory), 2000), { errorCode: 0 })
+    sim.until('a voter again', () => wiped.raft.isVoter)
+  },
+)
 
 // This test covers scenario F19 of the list in test/scenarios/README.md.
 t.test('an observer becomes a voter, and a leader that removes itself resigns', async (t) => {
@@ -109,22 +112,29 @@ t.test('an observer becomes a voter, and a leader that removes itself resigns', 
 })
 
 // This test covers scenario F20 of the list in test/scenarios/README.md.
-t.test('a node of another cluster is refused and changes nothing', async (t) => {
-  const sim = quorum(3)
-  const before = sim.nodes.map(({ stored }) => stored as ElectionState)
-  const stranger = sim.add({ ...sim.node(1).options, id: 9, clusterId: 'other', log: new MemoryLog() })
-  sim.run(10_000)
-  t.same(
-    sim.nodes.slice(0, 3).map(({ stored }) => stored),
-    before,
-  )
-  t.equal(stranger.log.endOffset, 0)
-  t.equal(stranger.raft.leadership.epoch, 0)
-  for (const apiKey of [1, 52, 53, 54, 59, 80, 81, 82]) {
-    const body = { clusterId: 'other', topics: [] }
-    t.match(request(sim, sim.node(1), apiKey, body), { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID }, `api ${apiKey}`)
-  }
-})
+t.test(
+  'requests from a node of another cluster are refused, and do not change the election state of the voters',
+  async (t) => {
+    const sim = quorum(3)
+    const before = sim.nodes.map(({ stored }) => stored as ElectionState)
+    const stranger = sim.add({ ...sim.node(1).options, id: 9, clusterId: 'other', log: new MemoryLog() })
+    sim.run(10_000)
+    t.same(
+      sim.nodes.slice(0, 3).map(({ stored }) => stored),
+      before,
+    )
+    t.equal(stranger.log.endOffset, 0)
+    t.equal(stranger.raft.leadership.epoch, 0)
+    for (const apiKey of [1, 52, 53, 54, 59, 80, 81, 82]) {
+      const body = { clusterId: 'other', topics: [] }
+      t.match(
+        request(sim, sim.node(1), apiKey, body),
+        { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID },
+        `api ${apiKey}`,
+      )
+    }
+  },
+)
 
 t.test('the only voter becomes leader at once, and after a restart leads again in the next epoch', async (t) => {
   const sim = Simulation.of(1, { count: 1, kraftVersion: 1 })

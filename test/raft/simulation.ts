@@ -248,7 +248,10 @@ export class Simulation implements Network {
     else if (node.isUp && node.highWatermark > node.log.startOffset) this.#takeSnapshot(node)
   }
 
-  /** Asks the leader to remove the node from the voter set if it is a voter, or else to add it. */
+  /**
+   * If the given node is a voter, asks the leader to remove that node from the voter set. Otherwise asks the leader to
+   * add that node.
+   */
   #changeVoters({ id }: TestNode): void {
     const { leader } = this
     if (leader === undefined || leader.log.kraftVersion === 0) return

@@ -109,7 +109,7 @@ t.test(
   },
 )
 
-t.test('a follower grants pre-votes if the leader refuses its connection', async (t) => {
+t.test('a follower grants pre-votes after the leader has refused a connection from that follower', async (t) => {
   const { sim, leader } = quorum()
   const [one, other] = followersOf(sim) as [TestNode, TestNode]
   const { epoch } = leader.raft.leadership
@@ -123,7 +123,7 @@ t.test('a follower grants pre-votes if the leader refuses its connection', async
 })
 
 t.test(
-  'a rejected pre-vote is repeated soon enough to replace a crashed leader within the election timeout',
+  'if the leader crashes just after a pre-vote was rejected, the voters still elect a new leader within the election timeout',
   async (t) => {
     const { sim, leader } = quorum()
     const [one, other] = followersOf(sim) as [TestNode, TestNode]
@@ -142,7 +142,7 @@ t.test(
 )
 
 t.test(
-  'an observer that cannot connect to the leader keeps following that leader as long as the remaining voters respond',
+  'an observer that cannot connect to the leader keeps following that leader as long as the observer gets responses from the other voters',
   async (t) => {
     const { sim, leader } = quorum({ observers: 1 })
     const observer = sim.node(4)

@@ -4,7 +4,7 @@ import { isDescribed, isVoter, votersIn, votersRecords, withoutVoter, withVoter 
 import { directoryId, staticVoter, voter } from './cluster.ts'
 
 t.test(
-  'a static voter matches any directory id, but a voter stored in the log matches only its own directory id',
+  'a statically configured voter is identified by its node id alone, but a voter stored in the log is identified by its node id and its directory id',
   async (t) => {
     const key = { id: 1, directoryId: directoryId(7) }
     t.equal(isVoter([staticVoter(1)], key), true)

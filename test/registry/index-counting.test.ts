@@ -11,9 +11,9 @@ const ENTRY = 'message NotesEntry { option map_entry = true; string key = 1; str
 const WITH_ENTRY = `syntax = "proto3"; message Order { repeated NotesEntry notes = 1; ${ENTRY} ${NESTED} }`
 const DESCRIPTOR = protobuf(TEXT).serialized()
 /**
- * A Protobuf record whose message index, which selects a message type of the schema by position, is ambiguous. If the
- * type that protoc generates for a map field is counted, the record decodes as `{"rate":1}`. Otherwise it decodes as
- * `{"wrapped":true}`.
+ * A Protobuf record with an ambiguous message index. A message index selects a message type by its position in the
+ * schema. protoc generates an extra message type for each map field. If that extra type takes up a position, the record
+ * decodes as `{"rate":1}`. Otherwise the record decodes as `{"wrapped":true}`.
  */
 const RECORD = hex('00 00000001 04 00 02 08 01')
 const [TAX, GIFT] = ['{"rate":1}', '{"wrapped":true}']
@@ -31,7 +31,7 @@ const decoded = (): Promise<string> =>
   )
 
 t.test(
-  'Protobuf message indexes are read and written with nested messages numbered as the client that registered the schema numbers them',
+  'the client that registered a Protobuf schema determines how nested message types are numbered when records are encoded and decoded',
   async (t) => {
     const habits = [
       ['python/2.16.2', DESCRIPTOR, TAX],

@@ -29,9 +29,12 @@ t.test(
   },
 )
 
-t.test('a string with a character outside of Latin-1 is estimated at two bytes per character', async (t) => {
-  t.equal(memoryOf('€'.padEnd(1000)) - memoryOf('ä'.padEnd(1000)), 1000)
-})
+t.test(
+  'the memory use of a string is estimated at two bytes per character if the string has a character outside of Latin-1',
+  async (t) => {
+    t.equal(memoryOf('€'.padEnd(1000)) - memoryOf('ä'.padEnd(1000)), 1000)
+  },
+)
 
 t.test('a cache evicts the least recently used entries until their total size is within its capacity', async (t) => {
   const cache = new SizedCache<string, number>(10)

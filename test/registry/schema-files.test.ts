@@ -22,16 +22,19 @@ t.test(
   },
 )
 
-t.test('the format of a schema file is inferred from its text if its extension is ambiguous', async (t) => {
-  const cases = {
-    '{"type":"array","items":"string"}': 'AVRO',
-    '{"type":"array","items":{"type":"long"}}': 'AVRO',
-    '{"type":"map","values":"string"}': 'AVRO',
-    '// clicks\n{"type":"record","name":"A","fields":[]}': 'AVRO',
-    '{"type":"record","name":"A",}': 'AVRO',
-    '/* licence */\nsyntax = "proto3";': 'PROTOBUF',
-    '{"type":"array","items":{"type":"string"}}': 'JSON',
-    '{"type":"string"}': 'JSON',
-  }
-  for (const [text, type] of Object.entries(cases)) t.equal(typeOfSchemaFile('schema.json', text), type, text)
-})
+t.test(
+  'if the name of a schema file ends in .json, the text of the file decides whether the schema is Avro, Protobuf or JSON Schema',
+  async (t) => {
+    const cases = {
+      '{"type":"array","items":"string"}': 'AVRO',
+      '{"type":"array","items":{"type":"long"}}': 'AVRO',
+      '{"type":"map","values":"string"}': 'AVRO',
+      '// clicks\n{"type":"record","name":"A","fields":[]}': 'AVRO',
+      '{"type":"record","name":"A",}': 'AVRO',
+      '/* licence */\nsyntax = "proto3";': 'PROTOBUF',
+      '{"type":"array","items":{"type":"string"}}': 'JSON',
+      '{"type":"string"}': 'JSON',
+    }
+    for (const [text, type] of Object.entries(cases)) t.equal(typeOfSchemaFile('schema.json', text), type, text)
+  },
+)

@@ -14,7 +14,10 @@ export const record = (name: string, ...fields: string[]): string =>
     ),
   })
 
-/** Returns functions that send requests to the schema registry at `url`. A request is written as `POST /subjects/a`. */
+/**
+ * Returns functions that send requests to the schema registry at `url`. A `request` argument holds the HTTP method and
+ * the path, such as `POST /subjects/a`.
+ */
 export function registryAt(url: string) {
   const send = async (request: string, body?: unknown, headers: Record<string, string> = {}) => {
     const [method, path] = request.split(' ') as [string, string]

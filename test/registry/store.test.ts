@@ -86,27 +86,33 @@ t.test('nodes that register schemas concurrently never assign an id or a version
   for (const field of ['id', 'version'] as const) t.same(new Set(added.map((it) => it[field])), new Set(all), field)
 })
 
-t.test('a write whose acknowledgement was lost is found in the log, and is not repeated', async (t) => {
-  const topic = new MemoryTopic()
-  const node = nodeOf(topic)
-  await node.add('a', 1)
-  topic.losesAnswer = true
-  t.same(await node.remove('a', false), [1])
-  t.equal(topic.batches.length, 2)
-})
+t.test(
+  'if the acknowledgement of a write to _schemas is lost, the node finds the written records in _schemas and does not repeat the write',
+  async (t) => {
+    const topic = new MemoryTopic()
+    const node = nodeOf(topic)
+    await node.add('a', 1)
+    topic.losesAnswer = true
+    t.same(await node.remove('a', false), [1])
+    t.equal(topic.batches.length, 2)
+  },
+)
 
-t.test('a node that has missed a tombstone reads the topic again, and reuses no schema id', async (t) => {
-  const topic = new MemoryTopic()
-  const [idle, busy] = [nodeOf(topic), nodeOf(topic)]
-  await busy.add('a', 1)
-  t.same(await idle.subjects(), ['a'])
-  await busy.remove('a', false)
-  await busy.remove('a', true)
-  await busy.add('b', 2)
-  topic.batches = topic.batches.slice(-1)
-  t.same(await idle.subjects(), ['b'])
-  t.equal((await idle.add('c', 3)).id, 3)
-})
+t.test(
+  'if compaction removes a tombstone before a node has read it, the node reloads _schemas and does not reuse the id of the deleted schema',
+  async (t) => {
+    const topic = new MemoryTopic()
+    const [idle, busy] = [nodeOf(topic), nodeOf(topic)]
+    await busy.add('a', 1)
+    t.same(await idle.subjects(), ['a'])
+    await busy.remove('a', false)
+    await busy.remove('a', true)
+    await busy.add('b', 2)
+    topic.batches = topic.batches.slice(-1)
+    t.same(await idle.subjects(), ['b'])
+    t.equal((await idle.add('c', 3)).id, 3)
+  },
+)
 
 t.test(
   'while _schemas has no leader, a node serves the schemas that it knows, and does not report any other schema as not found',
@@ -157,7 +163,7 @@ t.test('a slow compatibility check does not delay other changes, and is not run 
 })
 
 t.test(
-  'schema ids restart at 1 if _schemas is deleted after expectDeletion(), but any other deletion of _schemas causes a warning and no id is reused',
+  'if _schemas is deleted unexpectedly, a node warns and reuses no schema id, but if expectDeletion() has announced the deletion, schema ids restart at 1',
   async (t) => {
     const topic = new MemoryTopic()
     const node = nodeOf(topic)

@@ -88,7 +88,7 @@ t.test('a _schemas record with an empty value, as Karapace writes it, is read as
 })
 
 t.test(
-  'if _schemas spells the JSON key of an entry in several ways, deleting the entry writes a tombstone for each spelling, so that compaction removes all its records',
+  'deleting a schema or a setting writes a tombstone for each spelling of its JSON key in _schemas, so that compaction removes the records of every spelling',
   async (t) => {
     await broker.produce('_schemas', [
       { ...foreign('old', 7, 'AVRO', '"string"'), key: '{"subject":"old","version":1,"magic":0,"keytype":"SCHEMA"}' },
@@ -103,7 +103,7 @@ t.test(
 )
 
 t.test(
-  'a schema that Karapace has stored with reordered content is still found by the text that a producer sends',
+  'a lookup with the original text of a schema finds the schema, even if Karapace stored its properties or declarations in another order',
   async (t) => {
     const proto = (body: string) => `syntax = "proto3"; message M { ${body} }`
     const [oneof, field, nested, map] = [
@@ -147,7 +147,7 @@ t.test('a schema that an earlier release has stored with rounded numbers keeps i
 })
 
 t.test(
-  'an Avro schema keeps its id even if an earlier release reordered its JSON properties by moving a numeric name such as 7 to the front',
+  'registering an Avro schema again returns the same id, even if an earlier release stored the schema with a numeric JSON property name moved to the front',
   async (t) => {
     await broker.produce('_schemas', [withoutFormat('a', 1, 'AVRO', '{"7":"x","type":"int"}')])
     for (const subject of ['a', 'a', 'b', 'b'])
@@ -173,7 +173,7 @@ t.test(
 )
 
 t.test(
-  'the subject prefix ":.:" stands for the default schema context, unless it is part of the name of a subject that is already stored',
+  'the subject prefix ":.:" stands for the default schema context, unless a subject is already stored under the full name including the prefix',
   async (t) => {
     await broker.produce('_schemas', [withoutFormat(':.:literal', 1, 'AVRO', '"int"')])
     t.match(await register(':.:orders', record('Order')), { subject: 'orders' })

@@ -3,8 +3,9 @@ import { join, resolve } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 
 /**
- * The folders that hold fixtures from earlier releases. The first is in the repository, and has each release's
- * command-line flags, HTTP routes and one small data directory. The second is optional and has further files.
+ * The folders that hold fixtures from earlier releases. test/fixtures/released has each release's command-line flags,
+ * HTTP routes and one small data directory. ../shared/released is optional, and holds the fixtures that are kept
+ * outside the repository.
  */
 const FOLDERS = ['test/fixtures/released', '../shared/released'].map((folder) => resolve(folder)).filter(existsSync)
 
@@ -19,7 +20,10 @@ export function readReleaseFile(folder: string, name: string): string {
   return String(existsSync(path) ? readFileSync(path) : gunzipSync(readFileSync(`${path}.gz`)))
 }
 
-/** Returns the distinct lines of a text file in the folders of releases. Older releases may lack the file. */
+/**
+ * Reads the text file `name` from the folder of each release, and returns all lines without duplicates. A folder that
+ * lacks the file, as that of an older release may, is skipped.
+ */
 export function releasedLines(name: string, folders: Iterable<string> = RELEASES.values()): string[] {
   const having = [...folders].filter((folder) => existsSync(join(folder, name)))
   return [...new Set(having.flatMap((folder) => readReleaseFile(folder, name).trim().split(/\r?\n/)))]

@@ -42,8 +42,8 @@ async function groups(reader: Reader): Promise<string[]> {
 }
 
 /**
- * Describes a share group's configs and the offsets that it still has to deliver. To find these offsets, it joins the
- * group, fetches, and leaves without acknowledging anything.
+ * Describes a share group's configs and the offsets that the group still has to deliver. To find these offsets, this
+ * function joins the group, fetches, and leaves without acknowledging any record.
  */
 async function shareState(reader: Reader, groupId: string): Promise<string> {
   const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configurationKeys: null }]

@@ -129,7 +129,10 @@ export class Node {
     this.#applied = 0
   }
 
-  /** Stops the broker abruptly, like kill -9. Data that it has written stays on its disk, even if it was not synced. */
+  /**
+   * Stops the broker abruptly, like kill -9. Data that the broker has written to its files survives, even without an
+   * fsync.
+   */
   kill(): void {
     const { system, replicas } = this.#parts!
     system.kill()
@@ -183,7 +186,10 @@ export class Node {
     return response.decode(new Reader(bytesOf(response, version, answer as S['Input'])), version)
   }
 
-  /** Waits while the test has paused the broker, that is, while `isConnected` is false. */
+  /**
+   * Waits until `isConnected` is true. A test sets `isConnected` to false to pause the broker, and back to true to
+   * resume the broker.
+   */
   async #untilResumed(closed: Promise<never>): Promise<void> {
     while (!this.isConnected)
       await Promise.race([closed, new Promise<void>((resolve) => this.#cluster.held.push(resolve))])
@@ -248,8 +254,8 @@ export class Cluster {
   /** While this is false, the controller holds back its responses to AlterPartition. */
   controllerResponds = true
   /**
-   * The errors that the controller will put into its next AlterPartition responses, at the top level or for the
-   * partition.
+   * The errors that the controller will return in its next AlterPartition responses, one entry per response. `topLevel`
+   * fails the whole request, and `partition` fails each partition in the request.
    */
   nextErrors: { topLevel?: ErrorCode; partition?: ErrorCode }[] = []
   fetches = 0
@@ -400,8 +406,8 @@ export class Cluster {
   }
 
   /**
-   * Appends records to partition 0 through one broker, by default the leader. The returned promise might stay pending
-   * until the test advances the clock.
+   * Appends records to partition 0 through one broker, by default the leader. An append with acks=all waits for the
+   * followers to fetch, so the returned promise might stay pending until the test advances the clock.
    */
   append(
     values: readonly string[],

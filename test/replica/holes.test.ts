@@ -34,7 +34,7 @@ t.test('a follower that has lost a segment fetches it again before it joins the 
 })
 
 t.test(
-  'a replica that has lost records becomes leader if elected, and its log no longer counts as incomplete after the next restart',
+  'a replica that has lost records becomes leader if elected, and after the next restart its log no longer reports the loss',
   async (t) => {
     const c = await filled()
     await loseSegment(c, 1, 2)
@@ -47,7 +47,7 @@ t.test(
 )
 
 t.test(
-  'a restarted former leader fetches its lost records from the new leader, even if stale metadata first named it as leader',
+  'a restarted former leader fetches its lost records from the new leader, even if stale metadata briefly made the restarted broker act as leader',
   async (t) => {
     const c = await filled()
     await loseSegment(c, 1, 2)

@@ -88,7 +88,7 @@ function registration(more: Partial<PartitionImage> = {}): PartitionImage {
 const ALONE = { replicas: [1], isr: [1] }
 
 t.test(
-  'a replica outside of the ISR that has lost records fetches everything after the loss from the leader again',
+  'a follower outside the ISR truncates its log at the first lost record, so that all records from that offset on are fetched from the leader again',
   async (t) => {
     const { log, partition, append } = setUp()
     append(10)
@@ -199,7 +199,7 @@ t.test(
 )
 
 t.test(
-  'a leader that is re-elected keeps the offsets that it knows for its followers, but a follower that becomes leader knows no such offsets at first',
+  'a re-elected leader remembers the log end offsets of its followers, but a follower that becomes leader does not know these offsets at first',
   async (t) => {
     const { partition, append, follower } = setUp()
     partition.apply(registration())
@@ -214,7 +214,7 @@ t.test(
   },
 )
 
-t.test('metadata with a lower partition epoch is ignored', async (t) => {
+t.test('a partition ignores metadata whose partition epoch is lower than the current partition epoch', async (t) => {
   const { partition } = setUp()
   partition.apply(registration({ partitionEpoch: 5, leaderEpoch: 2 }))
   t.notOk(partition.apply(registration({ partitionEpoch: 4, leaderEpoch: 3, leader: 2 })))

@@ -60,7 +60,8 @@ t.test('a diverged log is truncated correctly after several leader epochs in whi
   const c = await clusterWithTopic()
   await c.settled(c.append(['a'], { acks: 1 }))
   await c.run(ROUNDS_MS)
-  // Only broker 3 gets records of leader epoch 1. That broker then stays offline until epoch 4.
+  // Broker 3 gets a record in leader epoch 1 that no other broker has, so its log diverges. Broker 3 then stays offline
+  // until leader epoch 4.
   c.change({ leader: 3 })
   c.pause(1, 2)
   await c.settled(c.append(['of epoch 1'], { acks: 1 }))
@@ -174,7 +175,7 @@ t.test('a follower with an old leader epoch stops fetching until it has newer me
   t.equal(c.node(2).replicas.fetchers!.failedPartitions, 0)
 })
 
-t.test('a follower retries if the leader has older metadata', async (t) => {
+t.test('a follower keeps retrying its fetch while the leader has older metadata than the follower', async (t) => {
   const c = await clusterWithTopic()
   c.node(1).receivesMetadata = false
   c.change({ leader: 1 })
@@ -250,35 +251,41 @@ t.test('a broker fetches the records that it has lost in a power failure', async
   t.same(c.registration().isr, [1, 2, 3])
 })
 
-t.test('with flush.messages=1 a follower acknowledges only synced records', async (t) => {
-  const c = await clusterWithTopic({ topic: { config: { 'flush.messages': '1' } } })
-  const answer = c.append(['a'])
-  await c.run(ROUNDS_MS)
-  t.equal((await answer).errorCode, ErrorCode.NONE)
-  for (const node of c.nodes) node.losePower()
-  for (const node of c.nodes) {
-    await node.start()
-    t.equal(node.logs.get('t', 0)!.logEndOffset, 1)
-  }
-})
+t.test(
+  'with flush.messages=1 an append with acks=all succeeds only after the followers have synced the records to disk',
+  async (t) => {
+    const c = await clusterWithTopic({ topic: { config: { 'flush.messages': '1' } } })
+    const answer = c.append(['a'])
+    await c.run(ROUNDS_MS)
+    t.equal((await answer).errorCode, ErrorCode.NONE)
+    for (const node of c.nodes) node.losePower()
+    for (const node of c.nodes) {
+      await node.start()
+      t.equal(node.logs.get('t', 0)!.logEndOffset, 1)
+    }
+  },
+)
 
-t.test('with flush.messages=1 a follower does not acknowledge unsynced records after a leader change', async (t) => {
-  const c = await Cluster.start()
-  const syncs = holdSyncs(c.node(2).disk)
-  c.createTopic('t', { config: { 'min.insync.replicas': '2', 'flush.messages': '1' } })
-  await c.run(ROUNDS_MS)
-  syncs.hold()
-  void c.append(['a'])
-  await c.run(ROUNDS_MS)
-  t.equal(c.node(2).partition().log.logEndOffset, 1, 'broker 2 has the record, but has not synced it')
-  c.fence(1)
-  c.change({ leader: 3, isr: [2, 3] })
-  await c.run(ROUNDS_MS)
-  t.equal(c.node(3).partition().highWatermark, 0)
-  syncs.release()
-  await c.run(ROUNDS_MS)
-  t.equal(c.node(3).partition().highWatermark, 1)
-})
+t.test(
+  'with flush.messages=1 a new leader does not advance the high watermark past records that a follower has not yet synced to disk',
+  async (t) => {
+    const c = await Cluster.start()
+    const syncs = holdSyncs(c.node(2).disk)
+    c.createTopic('t', { config: { 'min.insync.replicas': '2', 'flush.messages': '1' } })
+    await c.run(ROUNDS_MS)
+    syncs.hold()
+    void c.append(['a'])
+    await c.run(ROUNDS_MS)
+    t.equal(c.node(2).partition().log.logEndOffset, 1, 'broker 2 has the record, but has not synced it')
+    c.fence(1)
+    c.change({ leader: 3, isr: [2, 3] })
+    await c.run(ROUNDS_MS)
+    t.equal(c.node(3).partition().highWatermark, 0)
+    syncs.release()
+    await c.run(ROUNDS_MS)
+    t.equal(c.node(3).partition().highWatermark, 1)
+  },
+)
 
 t.test('a broker counts replication traffic and the lag of its replicas', async (t) => {
   const c = await clusterWithTopic()
@@ -293,7 +300,7 @@ t.test('a broker counts replication traffic and the lag of its replicas', async 
 
 /**
  * Returns the functions `hold` and `release`. After `hold`, every fsync on this disk blocks until `release` is called.
- * This affects only files that are opened from now on.
+ * Files that were opened before the call of `holdSyncs` are not affected.
  */
 function holdSyncs(disk: MemoryDisk) {
   const waiting: (() => void)[] = []

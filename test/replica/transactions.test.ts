@@ -82,25 +82,28 @@ interface Sending extends Partial<Omit<AppendRequest, 'entries'>> {
 
 const OK = { errorCode: ErrorCode.NONE, errorMessage: null }
 
-t.test('a leader asks the coordinator to add a partition only before the first batch of a transaction', async (t) => {
-  const w = await TransactionWorld.start()
-  const first = w.send(0, { partitions: [0, 1] })
-  const { kind, transactionalId, producerId, producerEpoch, partitions } = await w.answer(0, 0)
-  t.strictSame([kind, transactionalId, producerId, producerEpoch], ['add', 'mine', 7, 0])
-  t.match(partitions, [
-    { topic: 't', partition: 0 },
-    { topic: 't', partition: 1 },
-  ])
-  t.match(await first, [OK, OK])
-  const second = w.send(1)
-  await w.time.settle()
-  t.match(await second, [OK])
-  t.equal(w.coordinators.questions.length, 0, 'the transaction is open in the partition')
-  t.equal(await w.end(0), ErrorCode.NONE)
-  void w.send(2)
-  await w.time.settle()
-  t.match(w.coordinators.questions, [{ kind: 'add' }], 'the next transaction')
-})
+t.test(
+  'a leader asks the transaction coordinator to add a partition for the first batch of a transaction, and does not ask again for later batches',
+  async (t) => {
+    const w = await TransactionWorld.start()
+    const first = w.send(0, { partitions: [0, 1] })
+    const { kind, transactionalId, producerId, producerEpoch, partitions } = await w.answer(0, 0)
+    t.strictSame([kind, transactionalId, producerId, producerEpoch], ['add', 'mine', 7, 0])
+    t.match(partitions, [
+      { topic: 't', partition: 0 },
+      { topic: 't', partition: 1 },
+    ])
+    t.match(await first, [OK, OK])
+    const second = w.send(1)
+    await w.time.settle()
+    t.match(await second, [OK])
+    t.equal(w.coordinators.questions.length, 0, 'the transaction is open in the partition')
+    t.equal(await w.end(0), ErrorCode.NONE)
+    void w.send(2)
+    await w.time.settle()
+    t.match(w.coordinators.questions, [{ kind: 'add' }], 'the next transaction')
+  },
+)
 
 t.test(
   'a transactional batch in Produce v11 or earlier is refused if the client has not added the partition to its transaction',
@@ -210,7 +213,7 @@ t.test('a batch that arrives after the end of its transaction is refused', async
 })
 
 t.test(
-  'a leader repeats its request to add a partition to a new transaction if the marker of the previous transaction arrives before the response',
+  'a leader asks the transaction coordinator again to add a partition if the marker of the previous transaction arrives before the coordinator has answered',
   async (t) => {
     const w = await TransactionWorld.start()
     const sent = w.send(0, { producerEpoch: 1 })
@@ -261,7 +264,7 @@ t.test(
 )
 
 t.test(
-  'partitions that this broker does not lead are refused, and the remaining partitions are added to the transaction',
+  'in a transactional Produce request, the partitions that this broker does not lead are refused, and the other partitions are added to the transaction',
   async (t) => {
     const w = await TransactionWorld.start()
     w.change('t', 0, { leader: 2 })

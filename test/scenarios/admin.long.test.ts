@@ -149,7 +149,8 @@ t.test('the controller authorizes forwarded requests by the principal and addres
   t.ok([...security.acls.values()].some((acl) => (acl as { principal: string }).principal === 'User:carol'))
   t.ok(security.scram.has(scramKey({ name: 'first', mechanism: SCRAM_SHA_256 })))
 
-  // Broker 1 is a super user, but the requests that it forwards for its clients must not get its rights.
+  // Broker 1 is a super user, but a request that broker 1 forwards must have only the rights of the client that sent
+  // the request.
   const refused = [TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED]
   t.same(await clientAt(c, '10.0.0.8', SCRAM, 'alice').createAll('second'), refused, 'alice from another address')
   t.same(await clientAt(c, '10.0.0.7', SCRAM, 'bob').createAll('second'), refused, 'another user from the same address')
@@ -172,8 +173,9 @@ t.test('the controller authorizes forwarded requests by the principal and addres
 })
 
 /**
- * Returns the value of the topic's segment.bytes and its config source. The sources are 1 for the topic's config, 2 for
- * the broker's dynamic config, 3 for the dynamic default of all brokers, and 4 for the configuration file.
+ * Returns the value of segment.bytes that broker `id` reports for the topic `t`, and the source of that value. The
+ * sources are 1 for the topic's config, 2 for the broker's dynamic config, 3 for the dynamic default of all brokers,
+ * and 4 for the configuration file.
  */
 async function valueAt(c: ScenarioCluster, id: number): Promise<[string | null, number]> {
   const resources = [{ resourceType: TOPIC, resourceName: 't', configurationKeys: ['segment.bytes'] }]

@@ -33,7 +33,7 @@ type FetchAnswer = FetchResponse['responses'][number]['partitions'][number]
 export interface TopicSpec {
   readonly partitions?: number
   readonly replicationFactor?: number
-  /** The broker ids of each partition's replicas. Use it instead of a partition count and a replication factor. */
+  /** The broker ids of each partition's replicas. Set this field instead of `partitions` and `replicationFactor`. */
   readonly replicas?: readonly (readonly number[])[]
   readonly configs?: Config
 }
@@ -232,8 +232,9 @@ export class ScenarioCluster {
   }
 
   /**
-   * Sends a request to a broker and waits for the response; rejects with a PeerError if there is none. Sends the
-   * request again if the connection turns out to be closed, for example because the broker has lost power meanwhile.
+   * Sends a request to a broker and runs the simulation until the response arrives. Rejects with a PeerError if no
+   * response arrives. Sends the request once more if the connection turns out to be closed, for example because the
+   * broker has lost power since the connection was opened.
    */
   ask<Key extends ApiKey>(
     id: number,
@@ -251,7 +252,7 @@ export class ScenarioCluster {
 
   /**
    * Sends a request to a broker, but does not advance the simulation. The response arrives only after the caller has
-   * advanced it.
+   * advanced the simulation.
    */
   send<Key extends ApiKey>(
     id: number,

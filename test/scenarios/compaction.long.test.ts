@@ -45,25 +45,28 @@ const keysOn = (c: ScenarioCluster, id: number): string[] => {
   return [...new Set(records.map(({ key }) => String(key)))]
 }
 
-t.test('a replica that missed a tombstone and an abort marker serves no deleted or aborted record', async (t) => {
-  const c = await start(t, 500)
-  const transactionalId = 'billing'
-  const init = { transactionalId, transactionTimeoutMs: 60_000 }
-  const { producerId, producerEpoch } = await c.ask(1, API_KEY.INIT_PRODUCER_ID, init, { version: 4 })
-  await write(c, 'deleted', 'value')
-  const batch = { producerId: Number(producerId), producerEpoch, baseSequence: 0, isTransactional: true }
-  await write(c, 'aborted', 'value', batch, transactionalId)
-  await c.stop(3)
-  await write(c, 'deleted', null)
-  await c.ask(1, API_KEY.END_TXN, { transactionalId, producerId, producerEpoch, committed: false }, { version: 5 })
-  await keepWriting(c)
-  t.same(keysOn(c, 1), ['filler'])
-  await c.boot(3)
-  await c.allInSync()
-  await c.run(1000)
-  t.same(keysOn(c, 3), ['filler'])
-  t.equal(c.replica(3).lastStableOffset, c.replica(1).lastStableOffset)
-})
+t.test(
+  'a replica that was down while a tombstone and an abort marker were written and compacted away serves no deleted or aborted record',
+  async (t) => {
+    const c = await start(t, 500)
+    const transactionalId = 'billing'
+    const init = { transactionalId, transactionTimeoutMs: 60_000 }
+    const { producerId, producerEpoch } = await c.ask(1, API_KEY.INIT_PRODUCER_ID, init, { version: 4 })
+    await write(c, 'deleted', 'value')
+    const batch = { producerId: Number(producerId), producerEpoch, baseSequence: 0, isTransactional: true }
+    await write(c, 'aborted', 'value', batch, transactionalId)
+    await c.stop(3)
+    await write(c, 'deleted', null)
+    await c.ask(1, API_KEY.END_TXN, { transactionalId, producerId, producerEpoch, committed: false }, { version: 5 })
+    await keepWriting(c)
+    t.same(keysOn(c, 1), ['filler'])
+    await c.boot(3)
+    await c.allInSync()
+    await c.run(1000)
+    t.same(keysOn(c, 3), ['filler'])
+    t.equal(c.replica(3).lastStableOffset, c.replica(1).lastStableOffset)
+  },
+)
 
 t.test('a replica that was away for less than delete.retention.ms keeps its log', async (t) => {
   const c = await start(t, 3_600_000)
@@ -77,16 +80,19 @@ t.test('a replica that was away for less than delete.retention.ms keeps its log'
   t.equal(c.replica(3).truncations, 0)
 })
 
-t.test('a replica that was away during DeleteRecords has deleted the records when it joins the ISR', async (t) => {
-  const c = await scenario(t, { controllers: 1, config: { 'replica.fetch.wait.max.ms': '5000' } })
-  await c.outcome(c.produce(1, ['a', 'b']))
-  await c.stop(3)
-  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }]
-  await c.ask(1, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 30_000 })
-  // The leader's Fetch responses to broker 3 are delayed. This gives the controller the chance to add broker 3 to the
-  // ISR too early, before that broker has received the responses.
-  c.world.extraLatencyMs.set('n1 n3', 500)
-  await c.boot(3)
-  await c.until(() => c.partition().isr.includes(3), 'broker 3 is in the ISR')
-  t.equal(c.replica(3).log.logStartOffset, 2)
-})
+t.test(
+  'a replica that was down during a DeleteRecords request has the new log start offset by the time it joins the ISR',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1, config: { 'replica.fetch.wait.max.ms': '5000' } })
+    await c.outcome(c.produce(1, ['a', 'b']))
+    await c.stop(3)
+    const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }]
+    await c.ask(1, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 30_000 })
+    // Broker 3 must not join the ISR before it has received the new log start offset in a Fetch response. The leader's
+    // responses to broker 3 are delayed, so that the test notices if broker 3 joins earlier.
+    c.world.extraLatencyMs.set('n1 n3', 500)
+    await c.boot(3)
+    await c.until(() => c.partition().isr.includes(3), 'broker 3 is in the ISR')
+    t.equal(c.replica(3).log.logStartOffset, 2)
+  },
+)

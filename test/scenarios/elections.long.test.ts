@@ -65,7 +65,7 @@ t.test(
 
 // This test covers scenario F10 of the list in test/scenarios/README.md.
 t.test(
-  'a new leader returns the latest offset only once its high watermark has reached the start offset of its epoch',
+  'a new leader answers ListOffsets for the latest offset with OFFSET_NOT_AVAILABLE until the high watermark reaches the start of the new epoch',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     c.cut(3, [1])
@@ -90,8 +90,8 @@ t.test(
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
-    // Broker 1 is isolated, so that the record that it receives next reaches no other replica. Afterwards the
-    // partition's leader changes three times.
+    // Broker 1 is isolated, so no other replica gets the next record. Afterwards the partition's leader changes three
+    // times.
     c.cut(1, [2, 3, CONTROLLER])
     t.equal((await c.outcome(c.produce(1, ['lost'], { acks: 1 }))).errorCode, ErrorCode.NONE)
     await c.until(() => c.partition().leader === 2, 'b2 leads')
@@ -120,7 +120,8 @@ t.test(
   async (t) => {
     const topics = { t: { replicas: [[1, 2, 3]], configs: { 'min.insync.replicas': '1' } } }
     const c = await scenario(t, { controllers: 1, isChecked: false, topics })
-    // Turn off the eligible leader replicas feature, because the ISR can become empty while it is on.
+    // This test needs the last in-sync replica to stay in the ISR. The eligible leader replicas feature lets the ISR
+    // become empty, so the feature is turned off.
     const feature = { feature: 'eligible.leader.replicas.version', maxVersionLevel: 0, upgradeType: 2 }
     t.equal((await c.ask(1, API_KEY.UPDATE_FEATURES, { featureUpdates: [feature] })).errorCode, ErrorCode.NONE)
     t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
@@ -164,38 +165,41 @@ t.test(
 )
 
 // This test covers scenario F26 of the list in test/scenarios/README.md.
-t.test('replicas that leave an ISR below min.insync.replicas stay eligible to lead', async (t) => {
-  const c = await scenario(t, { controllers: 3 })
-  t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
-  await c.stop(3)
-  t.match(c.partition(), { isr: [1, 2], elr: [] }, 'the ISR still has min.insync.replicas')
-  await c.stop(2)
-  t.match(c.partition(), { isr: [1], elr: [2] })
-  await c.stop(1)
-  t.match(c.partition(), { isr: [], leader: -1 })
-  t.same([...c.partition().elr].sort(), [1, 2])
-  await c.boot(2)
-  await c.until(() => c.partition().leader === 2, 'an eligible replica leads')
-  t.equal(c.partition().leaderRecoveryState, 0, 'a clean election')
-  await c.metadataApplied()
-  const counted = () => c.voters.map((id) => c.components(id).measurements.controller.electionsFromElr)
-  t.strictSame(counted(), [1, 1, 1], 'every controller counts it')
-  const standby = c.voters.find((id) => id !== c.active.id)!
-  c.node(standby).kill('written')
-  await c.boot(standby)
-  await c.metadataApplied()
-  t.equal(
-    c.components(standby).measurements.controller.electionsFromElr,
-    0,
-    'a restarted controller does not count old records',
-  )
-  t.ok(!c.partition().elr.includes(2) && c.partition().elr.includes(1))
-  await c.boot(1)
-  await c.until(() => c.partition().isr.length === 2, 'b1 is in sync')
-  t.same(c.partition().elr, [])
-  await c.metadataApplied()
-  t.same(await c.read(2), ['a'])
-})
+t.test(
+  'a replica stays eligible to lead if its removal from the ISR leaves fewer than min.insync.replicas in sync',
+  async (t) => {
+    const c = await scenario(t, { controllers: 3 })
+    t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
+    await c.stop(3)
+    t.match(c.partition(), { isr: [1, 2], elr: [] }, 'the ISR still has min.insync.replicas')
+    await c.stop(2)
+    t.match(c.partition(), { isr: [1], elr: [2] })
+    await c.stop(1)
+    t.match(c.partition(), { isr: [], leader: -1 })
+    t.same([...c.partition().elr].sort(), [1, 2])
+    await c.boot(2)
+    await c.until(() => c.partition().leader === 2, 'an eligible replica leads')
+    t.equal(c.partition().leaderRecoveryState, 0, 'a clean election')
+    await c.metadataApplied()
+    const counted = () => c.voters.map((id) => c.components(id).measurements.controller.electionsFromElr)
+    t.strictSame(counted(), [1, 1, 1], 'every controller counts it')
+    const standby = c.voters.find((id) => id !== c.active.id)!
+    c.node(standby).kill('written')
+    await c.boot(standby)
+    await c.metadataApplied()
+    t.equal(
+      c.components(standby).measurements.controller.electionsFromElr,
+      0,
+      'a restarted controller does not count old records',
+    )
+    t.ok(!c.partition().elr.includes(2) && c.partition().elr.includes(1))
+    await c.boot(1)
+    await c.until(() => c.partition().isr.length === 2, 'b1 is in sync')
+    t.same(c.partition().elr, [])
+    await c.metadataApplied()
+    t.same(await c.read(2), ['a'])
+  },
+)
 
 // This test covers scenario F30 of the list in test/scenarios/README.md.
 t.test('a restarted preferred leader gets its leadership back automatically within about 300 s', async (t) => {

@@ -7,8 +7,8 @@ const CONTROLLER = 101
 const FETCH_TIMEOUT_MS = 30_000
 
 /**
- * Sends records to broker 1 without waiting. Returns an object whose error code and response time are filled in when
- * the response arrives.
+ * Sends records to broker 1 and does not wait for the response. Returns an object that gets the response's error code
+ * and arrival time when the response arrives.
  */
 function watched(c: ScenarioCluster, values: string[], timeoutMs = 120_000) {
   const answer: { errorCode?: number; atMs?: number } = {}
@@ -60,8 +60,8 @@ t.test('a waiting append with acks=all fails if the ISR shrinks below min.insync
 t.test('a slow follower delays acks=all until it catches up or leaves the ISR', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   const now = () => c.world.time.monotonicMs()
-  // Only the link to the leader is cut, so broker 3 stops fetching but keeps sending heartbeats. Pausing its process
-  // for 10 s instead would get it fenced first.
+  // Only the link to the leader is cut, so broker 3 stops fetching but keeps sending heartbeats. If the process of
+  // broker 3 were paused for 10 s instead, the controller would fence the broker before the leader noticed the lag.
   c.cut(3, [1])
   const first = watched(c, ['a'])
   await c.run(10_000)
@@ -88,7 +88,7 @@ t.test('a slow follower delays acks=all until it catches up or leaves the ISR', 
 })
 
 // This test covers scenario F6 of the list in test/scenarios/README.md.
-t.test('a follower that has caught up joins the ISR with a single partition change', async (t) => {
+t.test('a follower that has caught up joins the ISR, and the partition epoch increases only once', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.node(3).kill('written')
   await c.until(() => c.partition().isr.length === 2, 'b3 is out')
@@ -105,29 +105,32 @@ t.test('a follower that has caught up joins the ISR with a single partition chan
 })
 
 // This test covers scenario F6 of the list in test/scenarios/README.md.
-t.test('acks=all waits for a follower as soon as the leader has proposed adding it to the ISR', async (t) => {
-  const c = await scenario(t, { controllers: 1 })
-  c.node(3).kill('written')
-  await c.until(() => c.partition().isr.length === 2, 'b3 is out')
-  t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
-  c.cut(3, [1, 2])
-  await c.boot(3)
-  await c.metadataApplied()
-  c.cut(1, [CONTROLLER])
-  c.world.network.heal('n1', 'n3')
-  const leader = c.replica(1)
-  await c.until(() => leader.leaderState!.maximalIsr.length === 3, 'b1 proposes b3')
-  c.cut(3, [1])
-  const answer = watched(c, ['b'])
-  await c.run(3_000)
-  t.same(c.partition().isr, [1, 2], 'the controller has not decided')
-  t.same([c.replica(2).log.logEndOffset, leader.highWatermark, answer.errorCode], [2, 1, undefined])
-  c.heal()
-  await c.until(() => answer.errorCode !== undefined, 'an answer')
-  t.equal(answer.errorCode, ErrorCode.NONE)
-  t.equal(c.replica(3).log.logEndOffset, 2)
-  await c.allInSync()
-})
+t.test(
+  'an append with acks=all waits for a follower that the leader has proposed for the ISR, even before the controller has decided',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1 })
+    c.node(3).kill('written')
+    await c.until(() => c.partition().isr.length === 2, 'b3 is out')
+    t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
+    c.cut(3, [1, 2])
+    await c.boot(3)
+    await c.metadataApplied()
+    c.cut(1, [CONTROLLER])
+    c.world.network.heal('n1', 'n3')
+    const leader = c.replica(1)
+    await c.until(() => leader.leaderState!.maximalIsr.length === 3, 'b1 proposes b3')
+    c.cut(3, [1])
+    const answer = watched(c, ['b'])
+    await c.run(3_000)
+    t.same(c.partition().isr, [1, 2], 'the controller has not decided')
+    t.same([c.replica(2).log.logEndOffset, leader.highWatermark, answer.errorCode], [2, 1, undefined])
+    c.heal()
+    await c.until(() => answer.errorCode !== undefined, 'an answer')
+    t.equal(answer.errorCode, ErrorCode.NONE)
+    t.equal(c.replica(3).log.logEndOffset, 2)
+    await c.allInSync()
+  },
+)
 
 // This test covers scenario F7 of the list in test/scenarios/README.md.
 t.test(

@@ -8,45 +8,51 @@ import { heartbeat, register, registration } from './registrations.ts'
 const OTHER_CLUSTER_ID = 'YW5vdGhlci1jbHVzdGVyLQ'
 
 // This test covers scenario F20 of the list in test/scenarios/README.md.
-t.test('a node of another cluster is refused and changes nothing', async (t) => {
-  const c = await scenario(t)
-  const { leader } = c.active.components!.quorum
-  const before = c.image.offset
-  const clusterId = OTHER_CLUSTER_ID
-  const port = CONTROLLER_PORT
-  const vote = { clusterId, voterId: 1, topics: [] }
-  t.equal((await c.ask(1, API_KEY.VOTE, vote, { port })).errorCode, ErrorCode.INCONSISTENT_CLUSTER_ID)
-  const fetch = { clusterId, maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] }
-  t.equal((await c.ask(leader.id, API_KEY.FETCH, fetch, { port })).errorCode, ErrorCode.INCONSISTENT_CLUSTER_ID)
-  const { errorCode } = await register(c, registration(4, { clusterId }))
-  t.equal(errorCode, ErrorCode.INCONSISTENT_CLUSTER_ID)
-  const stranger = c.addNode(4, { clusterId })
-  stranger.boot()
-  await c.run(10_000)
-  t.not(stranger.state, 'up')
-  t.same([...c.image.cluster.brokers.keys()], [1, 2, 3])
-  t.same(c.active.components!.quorum.leader, leader)
-  t.ok(c.image.offset - before < 40, 'only NoOpRecords')
-  t.equal(stranger.components?.loader.image.topics.byName.size ?? 0, 0)
-})
+t.test(
+  'the controllers refuse a node with another cluster id, and the registered brokers and the quorum leader stay the same',
+  async (t) => {
+    const c = await scenario(t)
+    const { leader } = c.active.components!.quorum
+    const before = c.image.offset
+    const clusterId = OTHER_CLUSTER_ID
+    const port = CONTROLLER_PORT
+    const vote = { clusterId, voterId: 1, topics: [] }
+    t.equal((await c.ask(1, API_KEY.VOTE, vote, { port })).errorCode, ErrorCode.INCONSISTENT_CLUSTER_ID)
+    const fetch = { clusterId, maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] }
+    t.equal((await c.ask(leader.id, API_KEY.FETCH, fetch, { port })).errorCode, ErrorCode.INCONSISTENT_CLUSTER_ID)
+    const { errorCode } = await register(c, registration(4, { clusterId }))
+    t.equal(errorCode, ErrorCode.INCONSISTENT_CLUSTER_ID)
+    const stranger = c.addNode(4, { clusterId })
+    stranger.boot()
+    await c.run(10_000)
+    t.not(stranger.state, 'up')
+    t.same([...c.image.cluster.brokers.keys()], [1, 2, 3])
+    t.same(c.active.components!.quorum.leader, leader)
+    t.ok(c.image.offset - before < 40, 'only NoOpRecords')
+    t.equal(stranger.components?.loader.image.topics.byName.size ?? 0, 0)
+  },
+)
 
 // This test covers scenario F21 of the list in test/scenarios/README.md.
-t.test('a second process with the same node id waits until the session of the first ends', async (t) => {
-  const c = await scenario(t, { controllers: 1, config: { 'odradek.fast.failover.enable': 'false' } })
-  const epoch = c.image.cluster.brokers.get(1)!.epoch
-  const { errorCode } = await register(c, registration(1))
-  t.equal(errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION)
-  const second = c.addNode(1, { host: 'n1b' })
-  second.boot()
-  await c.run(20_000)
-  t.equal(second.state, 'starting')
-  t.match(c.image.cluster.brokers.get(1), { epoch, fenced: false }, 'the first process is not affected')
-  t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
-  c.node(1).kill('written')
-  const ms = await c.until(() => second.state === 'up', 'the second process is up')
-  t.ok(ms > 5_000, `${ms} ms after the first process died`)
-  t.ok(c.image.cluster.brokers.get(1)!.epoch > epoch)
-})
+t.test(
+  'a second process with the node id of a running broker cannot register until the session of that broker has ended',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1, config: { 'odradek.fast.failover.enable': 'false' } })
+    const epoch = c.image.cluster.brokers.get(1)!.epoch
+    const { errorCode } = await register(c, registration(1))
+    t.equal(errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION)
+    const second = c.addNode(1, { host: 'n1b' })
+    second.boot()
+    await c.run(20_000)
+    t.equal(second.state, 'starting')
+    t.match(c.image.cluster.brokers.get(1), { epoch, fenced: false }, 'the first process is not affected')
+    t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
+    c.node(1).kill('written')
+    const ms = await c.until(() => second.state === 'up', 'the second process is up')
+    t.ok(ms > 5_000, `${ms} ms after the first process died`)
+    t.ok(c.image.cluster.brokers.get(1)!.epoch > epoch)
+  },
+)
 
 // This test covers scenario F22 of the list in test/scenarios/README.md.
 t.test(

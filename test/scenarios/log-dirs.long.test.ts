@@ -5,7 +5,10 @@ import { batches } from '../../protocol/records/batch.ts'
 import { readRecords } from '../../protocol/records/record.ts'
 import { type ScenarioCluster, scenario } from './cluster.ts'
 
-/** Returns the folders of the replica in a log directory, including renamed folders. */
+/**
+ * Returns the names of the folders that partition t-0 has in the log directory `dir` of broker `id`. Folders that the
+ * broker has renamed with a suffix are included.
+ */
 const foldersIn = (c: ScenarioCluster, id: number, dir: string): string[] =>
   c
     .node(id)

@@ -25,7 +25,8 @@ const spec = {
   brokers: 2,
   controllers: 1,
   topics: { solo: { replicas: [[1]] }, t: { replicas: [[1, 2]] } },
-  // The cluster's invariants are not checked, because the first test loses committed records in an unclean election.
+  // The cluster's invariants are not checked, because the first test of this file forces an unclean election. That
+  // election loses committed records, which violates the invariants.
   isChecked: false,
 }
 

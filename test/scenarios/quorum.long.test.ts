@@ -126,7 +126,8 @@ t.test('a candidate whose log is behind does not win an election', async (t) => 
   const [behind, upToDate] = others(leader) as [number, number]
   c.cut(behind, [...others(behind), 1, 2, 3])
   t.equal(await c.createTopic('unknown-to-it'), ErrorCode.NONE)
-  // The wait is long enough for several election timeouts of the isolated voter.
+  // During this wait the election timeout of the isolated voter expires several times, so the voter repeatedly tries to
+  // start an election.
   await c.run(5_000)
   t.equal(c.active.id, leader, 'pre-votes do not depose the leader (KIP-996)')
   c.node(upToDate).pause()

@@ -51,8 +51,8 @@ async function open(c: ScenarioCluster): Promise<Session> {
 
 // This test covers scenario F34 of the list in test/scenarios/README.md.
 t.test('new fetch sessions evict idle ones when all slots are used', async (t) => {
-  // The fetch session cache has eight shards, so each shard gets two of these slots. The sessions of the two followers
-  // occupy one slot each.
+  // The fetch session cache has eight shards, so 16 slots give each shard two. The two followers hold one slot each,
+  // which leaves 14 slots for the sessions that the test opens.
   const slots = 16
   const config = { 'max.incremental.fetch.session.cache.slots': String(slots) }
   const c = await scenario(t, { controllers: 1, config })

@@ -24,7 +24,10 @@ export function registration(brokerId: number, { features = SUPPORTED_FEATURES, 
 export const register = (c: ScenarioCluster, body: ApiOf<typeof API_KEY.BROKER_REGISTRATION>['request']['Input']) =>
   c.ask(c.active.id, API_KEY.BROKER_REGISTRATION, body, { port: CONTROLLER_PORT })
 
-/** Sends the heartbeat of a broker that has read the metadata log up to an offset and asks to be unfenced. */
+/**
+ * Sends a broker heartbeat to the active controller. The heartbeat asks to unfence the broker, and reports that the
+ * broker has read the metadata log up to `currentMetadataOffset`.
+ */
 export const heartbeat = (c: ScenarioCluster, brokerId: number, brokerEpoch: bigint, currentMetadataOffset: number) => {
   const body = { brokerId, brokerEpoch, currentMetadataOffset, wantFence: false, wantShutDown: false }
   return c.ask(c.active.id, API_KEY.BROKER_HEARTBEAT, body, { port: CONTROLLER_PORT })

@@ -48,49 +48,52 @@ const others = (c: ScenarioCluster, ...without: number[]): SimNode[] =>
   c.world.nodes.filter(({ id, state }) => id > 100 && state === 'up' && !without.includes(id))
 
 // This test covers scenario F18 of the list in test/scenarios/README.md.
-t.test('a voter with an empty disk becomes an observer until it is removed and added again', async (t) => {
-  const c = await scenario(t, { controllers: 3, dynamic: true })
-  const first = c.active
-  const [lost, third] = others(c, first.id) as [SimNode, SimNode]
-  const old = keyOf(lost)
-  lost.kill('written')
-  lost.replaceDisk()
-  await c.boot(lost.id)
-  await c.allInSync()
-  const fresh = keyOf(lost)
-  t.not(fresh[1], old[1])
-  t.equal(lost.components!.quorum.state, 'observer')
-  t.ok(lost.components!.loader.image.topics.byName.has('t'), 'it has the metadata')
-  const { voters, observers } = await described(c)
-  t.same(voters, [first, lost, third].map((node) => (node === lost ? old : keyOf(node))).sort())
-  t.ok(observers.some(([id, directoryId]) => id === fresh[0] && directoryId === fresh[1]))
+t.test(
+  'a voter that restarts with an empty disk is only an observer until it is removed from the voter set and added with its new directory id',
+  async (t) => {
+    const c = await scenario(t, { controllers: 3, dynamic: true })
+    const first = c.active
+    const [lost, third] = others(c, first.id) as [SimNode, SimNode]
+    const old = keyOf(lost)
+    lost.kill('written')
+    lost.replaceDisk()
+    await c.boot(lost.id)
+    await c.allInSync()
+    const fresh = keyOf(lost)
+    t.not(fresh[1], old[1])
+    t.equal(lost.components!.quorum.state, 'observer')
+    t.ok(lost.components!.loader.image.topics.byName.has('t'), 'it has the metadata')
+    const { voters, observers } = await described(c)
+    t.same(voters, [first, lost, third].map((node) => (node === lost ? old : keyOf(node))).sort())
+    t.ok(observers.some(([id, directoryId]) => id === fresh[0] && directoryId === fresh[1]))
 
-  third.kill('written')
-  const { epoch } = first.components!.quorum.leader
-  const pending = c.createTopic('late')
-  await c.until(() => !c.hasController, 'the leader resigns: fetches of an observer do not count')
-  await c.run(10_000)
-  t.notOk(c.hasController, 'no majority')
-  t.equal(lost.components!.quorum.state, 'observer')
-  t.notOk(lost.components!.loader.image.topics.byName.has('late'))
-  await c.boot(third.id)
-  await pending
-  await c.waitForController()
-  t.ok(c.active.components!.quorum.leader.epoch > epoch)
-  await c.allInSync()
+    third.kill('written')
+    const { epoch } = first.components!.quorum.leader
+    const pending = c.createTopic('late')
+    await c.until(() => !c.hasController, 'the leader resigns: fetches of an observer do not count')
+    await c.run(10_000)
+    t.notOk(c.hasController, 'no majority')
+    t.equal(lost.components!.quorum.state, 'observer')
+    t.notOk(lost.components!.loader.image.topics.byName.has('late'))
+    await c.boot(third.id)
+    await pending
+    await c.waitForController()
+    t.ok(c.active.components!.quorum.leader.epoch > epoch)
+    await c.allInSync()
 
-  t.equal(await add(c, fresh), ErrorCode.DUPLICATE_VOTER)
-  t.equal(await remove(c, fresh), ErrorCode.VOTER_NOT_FOUND)
-  t.equal(await remove(c, old), ErrorCode.NONE)
-  t.equal(votersOf(c.active).length, 2)
-  t.equal(await add(c, fresh), ErrorCode.NONE)
-  await c.metadataApplied()
-  for (const node of c.world.nodes) t.same(votersOf(node).sort(), [first, lost, third].map(keyOf).sort())
-  others(c, lost.id)
-    .find((node) => node !== c.active)!
-    .kill('written')
-  t.equal(await c.createTopic('with-its-vote'), ErrorCode.NONE)
-})
+    t.equal(await add(c, fresh), ErrorCode.DUPLICATE_VOTER)
+    t.equal(await remove(c, fresh), ErrorCode.VOTER_NOT_FOUND)
+    t.equal(await remove(c, old), ErrorCode.NONE)
+    t.equal(votersOf(c.active).length, 2)
+    t.equal(await add(c, fresh), ErrorCode.NONE)
+    await c.metadataApplied()
+    for (const node of c.world.nodes) t.same(votersOf(node).sort(), [first, lost, third].map(keyOf).sort())
+    others(c, lost.id)
+      .find((node) => node !== c.active)!
+      .kill('written')
+    t.equal(await c.createTopic('with-its-vote'), ErrorCode.NONE)
+  },
+)
 
 // This test covers scenario F19 of the list in test/scenarios/README.md.
 t.test('an observer can become a voter, and the leader can remove itself', async (t) => {
@@ -117,7 +120,8 @@ t.test('an observer can become a voter, and the leader can remove itself', async
   const { voters, leaderId } = await described(c)
   t.same([leaderId, voters], [second.id, others(c, first.id).map(keyOf).sort()])
 
-  // With one of three voters down, a majority must include node 104, so nothing can be committed without that node.
+  // Kill a voter other than node 104, the newly added voter. The two remaining voters are both needed for a majority,
+  // so the next commit shows that node 104 counts as a voter.
   const gone = second === fourth ? others(c, first.id, 104)[0]! : second
   gone.kill('written')
   await c.until(() => c.hasController && c.active !== gone, 'a leader')

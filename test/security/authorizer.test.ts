@@ -88,23 +88,26 @@ t.test('DENY takes precedence over ALLOW, whatever the pattern types', async (t)
   t.ok(others.isAllowed(alice, 'READ', 'TOPIC', 't'))
 })
 
-t.test('allowing an operation also allows the operations it implies, but denying it does not deny them', async (t) => {
-  const implied = (operation: number, permissionType: number = ALLOW) => {
-    const all = { resourceName: '*', operation: OPERATION.ALL }
-    const authorizer = authorizerOf(permissionType === ALLOW ? [{ operation }] : [all, { operation, permissionType }])
-    return (['READ', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'] as const).filter((asked) =>
-      authorizer.isAllowed(alice, asked, 'TOPIC', 't'),
-    )
-  }
-  for (const name of ['WRITE', 'DELETE', 'ALTER', 'DESCRIBE'] as const)
-    t.same(implied(OPERATION[name]), ['DESCRIBE'], name)
-  t.same(implied(OPERATION.READ), ['READ', 'DESCRIBE'])
-  t.same(implied(OPERATION.ALTER_CONFIGS), ['DESCRIBE_CONFIGS', 'ALTER_CONFIGS'])
-  t.same(implied(OPERATION.CREATE), [])
-  t.same(implied(OPERATION.ALL), ['READ', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'])
-  t.same(implied(OPERATION.READ, DENY), ['DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'])
-  t.same(implied(OPERATION.ALL, DENY), [])
-})
+t.test(
+  'an ALLOW ACL also covers implied operations, such as DESCRIBE for READ, but a DENY ACL does not cover implied operations',
+  async (t) => {
+    const implied = (operation: number, permissionType: number = ALLOW) => {
+      const all = { resourceName: '*', operation: OPERATION.ALL }
+      const authorizer = authorizerOf(permissionType === ALLOW ? [{ operation }] : [all, { operation, permissionType }])
+      return (['READ', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'] as const).filter((asked) =>
+        authorizer.isAllowed(alice, asked, 'TOPIC', 't'),
+      )
+    }
+    for (const name of ['WRITE', 'DELETE', 'ALTER', 'DESCRIBE'] as const)
+      t.same(implied(OPERATION[name]), ['DESCRIBE'], name)
+    t.same(implied(OPERATION.READ), ['READ', 'DESCRIBE'])
+    t.same(implied(OPERATION.ALTER_CONFIGS), ['DESCRIBE_CONFIGS', 'ALTER_CONFIGS'])
+    t.same(implied(OPERATION.CREATE), [])
+    t.same(implied(OPERATION.ALL), ['READ', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'])
+    t.same(implied(OPERATION.READ, DENY), ['DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'])
+    t.same(implied(OPERATION.ALL, DENY), [])
+  },
+)
 
 t.test('until the ACLs are loaded, the authorizer denies access to everyone except super users', async (t) => {
   const starting = authorizerOf([], { superUsers: new Set(['User:bob']), allowsUnlisted: true, acls: () => undefined })
@@ -197,8 +200,8 @@ t.test(
         const authorizer = authorizerOf(acls, { allowsUnlisted })
         for (const operation of ['READ', 'WRITE'] as const) {
           const somewhere = all.some((name) => naive(acls, name, operation, allowsUnlisted))
-          // The comparison is skipped if an ACL has the prefix `*`, because the test tries no resource name with that
-          // prefix.
+          // `somewhere` can be wrong if an ACL has the prefix `*`, because no name in `all` has that prefix. In that
+          // case the result of isAllowedSomewhere is not checked.
           const starred = acls.some(({ patternType, resourceName }) => patternType === PREFIXED && resourceName === '*')
           if (!starred) t.equal(authorizer.isAllowedSomewhere(alice, operation, 'TOPIC'), somewhere)
         }

@@ -123,15 +123,18 @@ t.test(
   },
 )
 
-t.test('a JWKS key verifies tokens even if it is also marked for signing, or includes its private key', async (t) => {
-  const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
-  const claims = new SignJWT({ sub: 'alice', aud: 'kafka', iss: 'issuer' }).setIssuedAt().setExpirationTime('1h')
-  const token = await claims.setProtectedHeader({ alg: 'RS256' }).sign(privateKey)
-  const jwk = publicKey.export({ format: 'jwk' })
-  for (const key of [{ ...jwk, key_ops: ['sign', 'verify'] }, privateKey.export({ format: 'jwk' })])
-    t.match(await validatorWith(key)(token), { user: 'alice' })
-  await t.rejects(validatorWith({ ...jwk, key_ops: ['encrypt'] })(token), /no applicable key/)
-})
+t.test(
+  'a JWKS key is used to verify tokens even if its key_ops also lists sign, or if the JWKS entry includes the private key',
+  async (t) => {
+    const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
+    const claims = new SignJWT({ sub: 'alice', aud: 'kafka', iss: 'issuer' }).setIssuedAt().setExpirationTime('1h')
+    const token = await claims.setProtectedHeader({ alg: 'RS256' }).sign(privateKey)
+    const jwk = publicKey.export({ format: 'jwk' })
+    for (const key of [{ ...jwk, key_ops: ['sign', 'verify'] }, privateKey.export({ format: 'jwk' })])
+      t.match(await validatorWith(key)(token), { user: 'alice' })
+    await t.rejects(validatorWith({ ...jwk, key_ops: ['encrypt'] })(token), /no applicable key/)
+  },
+)
 
 t.test('a JWKS URL that returns 404 or an empty key set causes a warning at startup', async (t) => {
   const issuer = await serve(t, ({ url }, response) =>
@@ -154,27 +157,30 @@ t.test('a JWKS URL that returns 404 or an empty key set causes a warning at star
   t.match(warnings, [/\/wrong cannot be read: .* 404; logins with OAUTHBEARER fail until/, /\/empty is empty; /])
 })
 
-t.test('client id and secret are URL-encoded in the request for a token only if that is configured', async (t) => {
-  const headerWith = async (more: Record<string, string>) => {
-    const credentials = clientCredentials({
-      'sasl.mechanism': 'OAUTHBEARER',
-      'sasl.oauthbearer.token.endpoint.url': 'https://issuer/token',
-      'sasl.oauthbearer.client.credentials.client.id': 'urn:app',
-      'sasl.oauthbearer.client.credentials.client.secret': 'a+b%c ~*',
-      ...more,
-    })
-    let header = ''
-    const client = new OAuthBearerClient(credentials as TokenCredentials, new ManualTime(), async (_, post) => {
-      header = atob(post!.headers.authorization!.slice('Basic '.length))
-      return Buffer.from('{"access_token":"a"}')
-    })
-    await client.begin().answer(undefined)
-    return header
-  }
-  t.equal(await headerWith({}), 'urn:app:a+b%c ~*')
-  t.equal(await headerWith({ 'sasl.oauthbearer.header.urlencode': 'true' }), 'urn%3Aapp:a%2Bb%25c+%7E*')
-  await t.rejects(headerWith({ 'sasl.oauthbearer.header.urlencode': 'yes' }), /urlencode must be true or false/)
-})
+t.test(
+  'the client id and secret in a token request are URL-encoded only if sasl.oauthbearer.header.urlencode is true',
+  async (t) => {
+    const headerWith = async (more: Record<string, string>) => {
+      const credentials = clientCredentials({
+        'sasl.mechanism': 'OAUTHBEARER',
+        'sasl.oauthbearer.token.endpoint.url': 'https://issuer/token',
+        'sasl.oauthbearer.client.credentials.client.id': 'urn:app',
+        'sasl.oauthbearer.client.credentials.client.secret': 'a+b%c ~*',
+        ...more,
+      })
+      let header = ''
+      const client = new OAuthBearerClient(credentials as TokenCredentials, new ManualTime(), async (_, post) => {
+        header = atob(post!.headers.authorization!.slice('Basic '.length))
+        return Buffer.from('{"access_token":"a"}')
+      })
+      await client.begin().answer(undefined)
+      return header
+    }
+    t.equal(await headerWith({}), 'urn:app:a+b%c ~*')
+    t.equal(await headerWith({ 'sasl.oauthbearer.header.urlencode': 'true' }), 'urn%3Aapp:a%2Bb%25c+%7E*')
+    await t.rejects(headerWith({ 'sasl.oauthbearer.header.urlencode': 'yes' }), /urlencode must be true or false/)
+  },
+)
 
 t.test('unsigned tokens are accepted only if their validator is configured explicitly', async (t) => {
   const jaas = (more: string) => `${PACKAGE}.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="a" ${more};`

@@ -91,7 +91,7 @@ t.test(
   },
 )
 
-t.test('a failed authentication rejects the connection and calls onRefused', async (t) => {
+t.test('if authentication fails, the client calls onRefused and the attempt to connect fails with EAUTH', async (t) => {
   for (const mechanism of ['PLAIN', ...SCRAM]) {
     for (const [user, password] of [
       ['alice', 'wrong'],
@@ -114,7 +114,7 @@ t.test('a failed authentication rejects the connection and calls onRefused', asy
 })
 
 t.test(
-  'a client authenticates again before its session expires, and holds back other requests until it has finished (KIP-368)',
+  'a client authenticates again before its session expires, and holds back other requests during the re-authentication (KIP-368)',
   async (t) => {
     const { connect, users, settle, time, server, hooks } = await world({ maxReauthMs: 10_000 })
     const peer = await connect('SCRAM-SHA-256', 'alice', 'secret')

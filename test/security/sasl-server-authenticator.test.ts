@@ -194,13 +194,16 @@ t.test(
   },
 )
 
-t.test('ApiVersions can be repeated after UNSUPPORTED_VERSION', async (t) => {
-  const { connect, settle } = await server()
-  const client = await connect()
-  client.send(versionsOfTomorrow, versions(), handshake(), authenticate(alice), versions(), versions(), metadata)
-  await settle()
-  t.same(client.answers, [1, 1, 2, 3, 1, 1, 5], 'and any number of times after authentication')
-})
+t.test(
+  'an unauthenticated client can send ApiVersions again if its first ApiVersions request got UNSUPPORTED_VERSION',
+  async (t) => {
+    const { connect, settle } = await server()
+    const client = await connect()
+    client.send(versionsOfTomorrow, versions(), handshake(), authenticate(alice), versions(), versions(), metadata)
+    await settle()
+    t.same(client.answers, [1, 1, 2, 3, 1, 1, 5], 'and any number of times after authentication')
+  },
+)
 
 t.test('the size of requests before authentication is limited', async (t) => {
   const { connect, settle, time } = await server({ maxTokenBytes: 100 })

@@ -65,7 +65,7 @@ function finalWith(nonce: string): string {
 }
 
 t.test(
-  "the nonce in the client-final message must match the server's nonce, but may be prefixed with the client nonce, which librdkafka < 2.6.1 sends twice",
+  "a client-final message must contain the server's nonce, either alone or after an extra copy of the client nonce (as librdkafka < 2.6.1 sends)",
   (t) => {
     for (const [nonce, kind] of [
       [NONCE, 'done'],

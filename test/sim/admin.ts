@@ -14,7 +14,10 @@ const TIMEOUT_MS = 3000
 const PUBLISHED_WITHIN_MS = 5000
 /** The maximum number of topics that the simulated administrator keeps in existence at the same time. */
 const MAX_TOPICS = 4
-/** The weight of a voter change when a random admin operation is chosen. Every other operation has the weight 1. */
+/**
+ * The administrator chooses each operation at random. A change to the quorum's voters is this many times as likely as
+ * any other single operation.
+ */
 const VOTER_CHANGES = 3
 
 /**
@@ -80,7 +83,10 @@ export class Admin {
     }
   }
 
-  /** Returns the topics for which a broker's metadata contradicts the responses to earlier requests. */
+  /**
+   * Returns the topics that a broker's metadata lists although their deletion was acknowledged, or omits although their
+   * creation was acknowledged.
+   */
   async #findMismatches(): Promise<string[]> {
     let isFresh = false
     while (!isFresh) {

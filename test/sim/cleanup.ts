@@ -16,8 +16,8 @@ const CLOCK_ERROR_MS = 4000
 /** Number of keys that each producer writes again and again. */
 const KEYS = 5
 /**
- * The number of records that a producer sends before it moves on to its next short-lived key, which is a key that it
- * writes a few times and then deletes with a tombstone. Half of the records have such a key.
+ * The number of records after which a producer switches to a new short-lived key. The producer writes a short-lived key
+ * a few times, and then deletes the key with a tombstone. Half of the records have a short-lived key.
  */
 const LIFE_OF_KEY = 12
 /** One in this many records has a key that is never written again, so that the compacted log keeps several segments. */
@@ -79,8 +79,8 @@ export function checkExpired(history: PartitionHistory, from: number, to: number
 }
 
 /**
- * For each key that is never deleted, checks that `found`, the records that were read from the partition, includes the
- * key's last acknowledged record or a later record with that key.
+ * Checks that compaction has kept the newest record of each key that is never deleted. `found` holds the records that
+ * were read from the partition. For each such key, `found` must include the last acknowledged record or a later one.
  */
 export function checkNewest(history: PartitionHistory, found: ReadonlyMap<number, string>): void {
   const newest = new Map<string, number>()

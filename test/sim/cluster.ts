@@ -16,8 +16,8 @@ export interface ClusterPlan {
    */
   readonly isDynamic: boolean
   /**
-   * Whether one node gets an empty disk during the simulation run. If the quorum is static, that node loses only its
-   * metadata directory.
+   * Whether one node loses its stored data during the simulation run. With a dynamic quorum, the node's whole disk is
+   * replaced by an empty one. With a static quorum, only the node's metadata directory is emptied.
    */
   readonly losesDisk: boolean
   /**

@@ -41,7 +41,7 @@ function kindOf(check: () => void): string | undefined {
 }
 
 t.test(
-  'the checker reports a committed batch that differs between replicas, is missing or was truncated',
+  'the checker reports a replica that has a different committed batch, lacks one, or has truncated one',
   async (t) => {
     const log = new CommittedLog('t-0')
     const first = logOf(['x', 1], ['y', 1])

@@ -14,7 +14,10 @@ const EARLIEST = -2
 const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1
 const MAX_BYTES = 65_536
-/** Mean number of fetches from a follower before the consumer asks the leader again where to read. */
+/**
+ * The mean number of fetches that the consumer sends to a follower before it asks the leader again which replica to
+ * read from.
+ */
 const NEARBY_FETCHES = 20
 
 type Answer = FetchResponse['responses'][number]['partitions'][number]
@@ -68,8 +71,9 @@ export class Consumer {
   epoch: number
   #topicId = ''
   /**
-   * The last end offset received. The end offset must never decrease, since a new leader returns OFFSET_NOT_AVAILABLE
-   * until its high watermark has caught up (KIP-207).
+   * The partition's end offset from the last successful ListOffsets request for that offset. The end offset must not
+   * decrease even after a leader change, since a new leader returns OFFSET_NOT_AVAILABLE until its high watermark has
+   * caught up with the former leader's (KIP-207).
    */
   #knownEnd = 0
 

@@ -9,7 +9,10 @@ export type DirFault = 'not mounted' | 'missing' | 'EIO' | 'EACCES' | 'EROFS' | 
 
 export const DIR_FAULTS: readonly DirFault[] = ['not mounted', 'missing', 'EIO', 'EACCES', 'EROFS', 'ENOSPC']
 
-/** Returns whether this fault makes the node start with an empty log directory, which it either finds or creates. */
+/**
+ * Returns whether this fault makes the node start with an empty log directory. With 'not mounted' the node finds the
+ * directory empty, and with 'missing' the node creates the directory anew.
+ */
 export const isEmptying = (fault: DirFault): boolean => fault === 'not mounted' || fault === 'missing'
 
 const NEEDS_SPACE: readonly string[] = ['create', 'write', 'makeDir']

@@ -27,9 +27,10 @@ export const DISK_CRASH_FLAGS = {
 }
 
 /**
- * Returns the topics for a simulation run that crashes nodes at disk operations. A follower has to fetch the whole log
- * again if it may have missed a tombstone that compaction has since removed. In half of the runs, compaction never
- * removes tombstones, so a follower fetches the whole log again only if its leader has restarted.
+ * Returns the topics for a simulation run that crashes nodes at disk operations. In half of the runs, the compacted
+ * topic is configured to keep its tombstones for the whole run. This setting matters because a follower must fetch the
+ * whole log again if it may have missed a tombstone that compaction has since removed. When tombstones are kept, a
+ * follower fetches the whole log again only if its leader has restarted.
  */
 export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicationFactor'>[] {
   const small = { 'internal.segment.bytes': '700' }
@@ -55,9 +56,9 @@ export interface Aim {
 }
 
 /**
- * The sequences of disk operations during which the simulator tries to crash a node. They are chosen on purpose: most
- * disk operations only append records, so a crash at a random operation would seldom interrupt a change to several
- * files.
+ * The sequences of disk operations during which the simulator tries to crash a node. The simulator aims at these
+ * sequences in order to interrupt changes that affect several files. A crash at a random disk operation would seldom
+ * interrupt such a change, because most disk operations only append records.
  */
 export const AIMS = {
   any: { begins: /./, span: 60 },

@@ -12,8 +12,10 @@ import type { Nemesis } from './nemesis.ts'
 import type { Checker, World } from './world.ts'
 
 /**
- * The fault scripts, each of which injects a fixed sequence of faults. Half of the simulation runs use one script from
- * this list. Most other runs use a separate script for compacted topics, if their cluster has such a topic.
+ * The general fault scripts, each of which injects a fixed sequence of faults. A simulation run uses one script from
+ * this list with a chance of one half. Otherwise, if the cluster has a compacted topic, the run usually uses
+ * `longAbsence` or `interruptedCopy`. A run that crashes nodes at disk operations uses only `interruptedCopy`, or no
+ * script.
  */
 const SCRIPTS: readonly FaultScript[] = [twoCandidates, figureEight, lateFetch, lostWrites, lostDirectory]
 /** A script is aborted if a condition that it waits for does not occur within this time. */

@@ -38,7 +38,8 @@ export const MUTATIONS: readonly Mutation[] = [
         find: 'return isNamed && !hasSource ? ABSENT.LOST : undefined',
         replace: 'return isNamed && hasSource ? undefined : undefined',
       },
-      // The controller would refuse such a replica too, so the bug must also disable that check.
+      // The controller has its own check against a replica that has lost its log directory. This second patch disables
+      // the controller's check, which would otherwise hide the bug.
       {
         file: 'src/controller/assign-replicas.ts',
         find: 'return isOldLog(partition, broker, directory) ?',
@@ -508,7 +509,8 @@ export const MUTATIONS: readonly Mutation[] = [
         find: 'const newestFirst = segments.toReversed()',
         replace: 'const newestFirst = [...segments]',
       },
-      // Log recovery would find the gap, so this patch makes recovery check only the offsets above the recovery point.
+      // The first patch lets a crash leave an offset gap in the log, but log recovery would detect that gap. So this
+      // second patch makes recovery check only the offsets above the recovery point.
       {
         file: 'src/log/loader.ts',
         find: 'else gaps.found(',

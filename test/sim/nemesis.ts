@@ -29,14 +29,15 @@ interface Fault {
 /**
  * Injects random faults, several at a time, and ends them again.
  *
- * It never combines a power loss with killed processes, because Kafka itself may then lose acknowledged records. So it
- * kills no process until a machine that lost power is back in every ISR, and it cuts a machine's power only if every
- * ISR is complete.
+ * This class never combines a power loss with killed processes, because Kafka itself may then lose acknowledged
+ * records. No process is killed until a machine that lost power is back in every ISR, and a machine's power is cut only
+ * if every ISR is complete.
  *
- * Acknowledged records may be only in the page caches of the replicas. They survive any number of killed processes, or
- * the power loss of one machine at a time, but not both together. The controller cannot tell whether a broker has lost
- * data in an unclean shutdown, so it removes every such broker from the ISR and the eligible leader replicas (KIP-966).
- * If no replica is left, it elects the last known leader, which may be the machine that lost its unsynced data.
+ * The combination is unsafe because acknowledged records may be only in the page caches of the replicas. Such records
+ * survive any number of killed processes. They also survive the power loss of one machine at a time. But the controller
+ * cannot tell a killed process from a power loss, so it removes every broker that shut down uncleanly from the ISR and
+ * the eligible leader replicas (KIP-966). If no replica is left, the controller elects the last known leader, which may
+ * be the machine that lost its unsynced data.
  */
 export class Nemesis {
   readonly #world: World
@@ -93,8 +94,8 @@ export class Nemesis {
   }
 
   /**
-   * Starts every node that is down, such as a node that has halted by itself. Does nothing unless fault injection is
-   * paused.
+   * If fault injection is paused, starts every node that is down, such as a node that has halted by itself. While
+   * faults are being injected, this method does nothing, because a node may be down on purpose.
    */
   bootStoppedNodes(): void {
     for (const node of this.#world.nodes) if (this.#isPaused) node.boot()
@@ -156,9 +157,9 @@ export class Nemesis {
 
   #plan(): Fault[] {
     const random = this.#random
-    // Each simulation run gives the kinds of faults different weights, and most runs disable some kinds entirely. With
-    // fewer kinds, the cluster is more often in the states that the remaining faults need. A power loss, for instance,
-    // is injected only while all replicas are in sync.
+    // Each simulation run gives the kinds of faults different weights, and most runs disable some kinds entirely. The
+    // reason is that some faults have a precondition, which holds more often when fewer other kinds of faults disturb
+    // the cluster. A power loss, for instance, is injected only while all replicas are in sync.
     const skipsFaults = random.below(3) > 0
     const weight = () => (skipsFaults && random.below(2) === 0 ? 0 : 1 + random.below(random.below(3) === 0 ? 10 : 3))
     return [
@@ -262,8 +263,8 @@ export class Nemesis {
     if (node === listener || !isFullyReplicated(this.#world)) return
     const { extraLatencyMs, time } = this.#world
     const key = `${node.host} ${listener.host}`
-    // The delay is sometimes longer than the session timeout, since the restarted broker cannot register before its old
-    // session has expired.
+    // The messages should sometimes arrive after the restarted broker has registered again. The broker cannot register
+    // before its old session has expired, so the messages are sometimes delayed for longer than the session timeout.
     const byMs = 500 + this.#random.below([3000, 12_000][this.#random.below(2)]!)
     this.#note(`delays messages from ${node.host} to ${listener.host} by ${byMs} ms`)
     extraLatencyMs.set(key, byMs)
@@ -281,9 +282,9 @@ export class Nemesis {
   }
 
   /**
-   * Replaces a node's disk with an empty one, at most once per run. This is done only if the other voters form a
-   * majority, because a voter with a new disk cannot vote for a while. In a dynamic quorum it must first be added again
-   * (KIP-853), and in a static quorum it must first catch up.
+   * Replaces a node's disk with an empty one, at most once per run. A voter loses its disk only if the other voters
+   * form a majority, because a voter with a new disk cannot vote for a while. In a dynamic quorum the node must first
+   * be added to the voter set again (KIP-853). In a static quorum the node must first catch up with the leader.
    */
   #loseDisk(node: SimNode): (() => void) | undefined {
     const { nodes } = this.#world

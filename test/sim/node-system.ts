@@ -108,7 +108,8 @@ class PausableSocket implements Socket {
     this.#socket.handle({
       onData: (chunk) => {
         this.#delivered(chunk.length)
-        // The chunk is copied, because it is valid only until this function returns, and its delivery may be queued.
+        // The chunk is valid only until this callback returns, but `calls.run` may queue the call of `onData` for
+        // later. So `onData` gets a copy.
         const copy = Buffer.from(chunk)
         calls.run(() => onData(copy))
       },

@@ -18,7 +18,10 @@ export interface SimOptions {
   readonly names: readonly string[]
 }
 
-/** The default of --minutes if --groups is given, which selects simulation runs that test groups. */
+/**
+ * The default of --minutes if --groups is given. The option --groups selects simulation runs that test consumer,
+ * streams and share groups.
+ */
 export const GROUP_MINUTES = 0.33
 export const DISK_CRASH_MINUTES = 0.25
 

@@ -40,7 +40,10 @@ export class PausableCalls {
     return this.#isHalted
   }
 
-  /** Pauses a process that has crashed in the middle of a call. That call runs to its end, but must have no effect. */
+  /**
+   * Marks the process as crashed in the middle of a call, and holds back all further callbacks. The simulator cannot
+   * interrupt the running call, so that call runs to its end, but must have no effect.
+   */
   halt(): void {
     this.#isHalted = true
     this.pause()

@@ -36,8 +36,8 @@ export interface PoolOptions {
 }
 
 /**
- * The time limit for the simulation run of one seed, in real seconds. The seconds are counted by a timer, so that
- * suspending the process does not use them up.
+ * The time limit for the simulation run of one seed, in real seconds. The pool counts the ticks of a one-second timer
+ * instead of reading a clock, so the time during which the simulator is suspended does not count.
  */
 const HUNG_SECONDS = 120
 

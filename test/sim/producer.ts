@@ -179,9 +179,10 @@ export class Producer {
   }
 
   /**
-   * Returns true if, after this error, the producer cannot tell whether the batch was written. A producer snapshot
-   * stores only each producer's last batch. So a broker that has loaded a snapshot rejects a retry of an earlier batch
-   * as out of order, although that batch is in its log.
+   * Returns true if, after this error, the producer cannot tell whether the batch is in the partition's log. That is
+   * the case if a retry is rejected as out of order and several batches can be in flight. A broker's snapshot of the
+   * producer state stores only each producer's last batch. So a broker that has loaded a snapshot rejects a retry of an
+   * earlier batch as out of order, even if the earlier batch is in the log.
    */
   #isOutcomeUnknown({ tries }: Batch, code: ErrorCode | undefined): boolean {
     return code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && tries > 1 && this.options.window > 1
@@ -194,7 +195,9 @@ export class Producer {
   }
 
   /**
-   * For an idempotent producer, checks that its records are in order and without duplicates.
+   * Checks that this producer's records appear in `values` in order and without duplicates. Does nothing if the
+   * producer is not idempotent.
+   *
    * @param values all records of the partition
    */
   verify(values: readonly string[]): void {

@@ -18,8 +18,9 @@ import type { World } from './world.ts'
 
 const META_FILE = 'meta.properties'
 /**
- * The interval at which `repairDir` checks whether a broken log directory can be restored. Restoring has to wait while
- * the directory that replaced the broken one holds records that other nodes have not copied yet.
+ * The interval at which `repairDir` checks again whether a broken log directory can be restored. Restoring discards the
+ * directory that has replaced the broken one. So `repairDir` waits until other nodes have copied the records in the
+ * replacement.
  */
 const COPYING_MS = 500
 /** The time limit for a controlled shutdown. A node that takes longer is killed. */
@@ -37,9 +38,9 @@ export const CLUSTER_ID = 'c2ltdWxhdG9yLWNsdXN0ZQ'
 type State = 'down' | 'starting' | 'up' | 'stopping'
 
 /**
- * The ways in which a node can crash. 'partial' is a power failure that `MemoryDisk.losePower` simulates from the
- * history of changes that the simulated disk has recorded. If the disk records no such history, the crash kind
- * 'journaled' is used instead.
+ * The ways in which a node can crash. 'partial' is a power failure in which `MemoryDisk.losePower` decides which
+ * unsynced changes survive. That method needs a disk that records its changes (see `hasJournal`). On any other disk, a
+ * 'partial' crash is treated as the `CrashKind` 'journaled'.
  */
 export type Crash = CrashKind | 'partial'
 
@@ -149,8 +150,8 @@ export class SimNode {
   }
 
   /**
-   * Returns whether a fault is allowed to empty this directory. A controller must keep the directory with its metadata
-   * log, or it would forget its vote.
+   * Returns whether a fault is allowed to empty the directory `dir`. A controller's metadata log directory must not be
+   * emptied, because the controller would forget its vote.
    */
   mayBeEmpty(dir: string): boolean {
     return dir !== this.dirs[0] || !this.flags['process.roles']!.includes('controller')
@@ -181,10 +182,11 @@ export class SimNode {
   }
 
   /**
-   * Restores the broken log directory with its old content, and kills the node if it is running without that directory.
-   * While the directory was broken, the node may have replicated partitions into an empty replacement. The node keeps
-   * the replacement if it may hold the only complete replica of a partition. If both directories may hold such a
-   * replica, the old directory is restored once other nodes have copied the replacement.
+   * Restores the broken log directory with its old content, and kills the node if the node is running without that
+   * directory. While the directory was broken, the node may have replicated partitions into an empty replacement
+   * directory. If only the replacement may hold the sole complete replica of a partition, the node keeps the
+   * replacement and nothing is restored. If both directories may hold such a replica, the repair waits until other
+   * nodes have copied the records in the replacement.
    */
   repairDir(): void {
     if (this.#broken === undefined) return
@@ -205,8 +207,8 @@ export class SimNode {
     }
     this.kill('written')
     repair()
-    // The repair brings back the original directory, so the node loses whatever it wrote to the directory that stood in
-    // for it.
+    // The repair discards the replacement directory with all its records. So the node is marked as having possibly lost
+    // data, as after a power loss.
     if (newId !== undefined && newId !== id) this.unclean = true
     this.#note('can use all log directories again')
   }
@@ -240,7 +242,8 @@ export class SimNode {
   emptyMetadataDir(): void {
     this.#loseMetadata()
     this.disk.unmount(this.dirs[0]!)
-    // If another log directory has data, the node accepts an empty directory only after an operator has formatted it.
+    // If the node's other log directories have data, the node accepts the empty metadata directory only after an
+    // operator has formatted that directory.
     if (this.dirs.length > 1) this.format({ kind: 'none' }, { ignoreFormatted: true })
     this.#note('has an empty metadata directory')
   }
@@ -296,8 +299,8 @@ export class SimNode {
   }
 
   /**
-   * Starts a second process on the log directories of the running node, with another host name, as in a container. It
-   * must fail because the directories are locked.
+   * Starts a second process on the log directories of the running node. The second process has another host name, as it
+   * would in a container. Its start must fail, because the running node has locked the directories.
    */
   startSecondProcess(): void {
     if (this.state === 'down') return
@@ -321,8 +324,9 @@ export class SimNode {
   }
 
   /**
-   * Kills the node. If `kind` is 'written', only the process dies, and everything that it has written survives. Any
-   * other `kind` is a power loss, after which the node's peers get no connection reset.
+   * Kills the node. If `kind` is 'written', only the process dies, and all data that the process has handed to the
+   * operating system survives, synced or not. Any other `kind` is a power loss, after which the node's peers get no
+   * connection reset.
    */
   kill(kind: CrashKind): void {
     if (this.state === 'down') return
@@ -339,9 +343,9 @@ export class SimNode {
   }
 
   /**
-   * Simulates a crash during a call into the node's code, which cannot really be interrupted. The simulated machine
-   * keeps a copy of the disk as it is at this moment. The running call finishes on the original disk, its messages are
-   * dropped, and the process gets no further calls.
+   * Simulates a crash during a call into the node's code. The simulator cannot interrupt that call, so it copies the
+   * disk at this moment, and the node later restarts from the copy. The running call finishes on the original disk, and
+   * the messages that the call sends are dropped. The crashed process gets no further calls.
    */
   #crashWithinCall(kind: Crash): void {
     const killable = this.#killable!

@@ -47,14 +47,15 @@ export interface SimulationOptions {
    */
   readonly cleanup?: boolean
   /**
-   * Selects a small simulation that tests groups. It has three nodes, no scripted fault sequences, and few clients
-   * besides the group members. Without this option, the seed decides, and a third of the simulation runs have groups.
+   * Selects a small simulation that tests consumer, streams and share groups. That simulation has three nodes, no
+   * scripted fault sequences, and few clients besides the group members. Without this option, the seed decides whether
+   * a run includes groups, and about a third of the runs do.
    */
   readonly groups?: boolean
   /**
-   * Selects a small simulation that tests crashes at disk operations. It has three nodes and uses transactions,
-   * retention and compaction. Its followers often have to fetch a whole log again. Without this option, such crashes
-   * are just one of many kinds of faults.
+   * Selects a small simulation in which nodes crash just before they change something on disk. That simulation has
+   * three nodes and uses transactions, retention and compaction. Follower replicas in it often have to fetch a whole
+   * log again. Without this option, such crashes are just one of many kinds of faults.
    */
   readonly diskCrashes?: boolean
   readonly keepAll?: boolean

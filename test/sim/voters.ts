@@ -7,8 +7,8 @@ import type { World } from './world.ts'
 const METADATA_TOPIC = '__cluster_metadata'
 
 /**
- * The error codes that are expected for a voter change (KIP-853). They mean that the change has succeeded, that it can
- * be retried, or that it had already been made.
+ * The error codes that are expected for a voter change (KIP-853). Each code means one of three things: the change has
+ * succeeded, the change can be retried, or the change had already been made.
  */
 const USUAL: readonly ErrorCode[] = [
   ErrorCode.NONE,
@@ -26,8 +26,8 @@ interface Replica {
 
 /**
  * Adds and removes voters of the metadata quorum (KIP-853), one at a time, through any broker. If the simulation is
- * going to make a node lose its disk, no voter is changed before that loss. The first change after the loss removes the
- * voter that lost its disk. Any other change could leave the quorum without a majority of voters that still have their
+ * going to make a node lose its disk, the first change waits for that loss, and removes the voter that lost its disk.
+ * Changing any voter before that removal could leave the quorum without a majority of voters that still have their
  * data.
  */
 export class Voters {
@@ -67,9 +67,10 @@ export class Voters {
   }
 
   /**
-   * Returns whether this replica of the metadata log was on a disk that has been lost. The leader lists such a replica
-   * as an observer for an hour after its last fetch. The leader would also accept it as a voter (KIP-853), although it
-   * can never vote.
+   * Returns whether this replica of the metadata log was on a disk that has been lost. Such a replica can never vote,
+   * so the simulator must not add it as a voter. The quorum's leader does not prevent that mistake: it lists the
+   * replica as an observer for an hour after the replica's last fetch, and would accept the replica as a voter
+   * (KIP-853).
    */
   #isLost({ replicaDirectoryId }: Replica): boolean {
     return this.#world.nodes.some(({ lostDirectoryId }) => lostDirectoryId === replicaDirectoryId)

@@ -25,7 +25,10 @@ export interface TopicPlan {
 
 interface WorkloadPlan
   extends Pick<ClusterPlan, 'isDynamic' | 'losesDisk' | 'racks' | 'hasTransactions' | 'hasGroups' | 'hasDiskCrashes'> {
-  /** If true, producers write only to the share group's topic, and only members of groups consume. */
+  /**
+   * If true, the run has a reduced set of clients. Producers write only to the topic that the simulated share group
+   * reads, and there are no consumers outside of groups.
+   */
   readonly isLight: boolean
 }
 
@@ -217,12 +220,12 @@ export class Workload {
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
-    // A second producer is added only if the simulation has no transactions and `isLight`, which selects a reduced set
-    // of clients, is false. That producer may lack idempotence, and so may write a record twice.
+    // A second producer may lack idempotence, and so may write a record twice. A partition can get a second producer
+    // only if the simulation has no transactions and uses the full set of clients (`isLight` is false).
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]
-    // Some producers write slowly, because a light load reveals different bugs than a heavy load. With few writes, a
-    // node's outdated state often still looks current.
+    // Some producers write slowly, because a light load reveals different bugs than a heavy load. With few writes the
+    // logs rarely change, so a node with outdated state often still appears to be up to date.
     const isSlow = hasDiskCrashes ? !isCompacted(topic) : random.below(3) === 0 || isLight
     const pauseMs = isSlow ? 1000 + random.below(4000) : 150 + random.below(hasDiskCrashes ? 200 : 600)
     for (const [index, kind] of chosen.entries()) {

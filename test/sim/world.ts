@@ -15,7 +15,7 @@ import { Violation } from './violation.ts'
  */
 const MIN_RANGE_BYTES = 512
 
-/** The simulated time that passes between two iterations of the real event loop. */
+/** The simulator yields to the real event loop of Node.js each time it has simulated this many milliseconds. */
 const SLICE_MS = 250
 
 /** The simulator counts how often the nodes log a line that starts with one of these texts. */
@@ -48,11 +48,16 @@ export class World {
   /** Nodes that ran code since the last check. */
   readonly touched = new Set<SimNode>()
   readonly #latency: SeededRandom
-  /** The base latency of each network link. The key is the two host names, as in `from to`. */
+  /**
+   * The base latency of each network link. The key is the sender's host name, a space, and the receiver's host name.
+   */
   readonly #linkMs = new Map<string, number>()
   /** Maximum random latency added to each delivery. */
   jitterMs = 2
-  /** Additional latency for one direction of a link. The key is the two host names, as in `from to`. */
+  /**
+   * Additional latency for one direction of a link. The key is the sender's host name, a space, and the receiver's host
+   * name.
+   */
   readonly extraLatencyMs = new Map<string, number>()
   /** Called for each log line and state change of a node. */
   onNodeLog: (node: SimNode, what: string) => void = () => {}
@@ -105,7 +110,10 @@ export class World {
     this.trace.note('checker', `VIOLATION (${this.violation.kind}): ${this.violation.message}`)
   }
 
-  /** Returns whether a disk error is expected: either the simulator injected it, or the process was killed. */
+  /**
+   * Returns whether a disk error is expected. That is the case if the simulator injected the error, or if the disk
+   * operation belongs to a simulated process that has been killed.
+   */
   #isExpected({ code, message, cause }: DiskError): boolean {
     this.trace.note('checker', 'unhandled disk error', { message })
     return code === 'EKILLED' || cause === INJECTED

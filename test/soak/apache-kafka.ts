@@ -14,7 +14,7 @@ export function apacheKafkaJars(): string {
   return process.env.APACHE_KAFKA_JARS ?? jarsOf('compat/apache')
 }
 
-/** Returns the directory with the dependencies of the pom.xml in a folder. Maven downloads them if need be. */
+/** Returns the directory that holds the jars on which `folder`/pom.xml depends. Maven downloads the jars if need be. */
 export function jarsOf(folder: string): string {
   const cwd = join(ROOT, folder)
   const script = 'source "$0"; download_jars target/jars >&2'
@@ -34,7 +34,10 @@ export function programsOf(
   return (id) => (apache.includes(id) ? apacheKafka(jars, jvmFlags) : formatted)
 }
 
-/** Runs Odradek, after formatting its directory with the cluster id that the Apache Kafka nodes use. */
+/**
+ * Runs Odradek on a node. The node's log directory is first formatted with the cluster id that the Apache Kafka nodes
+ * use.
+ */
 const formatted: NodeProgram = {
   ...ODRADEK,
   async format(file) {

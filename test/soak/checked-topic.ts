@@ -30,7 +30,10 @@ export class CheckedTopic {
   readonly name: string
   /** The offset that the next batch gets. */
   endOffset = 0
-  /** The seed of the batches' content. It is changed when offsets are going to be written a second time. */
+  /**
+   * The seed of the batches' content. A test that makes a broker truncate its log changes the seed, so that the new
+   * batches differ from the truncated batches at the same offsets.
+   */
   salt = ++topicsCreated
   readonly #createdMs = Date.now()
 
@@ -50,7 +53,8 @@ export class CheckedTopic {
   }
 
   /**
-   * Fetches up to `count` whole batches, and compares them with what was written when the Fetch was sent.
+   * Fetches up to `count` whole batches, and checks their bytes. The expected bytes are computed from the seed that was
+   * current when the Fetch was sent, even if the seed changes before the response is read.
    *
    * @param saltAt returns the seed of the batch at an offset, if that is not the current seed
    */

@@ -80,8 +80,8 @@ interface Kill {
   readonly node: number
   readonly wasController: boolean
   /**
-   * The partitions that the killed node was leading. Only the topic that the test uses to measure availability is
-   * considered.
+   * The partitions of the probe topic that the killed node was leading. The probe topic is the topic to which the test
+   * writes in order to measure availability.
    */
   readonly led: readonly number[]
   readonly followed: readonly number[]
@@ -131,8 +131,8 @@ function report(kills: readonly Kill[], probe: Probe, loads: readonly Load[]): v
 }
 
 /**
- * Reads the whole topic from the current leaders, and compares it with the records that the producer has sent and had
- * acknowledged.
+ * Reads the ledger's whole topic from the current leaders, and compares the records with the ledger. The ledger knows
+ * which records the producer has sent, and which of those records the brokers have acknowledged.
  */
 export async function verify(client: ClusterClient, ledger: Ledger, checks: Checks): Promise<void> {
   const { topic, partitions, exact } = ledger

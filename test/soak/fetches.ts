@@ -31,7 +31,9 @@ const STEADY_BROKER = 3
  */
 const MANY_BATCHES = 250
 /**
- * The number of connections that the brokers and controllers may open to each other in the course of this soak test.
+ * The number of additional sockets that a broker may have open at the end of the test without failing the check for
+ * leaked sockets. This allowance is for connections that the brokers and controllers open to each other during the
+ * test.
  */
 const NODE_CONNECTIONS = 6
 const WITHIN_MS = 90_000
@@ -57,8 +59,8 @@ class FetchesSoak {
   #checkedBytes = 0
   #truncations = 0
   /**
-   * Notes the topics for which the broker was seen to hold a deleted segment file open for a slow consumer. Each entry
-   * is the part of a topic's name before the first dash, which says what that topic tests.
+   * The kinds of topic for which the broker was seen to hold a deleted segment file open for a slow consumer. A topic's
+   * kind, such as `compacted`, says what the topic tests, and is the part of the topic's name before the first dash.
    */
   readonly #heldOpen = new Set<string>()
 
@@ -180,8 +182,8 @@ class FetchesSoak {
 
   /**
    * Makes the broker `first` truncate committed records while Fetch responses with those records are still waiting to
-   * be sent. To do so, it has `second` become the leader in an unclean election and write different records at the same
-   * offsets.
+   * be sent. To cause the truncation, the test makes the broker `second` the leader through an unclean election, and
+   * then produces different records at the same offsets.
    */
   async #truncateLog(first: SoakNode, second: SoakNode): Promise<void> {
     const topic = await this.#create('truncated', [first.id, second.id])
@@ -227,7 +229,10 @@ async function hold(node: SoakNode, topic: CheckedTopic, count: number) {
   }
 }
 
-/** Checks all batches of a replica, which may be a follower that has yet to learn the high watermark. */
+/**
+ * Checks all batches of a replica. Fetches repeatedly until the last batch has arrived, because the replica may be a
+ * follower that has yet to learn the current high watermark.
+ */
 async function checkWholeLog(wire: Wire, topic: CheckedTopic, saltAt: (offset: number) => number): Promise<void> {
   let offset = 0
   const readOn = async () => {

@@ -43,8 +43,9 @@ export class SoakGroup {
   }
 
   /**
-   * Checks that each committed offset is either the last acknowledged offset or the last sent offset. If this client
-   * has joined the group, also checks that it is still a member.
+   * Fetches the group's committed offsets from the broker. Each partition's offset must come from the last commit that
+   * was acknowledged, or from the last commit that was sent. If this client has joined the group, also checks that the
+   * client is still a member.
    */
   async verify(peer: Peer): Promise<void> {
     await this.#find(peer)
@@ -88,8 +89,8 @@ export class SoakGroup {
       sessionTimeoutMs: SESSION_MS,
       rebalanceTimeoutMs: 10_000,
       memberId: '',
-      // If the broker is killed during a join, the client never learns its member id and leaves that member behind in
-      // the group. Static membership solves this, because the next join replaces the old member.
+      // If the broker is killed during a join, the group may keep a member whose id the client never learns. The client
+      // uses static membership so that its next join replaces that abandoned member.
       groupInstanceId: 'soak',
       protocolType: 'consumer',
       protocols: [{ name: 'range', metadata: Buffer.from('subscription') }],

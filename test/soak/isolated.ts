@@ -57,7 +57,7 @@ class Namespaces {
     }
   }
 
-  /** Silently drops all packets between this node and the others. Clients still reach it. */
+  /** Silently drops all packets between the node `id` and the other nodes. Clients can still reach the node `id`. */
   cut(id: number): void {
     this.#routes('add', id)
   }
@@ -90,9 +90,9 @@ function ip(...args: string[]): void {
 }
 
 /**
- * Cuts a partition leader off from the controller and its followers, while its clients keep writing to it. No record
- * that it acknowledges with acks=all may be lost. The test first restarts itself as a child process in a network
- * namespace from which all nodes are reachable.
+ * Cuts a partition leader off from the partition's followers and from the controller, while clients keep writing to
+ * that leader. No record that the leader acknowledges with acks=all may be lost. The test first restarts itself as a
+ * child process in a network namespace from which all nodes are reachable.
  */
 export async function isolatedSoak(run: SoakRun): Promise<Outcome> {
   const prefix = process.env[PREFIX_VARIABLE]

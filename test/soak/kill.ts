@@ -54,8 +54,8 @@ class KillSoak {
   readonly #random: SeededRandom
   readonly #system = createSystem()
   /**
-   * The timestamp of the first record. It must be recent, since the broker expires producers whose last record is older
-   * than a day.
+   * The timestamp of the first record, from which the timestamps of all later records are computed. The timestamps must
+   * be recent, because the broker expires a producer whose last record is older than a day.
    */
   readonly #firstTimestamp = Date.now()
   readonly #producers: readonly SoakProducer[]

@@ -20,8 +20,8 @@ export interface Load {
 }
 
 /**
- * Settings that make kafkajs retry forever. By default it gives up after five retries, or about nine seconds, which is
- * too early for an idempotent producer.
+ * Settings that make kafkajs retry forever. The idempotent producers use these settings because they must keep retrying
+ * until a failure is over. By default kafkajs gives up after five retries, or about nine seconds.
  */
 const PATIENT = { retries: Number.MAX_SAFE_INTEGER, maxRetryTime: 3000 }
 

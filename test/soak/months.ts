@@ -17,13 +17,13 @@ const MONTHS = 6
 const DAYS_OF_MONTH = 30
 const DAY_MS = 86_400_000
 /**
- * The simulated month by whose end the broker's resource usage must have stopped growing. This leaves enough time,
- * because the longest default retention or expiry period is 7 days.
+ * The simulated month by whose end the broker's resource usage must have stopped growing. Old data has had enough time
+ * to expire by then, because the longest default retention or expiry period is 7 days.
  */
 const SETTLED_MONTH = 2
 /**
- * The factor by which a month's peak resource usage may exceed the peak of the month in which usage should have
- * levelled off. Some variation is normal, because segment rolls, compactions and snapshots occur in cycles.
+ * The factor by which the last month's peak resource usage may exceed the highest peak up to the end of
+ * `SETTLED_MONTH`. The peaks normally vary a little, because segment rolls, compactions and snapshots occur in cycles.
  */
 const TOLERANCE = 1.15
 

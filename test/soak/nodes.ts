@@ -10,7 +10,10 @@ import { sleep, within } from './waiting.ts'
 
 const START_WITHIN_MS = 180_000
 const STOP_WITHIN_MS = 60_000
-/** The ports for nodes. They are below the ephemeral range, so that a node's ports are still free when it restarts. */
+/**
+ * The range of ports on which nodes listen. The range is below the ephemeral ports, so that the operating system does
+ * not give a node's port to another socket while the node restarts.
+ */
 const PORTS = { first: 18_000, count: 10_000 }
 
 export type Role = 'broker' | 'controller'
@@ -39,7 +42,10 @@ export interface NodesOptions {
   readonly roles: readonly (readonly Role[])[]
   /** Configuration of all nodes, without ids, listeners, voters and log directories. */
   readonly config: Readonly<Record<string, string>>
-  /** An additional entry for `listeners`. It works only if there is a single node. */
+  /**
+   * An additional entry for the config `listeners`. Every node would get the same entry, so use this option only for a
+   * cluster with a single node.
+   */
   readonly listener?: string | undefined
   /** Returns further configuration for one node, given the value of its `listeners`. */
   readonly configOf?: ((listeners: string) => Readonly<Record<string, string>>) | undefined

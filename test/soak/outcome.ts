@@ -45,7 +45,10 @@ export class Checks {
   }
 }
 
-/** Starts the nodes, runs `soak` on them, and then terminates them. An exception counts as a failed check. */
+/**
+ * Starts the nodes, runs `soak` on the nodes, and then terminates the nodes. If `start` or `soak` throws, the exception
+ * is recorded as a failed check.
+ */
 export async function withNodes(
   { keep }: SoakRun,
   name: string,

@@ -51,9 +51,10 @@ export class SoakPartition {
   /** All records below this offset were verified. */
   verifiedEnd = 0
   /**
-   * The offsets of the producer snapshots, which the broker writes for a new segment and at a clean stop. In Kafka's
-   * format a snapshot has only the last batch of each producer. After a restart from a snapshot, the broker does not
-   * detect duplicates of earlier batches.
+   * The offsets at which the broker has taken snapshots of its producer state. The broker takes a snapshot when it
+   * starts a new segment and when it stops cleanly. The test needs these offsets to know which duplicates the broker
+   * may miss. A snapshot in Kafka's format has only the last batch of each producer, so a broker that restarts from a
+   * snapshot does not detect duplicates of earlier batches.
    */
   snapshotOffsets: readonly number[] = []
   /**
@@ -138,8 +139,8 @@ export class SoakProducer {
   }
 
   /**
-   * Resends the requests that got no response. A producer that is not idempotent drops them instead, because the broker
-   * could not detect its duplicates.
+   * Resends the requests that got no response. If the producer is not idempotent, the requests are dropped instead,
+   * because the broker could not recognize a resent batch as a duplicate.
    */
   async settle(peer: Peer): Promise<void> {
     await this.#resend(peer)

@@ -185,8 +185,8 @@ async function failUnderLoad(nodes: Nodes, registries: Registries, faults: numbe
 }
 
 /**
- * Sends requests for the newest schema ids to a paused former leader of `_schemas`, and then resumes that node. Checks
- * that it does not report these schemas as missing.
+ * Asks a paused former leader of `_schemas` for the newest schemas by id, and then resumes the former leader so that it
+ * can answer. Checks that the former leader does not report these schemas as missing.
  *
  * @param unreachable nodes that are paused in the meantime, so that the former leader cannot learn of its successor
  */
@@ -207,8 +207,8 @@ async function askFormerLeader(
 /** Resolves when compaction has removed the records of deleted schemas from all replicas. */
 async function compact(nodes: Nodes, registries: Registries): Promise<void> {
   const remains = async () => {
-    // This request writes to `_schemas` and so rolls its log. The cleaner can then compact the segment that was active
-    // until now.
+    // This request appends a record to `_schemas`. An append starts a new segment once the active segment is older than
+    // `log.roll.ms`, which is one second in this test. The cleaner can then compact the previous segment.
     await registries.ask('PUT', '/config/other', { compatibility: 'FULL' })
     return nodes.all.filter(({ id }) => {
       const folder = join(nodes.dir, `node-${id}`, '_schemas-0')

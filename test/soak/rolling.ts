@@ -10,7 +10,8 @@ const PARTITIONS = 6
 
 /** Restarts all nodes one after the other under load. No application that uses kafkajs may see an error. */
 export function rollingSoak(run: SoakRun): Promise<Outcome> {
-  // The cluster keeps the default timeouts, since no broker is killed here.
+  // The cluster keeps the default timeouts. Shorter timeouts only help to detect a killed broker sooner, and this test
+  // stops every broker cleanly.
   const start = () => Nodes.start({ random: run.random, roles: COMBINED, config: REPLICATED })
   return withNodes(run, 'rolling restarts', start, (nodes, checks) => roll(run, nodes, checks))
 }

@@ -72,7 +72,11 @@ async function testElection(nodes: Nodes, client: ClusterClient, checks: Checks,
   await checkNextLeader(nodes, client, checks, topic, wanted)
 }
 
-/** Tests KIP-966: only the replica that left the ISR last has all committed records, so only it may become leader. */
+/**
+ * Tests eligible leader replicas (KIP-966). The two followers leave the ISR one after the other, and then the leader is
+ * killed. Of the two followers, only the one that left last is sure to have all committed records, so only that
+ * follower may become leader.
+ */
 async function testEligibleReplicas(nodes: Nodes, client: ClusterClient, checks: Checks): Promise<void> {
   const topic = 'eligible'
   say('# eligible leader replicas')

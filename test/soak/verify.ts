@@ -22,9 +22,10 @@ export async function offsetAt(peer: Peer, { topic, index, name }: SoakPartition
 }
 
 /**
- * Reads a partition from `from`, the base offset of a batch, to its end. Checks that each acknowledged batch is at its
- * offset, once, in order and unchanged. Any other batch in the log must have been sent without being acknowledged.
- * Returns the log's end offset, and the serial number that the producer gave to the log's last record.
+ * Reads a partition from the offset `from` to the end of the log. `from` must be the base offset of a batch. Checks
+ * that each acknowledged batch appears exactly once, at its acknowledged offset, in order and unchanged. The only other
+ * batches allowed in the log are those that the producer has sent and for which it got no acknowledgement. Returns the
+ * log's end offset, and the serial number that the producer gave to the log's last record.
  */
 export async function verifyFrom(
   peer: Peer,

@@ -67,7 +67,8 @@ export async function apart(settings: Settings): Promise<object> {
 
 function report(name: string, rounds: readonly (readonly Figures[])[]): Summary {
   const { failed, ...others } = summarize(rounds)
-  // The numbers of failed requests are shown without a ratio, because the number is usually zero for both programs.
+  // The counts of failed requests are shown without a ratio. Usually no request fails on either Odradek or Apache
+  // Kafka, so the ratio would be 0/0.
   const summary = { ...others, 'failed requests': [...failed!.slice(0, 2), ''] }
   process.stderr.write(`${tableRows(name, summary).join('\n')}\n`)
   const ratio = median(rounds.map(([ours, theirs]) => ours![RATE]! / theirs![RATE]!))
@@ -89,8 +90,9 @@ async function measureRow(both: readonly Contender[], clients: Clients, { rounds
 }
 
 /**
- * Makes each client repeat its operation for `seconds`. `steps` has one function for each client, which performs the
- * operation once. A client's rate is measured up to the end of its last operation.
+ * Makes each client repeat its operation for `seconds`. `steps` has one function for each client, and each call of that
+ * function performs one operation. A client's last operation may end after `seconds` have passed, so the client's rate
+ * is computed from the time that the client really ran.
  */
 async function runFor(seconds: number, cluster: Cluster, steps: readonly Step[]): Promise<Figures> {
   cluster.failures = 0

@@ -74,8 +74,8 @@ export const committers =
   }
 
 /**
- * The request versions to use with each of Kafka's two transaction protocols. In the older protocol the client adds
- * partitions to a transaction. In the newer one (KIP-890) the broker adds them.
+ * The request versions to use with each of Kafka's two transaction protocols. Each key says who adds partitions to a
+ * transaction: clients in the older protocol, and brokers in the newer protocol (KIP-890).
  */
 const VERSIONS = {
   'by clients': { produce: 9, commit: 3, end: 3 },
@@ -124,7 +124,8 @@ async function transactionalProducer(
     })
     const end = () => coordinator.call(API_KEY.END_TXN, versions.end, { ...ids, committed: true })
     const ended = await cluster.untilAccepted(end)
-    // Since KIP-890 each transaction has a new producer epoch, whose sequence numbers start at 0.
+    // In the protocol of KIP-890, each transaction has a new producer epoch, and sequence numbers start at 0 in each
+    // epoch.
     if (added === 'by brokers') producer = ended
     else baseSequence++
   }

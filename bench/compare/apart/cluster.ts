@@ -7,7 +7,7 @@ import { createTopic } from '../../workload.ts'
 
 const TIMEOUT_MS = 30_000
 /**
- * The pause before a failed request is retried. Apache Kafka's Java producer waits as long after
+ * The pause before a failed request is retried. Apache Kafka's Java producer uses the same pause after the error
  * CONCURRENT_TRANSACTIONS.
  */
 const RETRY_MS = 20
@@ -17,8 +17,8 @@ const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const
 /**
  * Assigns a node id to each of four roles: the three coordinators and the partition leader. Roles that send requests to
  * each other are on different nodes, so that these requests are delayed equally in Odradek and Apache Kafka. Putting
- * them on one node would be unfair, because only an Apache Kafka broker sends requests to itself through the delaying
- * proxy.
+ * two such roles on one node would be unfair. An Apache Kafka broker sends requests to itself through the proxy that
+ * adds the network delay, and an Odradek broker does not.
  */
 const NODE_OF = { group: 1, transaction: 2, share: 2, leader: 3 } as const
 
@@ -71,7 +71,8 @@ export class Cluster {
 
   /**
    * Returns `count` unused names, such as group ids, whose coordinator is on the node that `NODE_OF` assigns to `role`.
-   * The key in the FindCoordinator request is the name followed by `suffix`.
+   * To find the coordinator of a name, this method sends FindCoordinator with the key `name + suffix`. The returned
+   * names do not include `suffix`.
    */
   async namesAt(role: keyof typeof KEY_TYPE, count: number, suffix = ''): Promise<string[]> {
     const connection = await this.connect(role)

@@ -74,8 +74,8 @@ async function prepare(connection: Connection, topicCount: number): Promise<stri
 const JOIN = { memberEpoch: 0, rebalanceTimeoutMs: HOUR_MS, topicPartitions: [] }
 
 /**
- * Makes one member subscribe by regular expression, and waits until all matching topics are assigned to it. Then makes
- * 1,000 more members join its group.
+ * Makes one member of a consumer group subscribe by regular expression, and waits until that member has been assigned
+ * the matching topics. Then makes 1,000 more members join the same group.
  */
 async function membersWithManyTopics(connection: Connection): Promise<string> {
   const heartbeat = (memberId: string, memberEpoch = 0) => {
@@ -130,7 +130,10 @@ function classicGroups(connection: Connection): Promise<string> {
   return repeat(100, (index) => connection.call(API_KEY.JOIN_GROUP, 3, { ...member, groupId: `${index}`, protocols }))
 }
 
-/** Commits offsets with 400 kB of metadata for each of 1,000 groups, and returns a count of the error codes. */
+/**
+ * Makes each of 1,000 groups commit 100 offsets, with 4 kB of metadata for each offset. Returns how often each error
+ * code occurred.
+ */
 function longOffsets(connection: Connection): Promise<string> {
   const offset = { committedOffset: 0, committedMetadata: 'x'.repeat(4000) }
   const partitions = Array.from({ length: 100 }, (_, partitionIndex) => ({ partitionIndex, ...offset }))

@@ -86,7 +86,10 @@ function unknownTopics(count: number): Load {
   }
 }
 
-/** Sends a ListOffsets request for as many partitions as the broker processes without yielding to other clients. */
+/**
+ * Sends the largest ListOffsets request that the broker still processes in one piece, without pausing to serve other
+ * clients.
+ */
 function listOffsets(address: string): Promise<string> {
   const partitions = Array.from({ length: REQUEST_LIMITS.pieceElements - 1 }, (_, partitionIndex) => ({
     partitionIndex,

@@ -60,7 +60,10 @@ function alternatingAcknowledgements(count: number): CostCase {
   }
 }
 
-/** Opens fetch sessions in which each partition belongs to a different unknown topic. */
+/**
+ * Returns a function that tries to open `count` fetch sessions. Each session names `topicCount` topics that do not
+ * exist, with one partition for each topic.
+ */
 function fetchSessions(count: number, topicCount: number, nameLength: number): Load {
   return async ({ address }) => {
     const connection = await Connection.open(address)

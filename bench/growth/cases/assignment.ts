@@ -4,8 +4,8 @@ import { median } from '../../numbers.ts'
 import { cpuMs, type GrowthCase } from '../case.ts'
 
 /**
- * Measures the cost of computing the target assignment when one more member joins a consumer group that has N members
- * and subscribes to twice as many topics.
+ * The cases in this file measure the cost of computing the target assignment when one more member joins a consumer
+ * group. The group has N members, and each member subscribes to the same 2 N topics.
  */
 
 type Subscription = (names: string[]) => { subscribedTopicNames: string[]; subscribedTopicRegex?: string }

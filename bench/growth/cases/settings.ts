@@ -7,14 +7,17 @@ import { median } from '../../numbers.ts'
 import { cpuMs, type GrowthCase } from '../case.ts'
 
 /**
- * Measures the cost of adding one ACL or quota to N existing entries, including the next request that is checked
- * against them.
+ * The cases in this file measure the cost of adding one ACL or quota when N already exist. The cost includes the next
+ * request, which the broker checks against the changed ACLs or quotas.
  */
 
 const { RESOURCE_TYPE, PATTERN_TYPE, OPERATION, PERMISSION } = ACL_CODES
 const ENTRIES_A_REQUEST = 1000
 const ROUNDS = 200
-/** The client is not a super user. It is allowed to change ACLs because the cluster resource has no ACLs. */
+/**
+ * The broker's configuration, which names no super user. The benchmark's client may still change ACLs, because the
+ * cluster resource has no ACLs and `allow.everyone.if.no.acl.found` is true.
+ */
 const config = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'allow.everyone.if.no.acl.found': true,

@@ -11,8 +11,9 @@ export const cases: Record<string, GrowthCase> = {
 }
 
 /**
- * Returns the CPU time that it takes a share consumer to acknowledge its acquired records, from the newest to the
- * oldest. Neighbouring records get different acknowledgement types.
+ * Returns the CPU time, of client and broker together, that it takes to acknowledge `count` records that a share
+ * consumer has acquired. The consumer acknowledges five records per request, starting with the newest five. Within a
+ * request it alternately accepts and rejects records.
  */
 async function acknowledgeBackwardsMs(count: number): Promise<number> {
   const broker = await startBroker({ host: '127.0.0.1', topics: [SHARE_TOPIC] })

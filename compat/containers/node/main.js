@@ -9,8 +9,9 @@ const [image, client, secrets] = process.argv.slice(2)
 const SECURE_PORT = 9096
 
 const container = new KafkaContainer(image)
-// By default, Testcontainers reports a Kafka container as started before the broker listens, whatever the image. The
-// flag -E makes kcat retry its connection, as most clients do.
+// By default, Testcontainers reports a Kafka container as started before the broker listens. This happens with every
+// Kafka image, not only with Odradek's. The client's first connection may therefore fail. The flag -E makes kcat
+// connect again, as most clients do.
 const options = secrets === undefined ? ['-E'] : []
 if (secrets !== undefined) {
   container.withWaitStrategy(Wait.forHealthCheck()).withSaslSslListener({

@@ -78,28 +78,39 @@ t.test('a lock file that is a symbolic link is refused, and the linked file is n
   t.equal(readFileSync(join(dir, 'precious'), 'utf8'), 'text')
 })
 
-t.test('a directory that other users may change is not removed', unixOnly, async (t) => {
-  const tmp = t.testdir()
-  chmodSync(abandoned(tmp, 'odradek-shared'), 0o777)
-  abandoned(tmp, 'odradek-my-own')
-  await removeAbandoned(tmp)
-  t.same(readdirSync(tmp), ['odradek-shared'])
-})
+t.test(
+  'cleanup does not remove an abandoned temporary directory that is writable by other users',
+  unixOnly,
+  async (t) => {
+    const tmp = t.testdir()
+    chmodSync(abandoned(tmp, 'odradek-shared'), 0o777)
+    abandoned(tmp, 'odradek-my-own')
+    await removeAbandoned(tmp)
+    t.same(readdirSync(tmp), ['odradek-shared'])
+  },
+)
 
-t.test('a directory of another user is not removed', { skip: process.getuid?.() !== 0 && 'needs root' }, async (t) => {
-  const tmp = t.testdir()
-  chownSync(abandoned(tmp), 12_345, 12_345)
-  await removeAbandoned(tmp)
-  t.same(readdirSync(tmp), ['odradek-AbC123'])
-})
+t.test(
+  'cleanup does not remove an abandoned temporary directory that another user owns',
+  { skip: process.getuid?.() !== 0 && 'needs root' },
+  async (t) => {
+    const tmp = t.testdir()
+    chownSync(abandoned(tmp), 12_345, 12_345)
+    await removeAbandoned(tmp)
+    t.same(readdirSync(tmp), ['odradek-AbC123'])
+  },
+)
 
-t.test('a copy of a temporary directory is not removed, whatever its name', async (t) => {
-  const tmp = t.testdir()
-  const dir = abandoned(tmp)
-  for (const name of ['odradek-backup', 'odradek-keep']) cpSync(dir, join(tmp, name), { recursive: true })
-  await removeAbandoned(tmp)
-  t.same(readdirSync(tmp).sort(), ['odradek-backup', 'odradek-keep'])
-})
+t.test(
+  'cleanup does not remove a copy of a temporary directory, even if the copy is named like a temporary directory',
+  async (t) => {
+    const tmp = t.testdir()
+    const dir = abandoned(tmp)
+    for (const name of ['odradek-backup', 'odradek-keep']) cpSync(dir, join(tmp, name), { recursive: true })
+    await removeAbandoned(tmp)
+    t.same(readdirSync(tmp).sort(), ['odradek-backup', 'odradek-keep'])
+  },
+)
 
 for (const [what, folder] of [
   ['a temporary directory', ''],

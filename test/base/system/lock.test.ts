@@ -80,7 +80,7 @@ for (const [name, kernelLock] of [
     })
 
     t.test(
-      'a lock file written by Odradek 0.1.0 is taken over if it does not identify a running process on this machine',
+      'a lock of Odradek 0.1.0 is taken over if the holder recorded in the lock file is not running on this machine',
       async (t) => {
         const file = path.join(t.testdir(), '.lock')
         const stale = [
@@ -116,13 +116,16 @@ for (const [name, kernelLock] of [
       take(file).release()
     })
 
-    t.test('a lock whose holder stopped refreshing it long ago is taken over without a wait', async (t) => {
-      const file = path.join(t.testdir(), '.lock')
-      write(file, { pid: 7, started: '1', boot: 'another', host: 'far', pids: 'pid:[1]', id: 'x' })
-      const old = new Date(Date.now() - 3_600_000)
-      fs.utimesSync(file, old, old)
-      take(file).release()
-    })
+    t.test(
+      'a lock is taken over at once if its holder on another machine has not refreshed the lock file for a long time',
+      async (t) => {
+        const file = path.join(t.testdir(), '.lock')
+        write(file, { pid: 7, started: '1', boot: 'another', host: 'far', pids: 'pid:[1]', id: 'x' })
+        const old = new Date(Date.now() - 3_600_000)
+        fs.utimesSync(file, old, old)
+        take(file).release()
+      },
+    )
 
     t.test('a starting node can wait to learn whether a lock holder on another machine is still alive', async (t) => {
       const file = path.join(t.testdir(), '.lock')
@@ -186,7 +189,7 @@ sys.stdin.read()`
   },
 )
 
-t.test('a process that lost its lock while it was suspended exits instead of writing', async (t) => {
+t.test('a process exits with an error when it finds that another process has taken over its lock', async (t) => {
   const file = path.join(t.testdir(), '.lock')
   const child = spawn(process.execPath, ['-e', program(file)], { stdio: ['pipe', 'pipe', 'pipe'] })
   t.teardown(() => child.kill('SIGKILL'))

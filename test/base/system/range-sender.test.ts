@@ -121,7 +121,7 @@ t.test(
   async (t) => {
     if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
     const { socket, peer } = await connected()
-    // Key derivations occupy all threads of the pool, so that the call of sendfile has to wait.
+    // These pbkdf2 calls fill the libuv thread pool, so that the sendfile call below has to wait for a thread.
     for (let i = 0; i < 8; i++) pbkdf2('secret', 'salt', 5000, 8, 'sha256', () => {})
     const sent = (file as SystemFile).whileOpen((fd) => sendfile(descriptorOf(socket)!, fd, 0, 1000))
     socket.destroy()
@@ -131,7 +131,7 @@ t.test(
 )
 
 t.test(
-  'urgent file ranges in the page cache are sent without a pause, even while other clients are active',
+  'file ranges that are marked isUrgent and are in the page cache are sent without a pause, even while other clients are active',
   async (t) => {
     if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
     const fresh = join(t.testdir(), 'fresh')

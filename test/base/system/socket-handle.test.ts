@@ -38,7 +38,7 @@ for (const [name, changed] of Object.entries(changes)) {
 }
 
 t.test(
-  'the internal socket handles of Node.js are used even if the event loop is blocked for over a second while they are being tested',
+  'the probe of the internal socket handles of Node.js succeeds even if the event loop is blocked for over a second during the probe',
   { skip },
   async (t) => {
     const proof = provesHandleAccess()

@@ -2,7 +2,7 @@ import t from 'tap'
 import { MIN_STEP_BYTES, noteReceived, stepBytes } from '../../../src/base/system/steps.ts'
 
 t.test(
-  'bulk data for a socket is split into small chunks only while another connection has non-bulk traffic',
+  'bulk data, such as old records for a consumer, is sent in small chunks only while another connection has non-bulk traffic, such as Produce requests',
   async (t) => {
     let nowMs = performance.now()
     t.capture(performance, 'now', () => nowMs)
@@ -16,7 +16,8 @@ t.test(
     t.equal(stepAfter([-1, true], [-2, true], [-3, true]), Number.POSITIVE_INFINITY, 'consumers of old records')
     t.equal(stepAfter([-1, true], [-2, false]), MIN_STEP_BYTES, 'a producer after a consumer')
     t.equal(stepAfter([-2, false], [-1, true]), MIN_STEP_BYTES, 'a consumer after a producer')
-    // Reset the clock, so that later tests do not see a timestamp in the future.
+    // noteReceived() has stored a time from the clock that this test moved ahead. Overwrite the stored time with 0, so
+    // that later tests do not find a time in the future.
     nowMs = 0
     noteReceived(-2, false)
   },

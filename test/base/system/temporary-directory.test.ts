@@ -5,28 +5,31 @@ import { createSystem } from '../../../src/base/system/create-system.ts'
 import { createSystemDisk } from '../../../src/base/system/disk.ts'
 import { makeTemporaryDirectory, removeTemporaryDirectory } from '../../../src/base/system/temporary-directory.ts'
 
-t.test('files are synced, except in a temporary directory', async (t) => {
-  const disk = createSystemDisk()
-  const spies = (['fsync', 'fsyncSync', 'fdatasync', 'fdatasyncSync'] as const).map((name) =>
-    t.capture(fs, name, fs[name]),
-  )
-  const syncsIn = async (dir: string) => {
-    disk.replaceFile(join(dir, 'checkpoint'), 'text', { sync: true })
-    const file = disk.open(join(dir, 'log'), { create: true })
-    file.sync()
-    await file.syncAsync()
-    file.close()
-    await disk.syncDirAsync(dir)
-    return spies.flatMap((calls) => calls()).length
-  }
-  const temporary = makeTemporaryDirectory()
-  const namesake = `${temporary}-kept`
-  mkdirSync(namesake)
-  t.equal(await syncsIn(temporary), 0)
-  t.equal(await syncsIn(namesake), process.platform === 'win32' ? 3 : 5)
-  disk.removeTree(namesake)
-  await removeTemporaryDirectory(temporary)
-})
+t.test(
+  'syncing a file or directory calls fsync or fdatasync, except inside a temporary directory of Odradek',
+  async (t) => {
+    const disk = createSystemDisk()
+    const spies = (['fsync', 'fsyncSync', 'fdatasync', 'fdatasyncSync'] as const).map((name) =>
+      t.capture(fs, name, fs[name]),
+    )
+    const syncsIn = async (dir: string) => {
+      disk.replaceFile(join(dir, 'checkpoint'), 'text', { sync: true })
+      const file = disk.open(join(dir, 'log'), { create: true })
+      file.sync()
+      await file.syncAsync()
+      file.close()
+      await disk.syncDirAsync(dir)
+      return spies.flatMap((calls) => calls()).length
+    }
+    const temporary = makeTemporaryDirectory()
+    const namesake = `${temporary}-kept`
+    mkdirSync(namesake)
+    t.equal(await syncsIn(temporary), 0)
+    t.equal(await syncsIn(namesake), process.platform === 'win32' ? 3 : 5)
+    disk.removeTree(namesake)
+    await removeTemporaryDirectory(temporary)
+  },
+)
 
 t.test('removing a temporary directory does not follow links', async (t) => {
   const kept = t.testdir({ file: 'text' })

@@ -37,15 +37,18 @@ t.test('an idle thread ends, and the next call starts a new thread', async (t) =
   t.not(await thread.call('id'), first)
 })
 
-t.test("a thread inherits no flags and no environment, but gets the loader of Yarn's Plug'n'Play", async (t) => {
-  t.same(await threadOf(t).call('inherited'), [])
-  const loader = join(t.testdir({ '.pnp.cjs': '' }), '.pnp.cjs')
-  Object.assign(Module, { findPnpApi: () => ({ resolveRequest: () => loader }) })
-  t.teardown(() => void Reflect.deleteProperty(Module, 'findPnpApi'))
-  t.same(await threadOf(t).call('inherited'), ['--require', loader])
-})
+t.test(
+  "a worker thread inherits neither the Node flags nor the environment variables of the process, but is started with the loader of Yarn's Plug'n'Play",
+  async (t) => {
+    t.same(await threadOf(t).call('inherited'), [])
+    const loader = join(t.testdir({ '.pnp.cjs': '' }), '.pnp.cjs')
+    Object.assign(Module, { findPnpApi: () => ({ resolveRequest: () => loader }) })
+    t.teardown(() => void Reflect.deleteProperty(Module, 'findPnpApi'))
+    t.same(await threadOf(t).call('inherited'), ['--require', loader])
+  },
+)
 
-t.test('if the script of a worker thread is missing, the error says how to build it', async (t) => {
+t.test('if the script of a worker thread is missing, the error says how to build the script', async (t) => {
   const thread = new Thread({ name: 'missing', unbundled: 'missing.js' })
   t.throws(() => thread.start(), /the missing thread is not built: run npm run build/)
   await t.rejects(thread.call(1), /is not built/)

@@ -103,7 +103,7 @@ t.test('brokers whose ids were generated through ZooKeeper get node ids starting
 })
 
 t.test(
-  'the ZooKeeper service is kept if another program uses it, and a schema registry service is kept if it uses TLS',
+  'odradek compose keeps a ZooKeeper service that a program other than Kafka uses, and keeps a schema registry service that uses TLS',
   async (t) => {
     const { services, stderr } = await servicesOf(t, {
       zk: { image: 'zookeeper' },
@@ -147,7 +147,7 @@ t.test(
 )
 
 t.test(
-  'for a broker with a start script, the schema registry is enabled by an environment variable instead of a flag',
+  'if a script starts the broker, odradek compose enables the built-in schema registry with an environment variable instead of a command-line flag',
   async (t) => {
     const { services } = await servicesOf(t, {
       kafka: { ...broker(), command: ['bash', '-c', '/etc/confluent/docker/run'] },

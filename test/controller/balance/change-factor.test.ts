@@ -41,10 +41,13 @@ t.test(
   },
 )
 
-t.test('new replicas go to unused racks and are balanced', async (t) => {
-  const moves = planFactor(view(['a', 'a', 'b', 'b'], [[1], [1], [2], [2]]), 't', 2, inSync)!
-  t.same(moves.flatMap(copied).sort(), [3, 3, 4, 4])
-})
+t.test(
+  'new replicas go to racks that have no replica of the partition yet, and are spread evenly over the brokers of those racks',
+  async (t) => {
+    const moves = planFactor(view(['a', 'a', 'b', 'b'], [[1], [1], [2], [2]]), 't', 2, inSync)!
+    t.same(moves.flatMap(copied).sort(), [3, 3, 4, 4])
+  },
+)
 
 t.test(
   'lowering the replication factor removes out-of-sync replicas first and removes the preferred leader last',

@@ -208,8 +208,9 @@ t.test(
         const moves = planRebalance(view)
         const two = unevenness(after(view, moves))
         const all = moves.flatMap(copied)
-        // This is the number of replicas that should be copied to the new brokers. Each of the three racks has one
-        // replica of every partition, and now divides them among `size + 1` brokers.
+        // `share` is the number of replicas that should be copied to the new brokers. Each of the three racks holds
+        // `count` replicas, one for every partition. With its new broker, a rack divides those replicas among `size +
+        // 1` brokers.
         const share = 3 * Math.floor(count / (size + 1))
         return Math.max(one.replicas, one.leaders, two.replicas, two.leaders) <= 1 && all.length === share
       }),
@@ -217,7 +218,7 @@ t.test(
   },
 )
 
-t.test('the replicas of a drained broker go to the others, and nothing else is copied', async (t) => {
+t.test('the replicas of a drained broker go to the remaining brokers, and no other replica is copied', async (t) => {
   const view = balanced(
     [1, 2, 3, 4].map((id) => member(id)),
     40,
@@ -269,7 +270,7 @@ t.test('a plan balances the disk usage of brokers by exchanging large replicas f
 })
 
 t.test(
-  'a plan leaves a partition that is being reassigned unchanged, and counts its target replicas as broker load',
+  "a plan does not move a partition that is already being reassigned, and counts the partition's target replicas in the load of their brokers",
   async (t) => {
     const [topicId] = [Buffer.alloc(16, 7).toString('base64url')]
     const partition = (partitionId: number, replicas: number[], change: object) =>

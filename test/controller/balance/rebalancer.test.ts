@@ -105,7 +105,10 @@ class TestCluster {
     return BigInt(this.image.cluster.brokers.get(id)!.epoch)
   }
 
-  /** Completes a partition's reassignment by reporting to the controller that all its live replicas are in sync. */
+  /**
+   * Completes a partition's reassignment by sending the controller an ISR that contains all live replicas of the
+   * partition.
+   */
   async #completeReassignment({ index, leader, leaderEpoch, partitionEpoch, replicas }: PartitionImage): Promise<void> {
     if (!this.alive.has(leader)) return
     const inSync = replicas.filter((id) => this.alive.has(id))
@@ -125,27 +128,30 @@ class TestCluster {
 const rotating = (count: number): Partial<PartitionImage>[] =>
   Array.from({ length: count }, (_, i) => ({ replicas: [1 + (i % 3), 1 + ((i + 1) % 3)] }))
 
-t.test('a new broker gets its share of replicas and leaders, a few at a time', async (t) => {
-  const cluster = new TestCluster(rotating(24))
-  await cluster.activate()
-  await cluster.join(4)
-  await cluster.run(5)
-  t.same(cluster.running, [], 'nothing moves until the broker has stayed for a while')
-  await cluster.run(40)
-  t.same(cluster.running, [])
-  t.same(
-    [1, 2, 3, 4].map((id) => cluster.held(id)),
-    [12, 12, 12, 12],
-  )
-  t.same(
-    [1, 2, 3, 4].map((id) => cluster.led(id)),
-    [6, 6, 6, 6],
-  )
-  t.equal(cluster.mostRunning, MAX_MOVES)
-  const changes = cluster.log.records.filter(({ type }) => type === 'PartitionChangeRecord').length
-  await cluster.run(30)
-  t.equal(cluster.log.records.filter(({ type }) => type === 'PartitionChangeRecord').length, changes)
-})
+t.test(
+  'a new broker gets its share of replicas and leaders, and only a few reassignments run at the same time',
+  async (t) => {
+    const cluster = new TestCluster(rotating(24))
+    await cluster.activate()
+    await cluster.join(4)
+    await cluster.run(5)
+    t.same(cluster.running, [], 'nothing moves until the broker has stayed for a while')
+    await cluster.run(40)
+    t.same(cluster.running, [])
+    t.same(
+      [1, 2, 3, 4].map((id) => cluster.held(id)),
+      [12, 12, 12, 12],
+    )
+    t.same(
+      [1, 2, 3, 4].map((id) => cluster.led(id)),
+      [6, 6, 6, 6],
+    )
+    t.equal(cluster.mostRunning, MAX_MOVES)
+    const changes = cluster.log.records.filter(({ type }) => type === 'PartitionChangeRecord').length
+    await cluster.run(30)
+    t.equal(cluster.log.records.filter(({ type }) => type === 'PartitionChangeRecord').length, changes)
+  },
+)
 
 t.test(
   'a failed broker keeps its replicas if it returns within the configured delay, and is drained otherwise',

@@ -136,7 +136,7 @@ t.test('DeleteGroups deletes groups without members, and their offsets', async (
   t.match(await g.now(g.list(5)), { groups: [] })
 })
 
-t.test('a group stays if its deletion cannot be written', async (t) => {
+t.test('a group is not deleted if its tombstone cannot be written to __consumer_offsets', async (t) => {
   const g = await Harness.start()
   const { ids } = await g.stable('a')
   await g.now(g.leave(3, { members: [{ memberId: ids[0]! }] }))
@@ -150,29 +150,32 @@ t.test('a group stays if its deletion cannot be written', async (t) => {
   t.match(join.value, { generationId: 3 })
 })
 
-t.test('after a restart groups are Stable or Empty, and members have one session timeout to return', async (t) => {
-  const g = await Harness.start()
-  const { ids } = await g.stable('a', 'b')
-  const other = g.join(3, { groupId: 'left' })
-  await g.time.run(0)
-  await g.now(g.leave(3, { groupId: 'left', members: [{ memberId: other.value!.memberId }] }))
-  await commitSimple(g, 'simple')
-  await g.time.run(8000)
-  const again = await g.restart()
-  t.match(await g.now(again.list(5)), {
-    groups: [
-      { groupId: 'g', groupState: 'Stable', protocolType: 'consumer' },
-      { groupId: 'left', groupState: 'Empty', protocolType: 'consumer' },
-      { groupId: 'simple', groupState: 'Empty', protocolType: '' },
-    ],
-  })
-  t.match(await g.now(again.sync(5, { memberId: ids[1]! })), { errorCode: 0, assignment: Buffer.from('b') })
-  await g.time.run(9999)
-  t.match(await g.now(again.heartbeat(4, { memberId: ids[0]! })), { errorCode: 0 })
-  await g.time.run(1)
-  t.match(await g.now(again.heartbeat(4, { memberId: ids[0]! })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
-  t.match(await g.now(again.heartbeat(4, { memberId: ids[1]! })), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
-})
+t.test(
+  'after the coordinator restarts, groups are Stable or Empty, and each member has one session timeout to contact the coordinator',
+  async (t) => {
+    const g = await Harness.start()
+    const { ids } = await g.stable('a', 'b')
+    const other = g.join(3, { groupId: 'left' })
+    await g.time.run(0)
+    await g.now(g.leave(3, { groupId: 'left', members: [{ memberId: other.value!.memberId }] }))
+    await commitSimple(g, 'simple')
+    await g.time.run(8000)
+    const again = await g.restart()
+    t.match(await g.now(again.list(5)), {
+      groups: [
+        { groupId: 'g', groupState: 'Stable', protocolType: 'consumer' },
+        { groupId: 'left', groupState: 'Empty', protocolType: 'consumer' },
+        { groupId: 'simple', groupState: 'Empty', protocolType: '' },
+      ],
+    })
+    t.match(await g.now(again.sync(5, { memberId: ids[1]! })), { errorCode: 0, assignment: Buffer.from('b') })
+    await g.time.run(9999)
+    t.match(await g.now(again.heartbeat(4, { memberId: ids[0]! })), { errorCode: 0 })
+    await g.time.run(1)
+    t.match(await g.now(again.heartbeat(4, { memberId: ids[0]! })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
+    t.match(await g.now(again.heartbeat(4, { memberId: ids[1]! })), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
+  },
+)
 
 t.test('when the coordinator loses leadership, waiting requests fail and all timers are cancelled', async (t) => {
   const g = await Harness.start()

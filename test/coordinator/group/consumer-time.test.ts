@@ -37,7 +37,7 @@ t.test('a member that keeps revoked partitions is removed after its rebalance ti
 })
 
 t.test(
-  'a member that confirms the revocation of a partition gets it back if a newer target assignment gives it to that member again',
+  'a member gets a revoked partition back on confirming the revocation, if a newer target assignment returns the partition to that member',
   async (t) => {
     const g = await Harness.start({ config })
     await g.now(g.beat('a', 0))
@@ -86,21 +86,24 @@ t.test('a regular expression matches only topics that the member may describe', 
   t.match(await g.now(g.beat('a', 2)), { errorCode: ErrorCode.NONE, memberEpoch: 2 }, 'the group goes on')
 })
 
-t.test('the partitions of a member whose new regular expression matches nothing go to the others', async (t) => {
-  const g = await Harness.start({ config })
-  const epochs = new Map<string, number>()
-  const beat = async (memberId: string, input = {}) => {
-    const answer = await g.now(g.beat(memberId, epochs.get(memberId) ?? 0, { topicPartitions: [], ...input }))
-    epochs.set(memberId, answer!.memberEpoch)
-  }
-  await beat('a', { subscribedTopicNames: null, subscribedTopicRegex: 'orders' })
-  await beat('b')
-  await beat('a')
-  await beat('a', { subscribedTopicRegex: 'nothing' })
-  for (const memberId of ['a', 'a', 'b']) await beat(memberId)
-  const { members } = g.coordinator.consumers.describe('g')
-  t.match(members.find(({ memberId }) => memberId === 'b')?.assignment, { topicPartitions: orders(0, 1, 2) })
-})
+t.test(
+  'if a member switches to a regular expression that matches no topic, its partitions go to the other members',
+  async (t) => {
+    const g = await Harness.start({ config })
+    const epochs = new Map<string, number>()
+    const beat = async (memberId: string, input = {}) => {
+      const answer = await g.now(g.beat(memberId, epochs.get(memberId) ?? 0, { topicPartitions: [], ...input }))
+      epochs.set(memberId, answer!.memberEpoch)
+    }
+    await beat('a', { subscribedTopicNames: null, subscribedTopicRegex: 'orders' })
+    await beat('b')
+    await beat('a')
+    await beat('a', { subscribedTopicRegex: 'nothing' })
+    for (const memberId of ['a', 'a', 'b']) await beat(memberId)
+    const { members } = g.coordinator.consumers.describe('g')
+    t.match(members.find(({ memberId }) => memberId === 'b')?.assignment, { topicPartitions: orders(0, 1, 2) })
+  },
+)
 
 t.test('a classic group stays classic if its conversion to a consumer group cannot be written', async (t) => {
   const g = await Harness.start({ config })

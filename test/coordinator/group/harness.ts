@@ -298,8 +298,8 @@ export class Harness {
   }
 
   /**
-   * Brings a group with these members to the state Stable. The first member is the leader, and gives each member that
-   * member's name as its assignment.
+   * Brings a group with these members to the state Stable. The first member is the leader. The assignment of each
+   * member is just the bytes of its name.
    */
   async stable(...memberNames: string[]): Promise<{ ids: string[]; generationId: number }> {
     const joins = memberNames.map((name) => this.join(3, {}, name))

@@ -5,7 +5,7 @@ import { Harness, subscription, summaryOf } from './harness.ts'
 const UUID = /[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/
 
 t.test(
-  'a first JoinGroup gets MEMBER_ID_REQUIRED with a member id, and the new group is written with generation 0',
+  'the first JoinGroup of a new group gets MEMBER_ID_REQUIRED with a member id, and the group is stored in __consumer_offsets with generation 0',
   async (t) => {
     const g = await Harness.start()
     const first = await g.now(g.join(9, {}, 'me'))
@@ -50,7 +50,7 @@ t.test(
   },
 )
 
-t.test('the member id is returned only after the record of the new group is committed', async (t) => {
+t.test('a JoinGroup that creates a group is answered only after the record of that group is committed', async (t) => {
   const g = await Harness.start()
   g.log.isHeld = true
   const first = g.join(9, {})
@@ -166,7 +166,7 @@ t.test('the first member to join becomes the group leader, and only the leader g
   t.same([a.value!.generationId, b.value!.generationId], [1, 1])
 })
 
-t.test('a leader that does not rejoin is replaced', async (t) => {
+t.test('if the group leader does not rejoin during a rebalance, another member becomes the group leader', async (t) => {
   const g = await Harness.start()
   const { ids } = await g.stable('a', 'b')
   const again = g.join(3, { memberId: ids[1]!, protocols: [{ name: 'range', metadata: subscription('payments') }] })
@@ -299,8 +299,8 @@ t.test(
   async (t) => {
     const g = await Harness.start()
     const { ids } = await g.stable('a')
-    // The member that joins below and loses its connection has a rebalance timeout of two hours. The group must not wait
-    // that long.
+    // `memberId` is the existing member, which delays the rebalance by not rejoining. The new member `lost` stands for
+    // a client that has lost its connection. The group must not wait for the two-hour rebalance timeout of `lost`.
     const { memberId } = { memberId: ids[0]! }
     const lost = g.join(3, { rebalanceTimeoutMs: 7_200_000 }, 'lost')
     for (let ms = 0; ms < 300_000; ms += 5000) {
@@ -377,7 +377,7 @@ t.test(
 )
 
 t.test(
-  'in a Stable group, rejoining starts a rebalance for the leader, but not for a follower with unchanged metadata',
+  'a Stable group rebalances when its leader rejoins, but not when a follower rejoins with unchanged metadata',
   async (t) => {
     const g = await Harness.start()
     const { ids } = await g.stable('a', 'b')
@@ -396,7 +396,7 @@ t.test(
 )
 
 t.test(
-  'a group goes from Empty through a rebalance to Stable, and is Dead after its member leaves and it is deleted',
+  'a group goes from Empty through a rebalance to Stable, becomes Empty when its only member leaves, and becomes Dead after DeleteGroups',
   async (t) => {
     const g = await Harness.start({ config: { 'group.initial.rebalance.delay.ms': 1000 } })
     const state = async () => (await g.now(g.describe(5, 'g')))!.groups[0]!.groupState

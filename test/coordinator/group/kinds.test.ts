@@ -83,7 +83,7 @@ t.test(
 )
 
 t.test(
-  'a deleted group leaves nothing in the log, and an unused group expires unless it is a share group',
+  'a deleted group is not loaded after a restart, and a group that stays empty expires unless it is a share group',
   async (t) => {
     for (const kind of KINDS) {
       const deleted = await withEmpty(kind)

@@ -2,7 +2,7 @@ import t from 'tap'
 import { LargeSearches } from '../../../src/coordinator/group/consumer/large-searches.ts'
 
 t.test(
-  'only one group at a time may match topics against a large regular expression, and it must yield to a waiting group after one second',
+  'only one group at a time may match topics against a large regular expression, and a waiting group gets its turn after one second',
   async (t) => {
     const searches = new LargeSearches()
     const mayRun = (nowMs: number, ...groupIds: string[]) => groupIds.filter((id) => searches.mayRun(id, nowMs))

@@ -153,7 +153,7 @@ t.test('an empty streams group is deleted when its last committed offset expires
 })
 
 t.test(
-  'a classic group loads even if the log still has a regex record of an earlier consumer group with the same id',
+  'a classic group loads even if the log still has a ConsumerGroupRegularExpression record of an earlier consumer group with the same group id',
   async (t) => {
     const g = await harnessWith(
       {

@@ -52,7 +52,7 @@ t.test(
 )
 
 t.test(
-  'when the memory budget is used up, new offsets are refused, but existing members and offsets keep working',
+  'when the memory budget of the coordinator is used up, new offsets are refused, but existing offsets can be updated and existing members can send heartbeats',
   async (t) => {
     const first = await Harness.start({ heapBytes })
     await first.now(first.beat('a', 0))
@@ -69,7 +69,7 @@ t.test(
 )
 
 t.test(
-  'the memory usage that the coordinator tracks returns to zero after a failed append, and when all groups are gone',
+  'the coordinator counts no memory for a join that cannot be written, and counts no memory once all groups are gone',
   async (t) => {
     const g = await Harness.start({ config: { 'offsets.retention.check.interval.ms': DAY_MS } })
     g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS

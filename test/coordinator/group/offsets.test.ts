@@ -175,7 +175,7 @@ t.test('a group that has only offsets keeps them when a member joins', async (t)
   t.same(g.newRecords().map(summaryOf), ['offset g orders-0 1', 'group g gen=1 type=consumer [a:a]'])
 })
 
-t.test('commits of members need the current generation', async (t) => {
+t.test('an OffsetCommit from a member is accepted only if it names the current generation of the group', async (t) => {
   const g = await Harness.start()
   const { ids, generationId } = await g.stable('a', 'b')
   const commit = (input: object) => codesOf(g, 7, { groupId: 'g', topics: orders(commitOf(0, 9)), ...input })
@@ -238,7 +238,7 @@ t.test('a partition without a committed offset has offset -1 in all versions', a
 })
 
 t.test(
-  'an offset can be fetched once its record is committed, and an OffsetFetch with requireStable waits until then',
+  'OffsetFetch returns the previous offset until the high watermark passes the record of the new offset, or waits for the new offset if requireStable is set',
   async (t) => {
     const g = await Harness.start()
     await codesOf(g, 6, { groupId: 'g', topics: orders(commitOf(0, 1)) })
@@ -257,7 +257,7 @@ t.test(
   },
 )
 
-t.test('a commit that cannot be written keeps the previous offset', async (t) => {
+t.test('if an OffsetCommit cannot be written to the log, the group keeps its previous offset', async (t) => {
   const g = await Harness.start()
   await codesOf(g, 6, { groupId: 'g', topics: orders(commitOf(0, 1)) })
   for (const [failure, answer] of [
@@ -319,7 +319,7 @@ t.test('in a Stable consumer group only offsets of unsubscribed topics expire', 
 })
 
 t.test(
-  'offsets committed without group membership expire, while the offsets of an active Connect group are kept',
+  'after the retention time, the offsets of a group that never had members expire, but the offsets of a Connect group that has a member do not',
   async (t) => {
     const g = await Harness.start({ config: { 'offsets.retention.minutes': 10 } })
     await codesOf(g, 7, { groupId: 'simple', topics: orders(commitOf(0, 1)) })
@@ -390,66 +390,69 @@ t.test('OffsetDelete deletes offsets of unsubscribed topics only', async (t) => 
   t.same(await codes('connect'), [ErrorCode.NON_EMPTY_GROUP])
 })
 
-t.test('offsets of an open transaction are unstable and do not expire', async (t) => {
-  const g = await Harness.start({ isElected: false })
-  const offset = (partition: number, at: number, group = 'g') => ({
-    timestamp: g.time.wallMs(),
-    ...encodeGroupRecord({
-      type: 'OffsetCommit',
-      key: { group, topic: 'orders', partition },
-      version: 4,
-      value: { offset: at, metadata: '', commitTimestamp: g.time.wallMs(), topicId: ZERO_UUID },
-    }),
-  })
-  const producer = (producerId: number) => ({ producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true })
-  const marker = (producerId: number, type: 0 | 1) => {
-    const record = { timestamp: 0, key: Buffer.from([0, 0, 0, type]), value: Buffer.alloc(6) }
-    return buildBatch({ ...producer(producerId), baseSequence: -1, isControl: true, records: [record] })
-  }
-  const log = [
-    buildBatch({ records: [offset(0, 1), offset(1, 1), offset(2, 1), offset(0, 1, 'h')] }),
-    buildBatch({ ...producer(5), records: [offset(0, 2)] }),
-    buildBatch({ ...producer(6), records: [offset(1, 2)] }),
-    buildBatch({ ...producer(7), records: [offset(2, 2), offset(1, 5, 'h')] }),
-    buildBatch({ records: [offset(1, 3)] }),
-    marker(5, 1),
-    marker(6, 1),
-  ]
-  g.log.batches.set(0, log)
-  let next = 0
-  for (const batch of log) {
-    batch.writeBigInt64BE(BigInt(next), 0)
-    next += batch.readInt32BE(57)
-  }
-  void g.coordinator.leadership.onElection(0, 0)
-  await g.time.settle()
-  t.same(await offsetsOf(g, 'g'), [
-    ['orders-0', 2, 0],
-    ['orders-1', 3, 0],
-    ['orders-2', 1, 0],
-  ])
-  const topics = [{ name: 'orders', partitionIndexes: [0, 2] }]
-  t.match(await g.now(g.fetch(7, { groupId: 'g', topics, requireStable: true })), {
-    topics: [
-      {
-        partitions: [
-          { committedOffset: 2, errorCode: 0 },
-          { committedOffset: -1, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT },
-        ],
-      },
-    ],
-  })
-  t.match(await g.now(g.fetch(7, { groupId: 'g', topics })), { topics: [{ partitions: [{}, { errorCode: 0 }] }] })
-  g.newRecords()
-  await g.time.run(8 * DAY_MS)
-  // Only committed offsets expire. The offsets that are pending in the open transaction are kept, so their groups are
-  // not deleted either.
-  t.same(g.newRecords().map(summaryOf), [
-    'offset g orders-0 deleted',
-    'offset g orders-1 deleted',
-    'offset h orders-0 deleted',
-  ])
-})
+t.test(
+  'an offset that is pending in an open transaction does not expire, and an OffsetFetch with requireStable gets UNSTABLE_OFFSET_COMMIT for that partition',
+  async (t) => {
+    const g = await Harness.start({ isElected: false })
+    const offset = (partition: number, at: number, group = 'g') => ({
+      timestamp: g.time.wallMs(),
+      ...encodeGroupRecord({
+        type: 'OffsetCommit',
+        key: { group, topic: 'orders', partition },
+        version: 4,
+        value: { offset: at, metadata: '', commitTimestamp: g.time.wallMs(), topicId: ZERO_UUID },
+      }),
+    })
+    const producer = (producerId: number) => ({ producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true })
+    const marker = (producerId: number, type: 0 | 1) => {
+      const record = { timestamp: 0, key: Buffer.from([0, 0, 0, type]), value: Buffer.alloc(6) }
+      return buildBatch({ ...producer(producerId), baseSequence: -1, isControl: true, records: [record] })
+    }
+    const log = [
+      buildBatch({ records: [offset(0, 1), offset(1, 1), offset(2, 1), offset(0, 1, 'h')] }),
+      buildBatch({ ...producer(5), records: [offset(0, 2)] }),
+      buildBatch({ ...producer(6), records: [offset(1, 2)] }),
+      buildBatch({ ...producer(7), records: [offset(2, 2), offset(1, 5, 'h')] }),
+      buildBatch({ records: [offset(1, 3)] }),
+      marker(5, 1),
+      marker(6, 1),
+    ]
+    g.log.batches.set(0, log)
+    let next = 0
+    for (const batch of log) {
+      batch.writeBigInt64BE(BigInt(next), 0)
+      next += batch.readInt32BE(57)
+    }
+    void g.coordinator.leadership.onElection(0, 0)
+    await g.time.settle()
+    t.same(await offsetsOf(g, 'g'), [
+      ['orders-0', 2, 0],
+      ['orders-1', 3, 0],
+      ['orders-2', 1, 0],
+    ])
+    const topics = [{ name: 'orders', partitionIndexes: [0, 2] }]
+    t.match(await g.now(g.fetch(7, { groupId: 'g', topics, requireStable: true })), {
+      topics: [
+        {
+          partitions: [
+            { committedOffset: 2, errorCode: 0 },
+            { committedOffset: -1, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT },
+          ],
+        },
+      ],
+    })
+    t.match(await g.now(g.fetch(7, { groupId: 'g', topics })), { topics: [{ partitions: [{}, { errorCode: 0 }] }] })
+    g.newRecords()
+    await g.time.run(8 * DAY_MS)
+    // The groups g and h have pending offsets in the open transaction of producer 7. Pending offsets do not expire, so
+    // neither group is deleted.
+    t.same(g.newRecords().map(summaryOf), [
+      'offset g orders-0 deleted',
+      'offset g orders-1 deleted',
+      'offset h orders-0 deleted',
+    ])
+  },
+)
 
 t.test(
   'when a topic is deleted, the coordinator visits only the groups that have committed offsets for that topic',

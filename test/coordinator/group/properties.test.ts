@@ -3,7 +3,10 @@ import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { commitOf, Harness, subscription, type Watched } from './harness.ts'
 
-/** A client that sends requests in any order and remembers the responses. */
+/**
+ * A simulated client. The test makes it send requests in a random order, even where the group protocol does not allow
+ * that order. The fields hold what the client has learned from the responses.
+ */
 interface Client {
   readonly name: string
   readonly instanceId: string | null
@@ -65,8 +68,8 @@ class TestClients {
     const { g } = this
     switch (step.do) {
       case 'wait':
-        // Before the clock is advanced by a long time, the appends that the test has kept uncommitted are committed, so
-        // that their requests do not time out. Other tests cover timeouts.
+        // The requests that wait for an uncommitted append would time out during a long wait, so the test commits all
+        // appends first. Other tests cover timeouts.
         if (step.ms > 3000) this.#release()
         await g.time.run(step.ms)
         break

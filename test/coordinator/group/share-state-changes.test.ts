@@ -6,7 +6,8 @@ import { NO_STATE_PARTITIONS } from '../../../src/coordinator/group/share/state-
 
 /**
  * Initializes a share group's state while the share coordinator for partition 1 of the topic `jobs` is unavailable.
- * Returns the partitions that the group records as initialized.
+ * Returns the partitions that the group records as initialized. `unit` says whether the group records each partition
+ * separately, or only whole topics.
  */
 async function initialized(unit: 'partition' | 'topic') {
   const initialize = async ({ topicId, partition }: ShareKey) =>

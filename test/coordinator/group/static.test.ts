@@ -49,7 +49,7 @@ t.test(
 )
 
 t.test(
-  'when a static member rejoins, the waiting request of its former member id fails with FENCED_INSTANCE_ID',
+  'when a static member restarts and gets a new member id, the waiting JoinGroup of its former member id fails with FENCED_INSTANCE_ID',
   async (t) => {
     const g = await Harness.start({ config: { 'group.initial.rebalance.delay.ms': 1000 } })
     const parked = g.join(9, { groupInstanceId: 'a' })
@@ -74,20 +74,23 @@ t.test('a static member that restarts during CompletingRebalance starts a new re
   t.match(await g.now(back), { errorCode: 0, generationId: 2, leader: a.value!.memberId })
 })
 
-t.test('a static member can change its protocols only if the group still has a protocol in common', async (t) => {
-  const { g } = await pair()
-  const metadata = subscription('orders')
-  const back = g.join(9, {
-    groupInstanceId: 'b',
-    protocols: [
-      { name: 'sticky', metadata },
-      { name: 'range', metadata },
-    ],
-  })
-  t.match(await g.now(back), { errorCode: 0, generationId: 1 }, 'the other member does not know sticky')
-  const stickyOnly = g.join(9, { groupInstanceId: 'b', protocols: [{ name: 'sticky', metadata }] })
-  t.match(await g.now(stickyOnly), { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
-})
+t.test(
+  'a static member can change its list of protocols only if the new list has a protocol that all other members support',
+  async (t) => {
+    const { g } = await pair()
+    const metadata = subscription('orders')
+    const back = g.join(9, {
+      groupInstanceId: 'b',
+      protocols: [
+        { name: 'sticky', metadata },
+        { name: 'range', metadata },
+      ],
+    })
+    t.match(await g.now(back), { errorCode: 0, generationId: 1 }, 'the other member does not know sticky')
+    const stickyOnly = g.join(9, { groupInstanceId: 'b', protocols: [{ name: 'sticky', metadata }] })
+    t.match(await g.now(stickyOnly), { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
+  },
+)
 
 t.test('a static member keeps its former member id if the new member id cannot be written', async (t) => {
   const { g, idB } = await pair()

@@ -14,7 +14,7 @@ const isDistinct = (items: readonly string[]) => new Set(items).size === items.l
 const fresh = (processId: string): Candidate => ({ processId, assigned: NO_TASKS, taskOffsets: new Map() })
 
 t.test(
-  'the sticky assignor balances tasks, avoids moving them, and never puts a standby task on the same process as its active task',
+  'the sticky assignor balances tasks, avoids moving them, and never gives one process both the active and a standby copy of a task',
   async (t) => {
     const ranges = fc
       .array(fc.record({ count: fc.integer({ min: 1, max: 9 }), isStateful: fc.boolean() }), {
@@ -54,7 +54,7 @@ t.test(
 )
 
 t.test(
-  'an unassigned active task goes to the member that has it as a standby task, or else to the member with the most state for it',
+  'an unassigned active task goes to the member that has a standby copy of the task, or else to the member that reports the highest offset for the task',
   async (t) => {
     const ranges = [{ subtopologyId: '0', count: 1, isStateful: true }]
     const holding = (id: string, offset: bigint) => ({
@@ -73,7 +73,8 @@ const TOPOLOGY = '0:orders,@counts;1:payments'
 const config = { 'group.streams.assignment.interval.ms': 0, 'group.streams.initial.rebalance.delay.ms': 0 }
 
 /**
- * Simulates a thread of Kafka Streams. It takes assigned tasks at once, and gives up revoked tasks only in `release`.
+ * Simulates a thread of Kafka Streams. The thread keeps its revoked tasks until `release` is called. If a heartbeat
+ * response assigns a new task, the thread calls `release` itself and owns the new task at once.
  */
 class Thread {
   readonly id: string
@@ -119,38 +120,41 @@ class Thread {
   }
 }
 
-t.test('no task is active on two members or twice on one process, and the group becomes stable', async (t) => {
-  const kinds = fc.constantFrom('beat', 'beat', 'beat', 'release', 'release', 'lose', 'fail', 'leave', 'restart')
-  const steps = fc.array(fc.tuple(kinds, fc.nat(3)), { minLength: 20, maxLength: 60 })
-  const property = fc.asyncProperty(steps, async (steps) => {
-    const prepare = (g: Harness) => {
-      g.setTopic('counts', 3)
-      g.groupConfigs.set('streams.num.standby.replicas', '1')
-      return g
-    }
-    let g = prepare(await Harness.start({ config }))
-    const threads = ['p', 'p', 'q', 'r'].map((processId, i) => new Thread(`t${i}`, processId))
-    const tasksOf = (some: Thread[], roles: readonly (typeof ROLES)[number][]) =>
-      some.flatMap(({ owned }) => roles.flatMap((role) => listed(owned[role])))
-    const isSafe = () =>
-      isDistinct(tasksOf(threads, ['activeTasks'])) && isDistinct(tasksOf(threads.slice(0, 2), ROLES))
-    for (const [kind, index] of steps) {
-      const thread = threads[index]!
-      if (kind === 'fail') g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
-      else if (kind === 'restart') g = prepare(await g.restart({ config }))
-      else if (kind === 'release') thread.release()
-      else await (kind === 'leave' ? thread.leave(g) : thread.beat(g, kind === 'lose'))
-      if (!isSafe()) return false
-    }
-    for (let round = 0; round < 8; round++) {
-      for (const thread of threads) {
-        await thread.beat(g)
-        if (!isSafe()) return false
-        thread.release()
+t.test(
+  'two members never run the same active task, one process never has two copies of a task, and the group eventually becomes Stable',
+  async (t) => {
+    const kinds = fc.constantFrom('beat', 'beat', 'beat', 'release', 'release', 'lose', 'fail', 'leave', 'restart')
+    const steps = fc.array(fc.tuple(kinds, fc.nat(3)), { minLength: 20, maxLength: 60 })
+    const property = fc.asyncProperty(steps, async (steps) => {
+      const prepare = (g: Harness) => {
+        g.setTopic('counts', 3)
+        g.groupConfigs.set('streams.num.standby.replicas', '1')
+        return g
       }
-    }
-    const counts = ROLES.map((role) => tasksOf(threads, [role]).length)
-    return described(g).groupState === 'Stable' && `${counts}` === '4,3,0'
-  })
-  await t.resolves(fc.assert(property, { numRuns: 30 }))
-})
+      let g = prepare(await Harness.start({ config }))
+      const threads = ['p', 'p', 'q', 'r'].map((processId, i) => new Thread(`t${i}`, processId))
+      const tasksOf = (some: Thread[], roles: readonly (typeof ROLES)[number][]) =>
+        some.flatMap(({ owned }) => roles.flatMap((role) => listed(owned[role])))
+      const isSafe = () =>
+        isDistinct(tasksOf(threads, ['activeTasks'])) && isDistinct(tasksOf(threads.slice(0, 2), ROLES))
+      for (const [kind, index] of steps) {
+        const thread = threads[index]!
+        if (kind === 'fail') g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+        else if (kind === 'restart') g = prepare(await g.restart({ config }))
+        else if (kind === 'release') thread.release()
+        else await (kind === 'leave' ? thread.leave(g) : thread.beat(g, kind === 'lose'))
+        if (!isSafe()) return false
+      }
+      for (let round = 0; round < 8; round++) {
+        for (const thread of threads) {
+          await thread.beat(g)
+          if (!isSafe()) return false
+          thread.release()
+        }
+      }
+      const counts = ROLES.map((role) => tasksOf(threads, [role]).length)
+      return described(g).groupState === 'Stable' && `${counts}` === '4,3,0'
+    })
+    await t.resolves(fc.assert(property, { numRuns: 30 }))
+  },
+)

@@ -9,7 +9,7 @@ const owning = (active: string) => ({ activeTasks: tasksOf(active), standbyTasks
 const memberIds = (g: Harness) => described(g).members.map(({ memberId }) => memberId)
 
 t.test(
-  'members that join within the initial delay, or within the assignment interval, are assigned tasks together',
+  'a joining member gets no tasks until the initial rebalance delay and the minimum interval between two assignments have passed',
   async (t) => {
     const g = await Harness.start()
     const delayed = (statusDetail: RegExp) => [{ statusCode: 5, statusDetail }]
@@ -71,7 +71,7 @@ t.test(
 )
 
 t.test(
-  'a member gets a new epoch when it confirms a revocation, even if it must then revoke another task',
+  'a member gets a new epoch when it confirms that it has given up a revoked task, even if the coordinator then revokes another task',
   async (t) => {
     const g = await Harness.start({ config })
     await beat(g, 'a', 0)
@@ -96,15 +96,18 @@ t.test('a member that keeps a revoked task is removed after its rebalance timeou
   t.equal((await beat(g, 'a', 2)).errorCode, ErrorCode.UNKNOWN_MEMBER_ID)
 })
 
-t.test('a member that has missed a response gets its tasks again', async (t) => {
-  const g = await Harness.start({ config })
-  await beat(g, 'a', 0)
-  await beat(g, 'b', 0)
-  await beat(g, 'a', -1)
-  await beat(g, 'b', 3)
-  t.match(await beat(g, 'b', 3, owning('')), { memberEpoch: 4, activeTasks: tasksOf('0:0,1,2') })
-  t.notOk((await beat(g, 'b', 4, owning('0:0,1,2'))).activeTasks)
-})
+t.test(
+  'if the heartbeat response that assigns tasks to a member is lost, the next heartbeat response repeats the assignment',
+  async (t) => {
+    const g = await Harness.start({ config })
+    await beat(g, 'a', 0)
+    await beat(g, 'b', 0)
+    await beat(g, 'a', -1)
+    await beat(g, 'b', 3)
+    t.match(await beat(g, 'b', 3, owning('')), { memberEpoch: 4, activeTasks: tasksOf('0:0,1,2') })
+    t.notOk((await beat(g, 'b', 4, owning('0:0,1,2'))).activeTasks)
+  },
+)
 
 t.test('a join that cannot be written leaves no group and no topology', async (t) => {
   const g = await Harness.start({ config })
@@ -154,7 +157,7 @@ t.test('the state filter of ListGroups accepts both NotReady and not_ready', asy
 })
 
 t.test(
-  'if a topic gets more partitions during the initial rebalance delay, the first assignment waits for a new group epoch',
+  'if a topic gets more partitions during the initial rebalance delay, the first assignment is computed only after a heartbeat has bumped the group epoch, and includes the new partitions',
   async (t) => {
     const g = await Harness.start()
     await beat(g, 'a', 0)

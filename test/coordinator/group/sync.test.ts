@@ -133,20 +133,23 @@ t.test('the group rebalances if the assignment is not committed in time', async 
   t.match(await g.now(g.heartbeat(3, { memberId: leader })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
 })
 
-t.test('an assignment that is committed after the next rebalance started is ignored', async (t) => {
-  const { g, leader, b, c } = await completing()
-  g.log.isHeld = true
-  const own = g.sync(3, { memberId: leader, assignments: [{ memberId: b, assignment: Buffer.from('B') }] })
-  await g.time.settle()
-  g.leave(3, { members: [{ memberId: b }] })
-  t.match(await g.now(own), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
-  const again = g.join(3, { memberId: leader })
-  g.join(3, { memberId: c })
-  t.match(await g.now(again), { generationId: 2 })
-  g.log.commitNext()
-  await g.time.settle()
-  t.match(await g.now(g.describe(5, 'g')), { groups: [{ groupState: 'CompletingRebalance' }] })
-})
+t.test(
+  'if the record of an assignment is committed only after the next rebalance has started, the outdated assignment does not make the group Stable',
+  async (t) => {
+    const { g, leader, b, c } = await completing()
+    g.log.isHeld = true
+    const own = g.sync(3, { memberId: leader, assignments: [{ memberId: b, assignment: Buffer.from('B') }] })
+    await g.time.settle()
+    g.leave(3, { members: [{ memberId: b }] })
+    t.match(await g.now(own), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
+    const again = g.join(3, { memberId: leader })
+    g.join(3, { memberId: c })
+    t.match(await g.now(again), { generationId: 2 })
+    g.log.commitNext()
+    await g.time.settle()
+    t.match(await g.now(g.describe(5, 'g')), { groups: [{ groupState: 'CompletingRebalance' }] })
+  },
+)
 
 t.test(
   'a group assignment that exceeds the maximum batch size of __consumer_offsets is refused with UNKNOWN_SERVER_ERROR',

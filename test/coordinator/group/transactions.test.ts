@@ -64,7 +64,7 @@ t.test('offsets are stored with the topic id, whether committed by name or by id
 })
 
 t.test(
-  'TxnOffsetCommit v5 and later adds the __consumer_offsets partition to the transaction, while earlier versions only verify that it was added',
+  'TxnOffsetCommit v5 and later adds the __consumer_offsets partition to the transaction, while earlier versions only verify that the partition is in the transaction',
   async (t) => {
     const g = await Harness.start()
     for (const version of [0, 3, 4, 5, 6]) t.same(await codesOf(g, version), [NONE])
@@ -77,24 +77,27 @@ t.test(
   },
 )
 
-t.test('errors of the transaction coordinator and of the log are returned for each partition', async (t) => {
-  const g = await Harness.start()
-  for (const [verdict, code] of [
-    [ErrorCode.INVALID_TXN_STATE, ErrorCode.INVALID_TXN_STATE],
-    [ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.INVALID_PRODUCER_EPOCH],
-    [ErrorCode.CONCURRENT_TRANSACTIONS, ErrorCode.CONCURRENT_TRANSACTIONS],
-    [ErrorCode.NETWORK_EXCEPTION, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS],
-    [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_COORDINATOR],
-  ] as const) {
-    g.log.verdict = verdict
-    t.same(await codesOf(g, 5, { topics: orders(commitOf(0, 5), commitOf(1, 5)) }), [code, code])
-  }
-  g.log.verdict = NONE
-  g.log.refusal = ErrorCode.INVALID_PRODUCER_EPOCH
-  t.same(await codesOf(g, 5), [ErrorCode.INVALID_PRODUCER_EPOCH])
-  t.same(await g.now(g.endTransaction(true)), ErrorCode.INVALID_PRODUCER_EPOCH)
-  t.same(g.newRecords(), [])
-})
+t.test(
+  'if the transaction coordinator or the log refuses a TxnOffsetCommit, the response has an error code for each partition of the request',
+  async (t) => {
+    const g = await Harness.start()
+    for (const [verdict, code] of [
+      [ErrorCode.INVALID_TXN_STATE, ErrorCode.INVALID_TXN_STATE],
+      [ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.INVALID_PRODUCER_EPOCH],
+      [ErrorCode.CONCURRENT_TRANSACTIONS, ErrorCode.CONCURRENT_TRANSACTIONS],
+      [ErrorCode.NETWORK_EXCEPTION, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS],
+      [ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_COORDINATOR],
+    ] as const) {
+      g.log.verdict = verdict
+      t.same(await codesOf(g, 5, { topics: orders(commitOf(0, 5), commitOf(1, 5)) }), [code, code])
+    }
+    g.log.verdict = NONE
+    g.log.refusal = ErrorCode.INVALID_PRODUCER_EPOCH
+    t.same(await codesOf(g, 5), [ErrorCode.INVALID_PRODUCER_EPOCH])
+    t.same(await g.now(g.endTransaction(true)), ErrorCode.INVALID_PRODUCER_EPOCH)
+    t.same(g.newRecords(), [])
+  },
+)
 
 t.test(
   'a TxnOffsetCommit is refused if it lacks a group id or a producer id, or names a partition that does not exist',
@@ -148,16 +151,19 @@ t.test('a static member is fenced once a new member with the same instance id ha
   t.same(await codesOf(g, 5, { ...commit, memberId: 'former' }), [ErrorCode.FENCED_INSTANCE_ID])
 })
 
-t.test('a member may commit in a transaction during a rebalance', async (t) => {
-  const g = await Harness.start()
-  const join = g.join(3, {})
-  await g.time.run(3000)
-  const { memberId, generationId } = join.value!
-  const commit = { memberId, generationIdOrMemberEpoch: generationId }
-  t.same(await codesOf(g, 5, commit), [NONE])
-  const plain = await g.now(g.commit(8, { groupId: 'g', ...commit, topics: orders(commitOf(0, 1)) }))
-  t.match(plain?.topics, [{ partitions: [{ errorCode: ErrorCode.REBALANCE_IN_PROGRESS }] }])
-})
+t.test(
+  'during CompletingRebalance a member may commit offsets with TxnOffsetCommit, but not with OffsetCommit',
+  async (t) => {
+    const g = await Harness.start()
+    const join = g.join(3, {})
+    await g.time.run(3000)
+    const { memberId, generationId } = join.value!
+    const commit = { memberId, generationIdOrMemberEpoch: generationId }
+    t.same(await codesOf(g, 5, commit), [NONE])
+    const plain = await g.now(g.commit(8, { groupId: 'g', ...commit, topics: orders(commitOf(0, 1)) }))
+    t.match(plain?.topics, [{ partitions: [{ errorCode: ErrorCode.REBALANCE_IN_PROGRESS }] }])
+  },
+)
 
 t.test('a group does not expire while an open transaction has pending offsets for it', async (t) => {
   const g = await Harness.start()

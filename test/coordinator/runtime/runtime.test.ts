@@ -161,29 +161,32 @@ t.test(
   },
 )
 
-t.test('writes during an append go into the next batch, which is appended before the first is committed', async (t) => {
-  const { log, time, runtime, write, committed, batches } = setUp()
-  await runtime.onElection(0, 1)
-  log.isHeld = true
-  const first = watch(write('a=1'))
-  await time.settle()
-  const second = watch(write('b=1'))
-  const third = watch(write('c=1'))
-  await time.settle()
-  t.equal(log.waiting, 2)
-  log.commitNext()
-  await time.settle()
-  t.same([first.value, second.value], ['done', undefined])
-  t.same(committed(), { a: '1' })
-  t.equal(log.waiting, 1)
-  log.commitNext()
-  await time.settle()
-  t.same([second.value, third.value], ['done', 'done'])
-  t.same(
-    batches().map(({ recordCount }) => recordCount),
-    [1, 2],
-  )
-})
+t.test(
+  'writes that arrive while one batch is uncommitted go into a second batch, which is appended without waiting for the first batch to commit',
+  async (t) => {
+    const { log, time, runtime, write, committed, batches } = setUp()
+    await runtime.onElection(0, 1)
+    log.isHeld = true
+    const first = watch(write('a=1'))
+    await time.settle()
+    const second = watch(write('b=1'))
+    const third = watch(write('c=1'))
+    await time.settle()
+    t.equal(log.waiting, 2)
+    log.commitNext()
+    await time.settle()
+    t.same([first.value, second.value], ['done', undefined])
+    t.same(committed(), { a: '1' })
+    t.equal(log.waiting, 1)
+    log.commitNext()
+    await time.settle()
+    t.same([second.value, third.value], ['done', 'done'])
+    t.same(
+      batches().map(({ recordCount }) => recordCount),
+      [1, 2],
+    )
+  },
+)
 
 t.test('writes are collected into one batch until the linger time has passed', async (t) => {
   const { log, time, runtime, write, batches } = setUp({ lingerMs: 10 })
@@ -238,21 +241,24 @@ t.test(
   },
 )
 
-t.test('the batches of many transactions are in flight together', async (t) => {
-  const { log, time, runtime } = setUp()
-  await runtime.onElection(0, 1)
-  log.isHeld = true
-  for (let producerId = 0; producerId < 150; producerId++) {
-    const producer = { producerId, producerEpoch: 0, proof: {} }
-    void runtime.write(0, () => ({ records: [toEntry('a=1')], response: '', producer }), String)
-    void runtime.endTransaction(0, { ...MARKER, producerId })
-  }
-  await time.settle()
-  t.equal(log.waiting, 300)
-})
+t.test(
+  'the batches and markers of many transactions are appended without waiting for earlier batches to commit',
+  async (t) => {
+    const { log, time, runtime } = setUp()
+    await runtime.onElection(0, 1)
+    log.isHeld = true
+    for (let producerId = 0; producerId < 150; producerId++) {
+      const producer = { producerId, producerEpoch: 0, proof: {} }
+      void runtime.write(0, () => ({ records: [toEntry('a=1')], response: '', producer }), String)
+      void runtime.endTransaction(0, { ...MARKER, producerId })
+    }
+    await time.settle()
+    t.equal(log.waiting, 300)
+  },
+)
 
 t.test(
-  'a batch is held back while too many batches are uncommitted, and is dropped if it times out meanwhile',
+  'a new batch is not appended while too many earlier batches are uncommitted, and is dropped if it times out during that wait',
   async (t) => {
     const { log, time, runtime, write, view, batches } = setUp()
     await runtime.onElection(0, 1)
@@ -283,7 +289,7 @@ t.test('a batch does not time out while it only waits for the linger time to end
 })
 
 t.test(
-  'a write operation that produces no records also times out if it waits for an earlier batch that has already timed out',
+  'a write operation that produces no records times out while it waits for an earlier batch to commit, even if that batch timed out before the operation began',
   async (t) => {
     const { log, time, runtime, write } = setUp()
     await runtime.onElection(0, 1)
@@ -427,7 +433,7 @@ t.test('a transaction marker is written and applied in order with the writes bef
 })
 
 t.test(
-  'a transactional batch that the log would refuse is not applied to the state, and other writes succeed',
+  'if the log reports before the append that it refuses a transactional batch, the batch is not applied to the state, and other writes succeed',
   async (t) => {
     const { log, time, runtime, write, events } = setUp()
     await runtime.onElection(0, 1)
@@ -525,7 +531,7 @@ t.test(
   },
 )
 
-t.test('an election or resignation with an outdated leader epoch is ignored', async (t) => {
+t.test('the runtime ignores a call of onElection or onResignation that has an outdated leader epoch', async (t) => {
   const { runtime, view, events } = setUp()
   await runtime.onElection(0, 5)
   runtime.onResignation(0, 4)

@@ -46,8 +46,8 @@ t.test(
         const timeline = new Timeline()
         const map = new TimelineMap<string, number>(timeline)
         /**
-         * The content that the map under test had before each group of changes that can still be undone. Each group
-         * starts with a call of `timeline.begin()`.
+         * Copies of the expected content of `map`. There is one copy for each call of `timeline.begin()` whose changes
+         * can still be reverted, and the copy is made at the time of that call.
          */
         const befores: Map<string, number>[] = []
         let now = new Map<string, number>()

@@ -30,7 +30,7 @@ function write(batch: StateBatch, count: number, ofOthers: number) {
 }
 
 t.test(
-  'a write that enlarges an already large share state is refused if the partition or the broker would store too many offset ranges',
+  'once a share partition stores its guaranteed number of offset ranges, a write that adds a range is refused if it would exceed the limit per partition or per broker',
   async (t) => {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
     const refused = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: /too large.*50000.*250000/ }

@@ -55,7 +55,8 @@ export class ApacheKafka implements TranscriptTarget {
     const request = { transactionalId, timeoutMs: 60_000, producerId: -1, producerEpoch: -1 }
     let last = producerEpoch
     while (last < 32766) {
-      // Many requests can be sent at once, because the broker handles the requests of a connection in order.
+      // Each InitProducerId bumps the producer epoch by one. The broker handles the requests of a connection in order,
+      // so many requests can be sent at once, and the last response has the highest epoch.
       const responses = Array.from({ length: Math.min(1000, 32766 - last) }, () => this.#initProducerId(request))
       last = (await Promise.all(responses)).at(-1)!.producerEpoch
     }

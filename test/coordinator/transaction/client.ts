@@ -34,7 +34,10 @@ export class Client {
     this.#version = version
   }
 
-  /** Sends the next request that a write, a commit or an abort needs. Does nothing while a request is in flight. */
+  /**
+   * Takes one step towards the action `what`. If the client has no producer id yet, or has an unfinished EndTxn, it
+   * sends InitProducerId or repeats the EndTxn instead. Does nothing while a request is in flight.
+   */
   async act(what: 'write' | 'commit' | 'abort', partition: number): Promise<void> {
     if (this.#isBusy) return
     this.#isBusy = true

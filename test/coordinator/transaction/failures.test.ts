@@ -39,7 +39,7 @@ t.test('fencing a producer can be retried after a failed write, and bumps the ep
 })
 
 t.test(
-  'if it is unknown whether an EndTxn was written, the old and the new coordinator agree on its outcome',
+  'if the append of an EndTxn record reports an error but the record stays in the log, the transaction commits and a retry of the EndTxn succeeds',
   async (t) => {
     const h = await Harness.start()
     const producer = await h.init()
@@ -127,7 +127,7 @@ t.test('InitProducerId gets a retriable error while no producer id can be alloca
 })
 
 t.test(
-  'adding partitions to a transaction is refused if their list would not fit into the __transaction_state record that ends it',
+  'adding partitions to a transaction is refused if the __transaction_state record that ends the transaction would be too large with those partitions',
   async (t) => {
     const h = await Harness.start()
     const producer = await h.init()

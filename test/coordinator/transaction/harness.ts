@@ -167,7 +167,10 @@ export class Harness {
     return this.#settled(this.coordinator.endTransaction(request))
   }
 
-  /** Returns the state of a transactional id, such as 'Ongoing 1000:0 orders-1'. */
+  /**
+   * Describes a transactional id in one line: the state, then the producer id and epoch, then the partitions of the
+   * transaction. An example is 'Ongoing 1000:0 orders-1'.
+   */
   state(transactionalId = 't'): string {
     const found = this.coordinator.describe(transactionalId)
     if (typeof found === 'number') return `error ${found}`

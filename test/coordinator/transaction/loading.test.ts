@@ -34,36 +34,42 @@ t.test('a new coordinator writes the missing transaction markers with its own co
   t.same(await next.commit(producer), { errorCode: NONE, producerId: 1000, producerEpoch: 1 }, 'a retry is answered')
 })
 
-t.test('a new coordinator acts on loaded records only when they are committed', async (t) => {
-  const h = await Harness.start()
-  const producer = await h.init()
-  await h.add(producer, ['orders-0'])
-  h.leaders.unreachable.add(1)
-  await h.commit(producer)
-  h.leaders.unreachable.clear()
-  h.log.isHeld = true
-  const next = await h.restart()
-  t.equal(next.state(), 'PrepareCommit 1000:1 orders-0')
-  t.same(next.verify(producer, ['orders-0']), [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS])
-  t.same(h.leaders.written, [])
-  h.log.isHeld = false
-  h.log.commitNext()
-  await next.time.settle()
-  t.same(h.leaders.written, ['commit 1000:1 orders-0'])
-  t.equal(next.state(), 'CompleteCommit 1000:1')
-})
+t.test(
+  'a new coordinator writes the markers of a loaded transaction only after the loaded records are known to be committed',
+  async (t) => {
+    const h = await Harness.start()
+    const producer = await h.init()
+    await h.add(producer, ['orders-0'])
+    h.leaders.unreachable.add(1)
+    await h.commit(producer)
+    h.leaders.unreachable.clear()
+    h.log.isHeld = true
+    const next = await h.restart()
+    t.equal(next.state(), 'PrepareCommit 1000:1 orders-0')
+    t.same(next.verify(producer, ['orders-0']), [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS])
+    t.same(h.leaders.written, [])
+    h.log.isHeld = false
+    h.log.commitNext()
+    await next.time.settle()
+    t.same(h.leaders.written, ['commit 1000:1 orders-0'])
+    t.equal(next.state(), 'CompleteCommit 1000:1')
+  },
+)
 
-t.test('a coordinator that cannot write after loading tries again', async (t) => {
-  const h = await Harness.start()
-  const producer = await h.init()
-  await h.add(producer, ['orders-0'])
-  h.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
-  const next = await h.restart()
-  t.equal(await next.add(producer, ['orders-0']), ErrorCode.COORDINATOR_NOT_AVAILABLE)
-  await next.time.run(100)
-  t.equal(await next.add(producer, ['orders-0']), NONE)
-  t.same(next.verify(producer, ['orders-0']), [NONE])
-})
+t.test(
+  'if the first append of a new coordinator fails, requests get COORDINATOR_NOT_AVAILABLE until a retry of the append succeeds',
+  async (t) => {
+    const h = await Harness.start()
+    const producer = await h.init()
+    await h.add(producer, ['orders-0'])
+    h.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+    const next = await h.restart()
+    t.equal(await next.add(producer, ['orders-0']), ErrorCode.COORDINATOR_NOT_AVAILABLE)
+    await next.time.run(100)
+    t.equal(await next.add(producer, ['orders-0']), NONE)
+    t.same(next.verify(producer, ['orders-0']), [NONE])
+  },
+)
 
 t.test('a node that is not the coordinator answers NOT_COORDINATOR', async (t) => {
   const h = await Harness.start({ leaderEpoch: undefined })

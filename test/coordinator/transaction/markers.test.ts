@@ -81,7 +81,7 @@ t.test('a transaction marker is sent again after a temporary error', async (t) =
 })
 
 t.test(
-  'the coordinator does not wait for the markers of partitions that were deleted or whose message format has no transactions',
+  'a transaction completes without a marker in a partition that was deleted, or whose message format does not support transactions',
   async (t) => {
     const { h, producer } = await withTransaction('gone-0', 'orders-0', 'orders-1', 'gone-1')
     h.leaders.errors.set('orders-0', [ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT])
@@ -92,7 +92,7 @@ t.test(
 )
 
 t.test(
-  "a transaction marker that a leader refuses is sent again only after the coordinator's next election",
+  'a transaction marker that is refused for a stale producer or coordinator epoch is sent again only after the next coordinator election',
   async (t) => {
     for (const code of [ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.TRANSACTION_COORDINATOR_FENCED]) {
       const { h, producer } = await withTransaction('orders-0', 'orders-1')

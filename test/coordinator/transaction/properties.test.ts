@@ -99,10 +99,10 @@ async function take(world: World, clients: readonly Client[], step: Step): Promi
 }
 
 /**
- * Creates a transaction whose outcome is in doubt: the record with its decision is written to the coordinator's log,
- * but is not committed. The next coordinator loads that record, and the coordinator after it lacks the record.
- * Meanwhile one data partition is unavailable, so that transaction markers that are written too early would reach only
- * some partitions.
+ * Creates a transaction whose outcome is in doubt: the record with the decision is appended to the coordinator's log,
+ * but is not committed. Two failovers follow. The first new coordinator loads the record, and the second new
+ * coordinator lacks the record. Meanwhile one data partition is unavailable. If a coordinator wrote the transaction
+ * markers too early, the markers would therefore reach only some partitions.
  */
 async function commitInDoubt(
   world: World,
@@ -113,7 +113,8 @@ async function commitInDoubt(
   log.isHeld = true
   partitions[partition]!.isReachable = false
   // Another producer writes first, so that the coordinator's log has a record of another transaction ahead of the
-  // EndTxn record. The earlier record will be committed, while the EndTxn record stays uncommitted.
+  // EndTxn record. The call of `log.commit()` below commits that earlier record, and leaves the EndTxn record
+  // uncommitted.
   void clients[(who + 1) % CLIENTS]!.act('write', (partition + 1) % partitions.length)
   await world.time.settle()
   void clients[who]!.act('commit', partition)
@@ -129,10 +130,14 @@ async function commitInDoubt(
 
 const statesOf = (world: World) => IDS.map((id) => world.coordinator.describe(id))
 
-/** Throws if a request with a former epoch is accepted or changes the state. */
+/**
+ * Sends requests with the former producer epochs of a transactional id. Throws unless the coordinator answers each
+ * request with PRODUCER_FENCED.
+ */
 async function checkFencing(world: World, state: TransactionDescription): Promise<void> {
   const { transactionalId, producerId } = state
-  // The epoch just below the current epoch is skipped: the current producer may still use it to repeat a request.
+  // The loop leaves out the epoch just below the current epoch, because the current producer may still repeat a request
+  // with that older epoch.
   for (let producerEpoch = 0; producerEpoch < state.producerEpoch - 1; producerEpoch++) {
     const request = { transactionalId, producerId, producerEpoch, clientVersion: world.serverVersion }
     const partitions = [{ topic: 'orders', partition: 0 }]
@@ -153,7 +158,7 @@ const scenario = fc.record({
   steps: fc.array(step, { minLength: 10, maxLength: 80 }),
 })
 
-t.test('each transaction has one outcome in all of its partitions, whatever fails', async (t) => {
+t.test('each transaction has the same outcome in all of its partitions after any sequence of failures', async (t) => {
   await fc.assert(
     fc.asyncProperty(scenario, async ({ versions: [clientVersion, serverVersion], steps }) => {
       const world = new World(serverVersion)

@@ -65,17 +65,23 @@ t.test('below transaction.version 1 a record value has no tagged fields', async 
   t.same([...decoded.partitions], [...transaction.partitions])
 })
 
-t.test('a null value removes the transactional id', async (t) => {
-  const tombstone = { transactionalId: 'z', transaction: null }
-  t.same(codec.encode(tombstone), { key, value: null })
-  t.same(codec.decode(key, null), tombstone)
-})
+t.test(
+  'the removal of a transactional id is encoded as a record with a null value, and is decoded from such a record',
+  async (t) => {
+    const tombstone = { transactionalId: 'z', transaction: null }
+    t.same(codec.encode(tombstone), { key, value: null })
+    t.same(codec.decode(key, null), tombstone)
+  },
+)
 
-t.test('unknown record types are skipped, and damaged values refused', async (t) => {
-  t.equal(codec.decode(Buffer.from('000100017a', 'hex'), Buffer.from('0000', 'hex')), undefined)
-  const damaged = Buffer.from(RECORDED[0]![0], 'hex')
-  damaged[16] = 9
-  t.throws(() => codec.decode(key, damaged), DecodeError)
-  t.throws(() => codec.decode(key, damaged.subarray(0, 10)), DecodeError)
-  t.throws(() => codec.decode(key, Buffer.from('0002', 'hex')), DecodeError)
-})
+t.test(
+  'the decoder skips a transaction log record of an unknown type, and throws for a record with a damaged value',
+  async (t) => {
+    t.equal(codec.decode(Buffer.from('000100017a', 'hex'), Buffer.from('0000', 'hex')), undefined)
+    const damaged = Buffer.from(RECORDED[0]![0], 'hex')
+    damaged[16] = 9
+    t.throws(() => codec.decode(key, damaged), DecodeError)
+    t.throws(() => codec.decode(key, damaged.subarray(0, 10)), DecodeError)
+    t.throws(() => codec.decode(key, Buffer.from('0002', 'hex')), DecodeError)
+  },
+)

@@ -14,7 +14,7 @@ export interface TranscriptTarget {
       TransactionRequests[Name]
     >
   }
-  /** Bumps the epoch of an idle producer to 32766, the last one that a client can get. */
+  /** Bumps the epoch of an idle producer to 32766, which is the highest epoch that a client can get. */
   exhaust(transactionalId: string, producer: Producer): Promise<void>
   wait(ms: number): Promise<void>
 }

@@ -9,7 +9,10 @@ import { TransactionCoordinator } from '../../../src/coordinator/transaction/tra
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { type Producer, ProducerIds } from './harness.ts'
 
-/** Stubs for transactional writes, which clients never make to `__transaction_state`. */
+/**
+ * Stubs for the methods of `CoordinatorLog` that check transactional writes. Stubs are enough, because clients never
+ * write to `__transaction_state`.
+ */
 const NO_CLIENT_TRANSACTIONS: Pick<CoordinatorLog, 'refusalOf' | 'verify'> = {
   refusalOf: () => ErrorCode.NONE,
   verify: () => Promise.reject(new Error('no client writes to this topic')),
@@ -74,8 +77,8 @@ class ReplicatedLog {
 }
 
 /**
- * Tracks one transaction of a client: the outcome that the client was told, and the outcome of each record that it
- * wrote.
+ * Tracks one transaction of a client. `told` is the outcome that the client was told. `outcomes` says for each record
+ * of the transaction whether the record is committed, aborted or still open in its partition.
  */
 export interface ClientTransaction {
   /** The outcome of this transaction, as the coordinator reported it to the client. */
@@ -147,7 +150,10 @@ export class World implements MarkerPorts {
   readonly partitions = Array.from({ length: PARTITIONS }, () => new Partition())
   readonly serverVersion: 0 | 2
   readonly #producerIds = new ProducerIds()
-  /** The coordinators, oldest first. All but the last have been replaced, and may not know it yet. */
+  /**
+   * The coordinators, oldest first. The last one is the current coordinator. The others have been replaced, but may
+   * still act as if they were current.
+   */
   readonly #coordinators: TransactionCoordinator[] = []
 
   constructor(serverVersion: 0 | 2) {
@@ -177,7 +183,10 @@ export class World implements MarkerPorts {
     this.#coordinators.push(coordinator)
   }
 
-  /** Shuts down all coordinators that have been replaced, as happens when they learn of the election. */
+  /**
+   * Shuts down all coordinators that have been replaced. In a real cluster, a coordinator stops when it learns that
+   * another one has been elected.
+   */
   stopFormer(): void {
     for (const former of this.#coordinators.splice(0, this.#coordinators.length - 1)) former.shutdown()
   }

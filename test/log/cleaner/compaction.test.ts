@@ -42,7 +42,10 @@ const resources = (w: LogWorld, changes: Partial<CompactionResources> = {}): Com
   ...changes,
 })
 
-/** Rolls the active segment. The older segments can be compacted once they are flushed. */
+/**
+ * Makes all records so far eligible for compaction: moves the high watermark to the end of the log, rolls the active
+ * segment, and flushes the log.
+ */
 async function endSegment(w: LogWorld): Promise<void> {
   w.log.highWatermark = w.log.logEndOffset
   w.log.roll()
@@ -260,7 +263,7 @@ t.test(
 )
 
 t.test(
-  'a transaction whose end marker compaction has removed is not reopened when log recovery starts in the middle of the transaction',
+  'after compaction has removed the end marker of a transaction, a log recovery that starts inside the transaction does not reopen the transaction',
   async (t) => {
     const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
     const producer = { producerId: 7, producerEpoch: 0, isTransactional: true }
@@ -347,13 +350,13 @@ t.test(
   },
 )
 
-t.test('a compaction that cannot decompress a batch from the leader leaves the log unchanged', async (t) => {
+t.test('compaction leaves the log of a follower unchanged if a replicated batch cannot be decompressed', async (t) => {
   const w = new LogWorld(COMPACT)
   put(w, 'a=1 a=2')
   const records = [{ timestamp: NOW_MS, key: Buffer.from('a'), value: null }]
   const header = buildBatch({ baseOffset: 2, leaderEpoch: 0, records }).subarray(0, BatchField.RECORDS)
-  // A skippable zstd frame, which holds no content, is appended. That makes the WebAssembly decoder handle the data
-  // instead of Node's own zstd, on every version of Node.
+  // The batch ends with an empty skippable zstd frame. Because of this extra frame, the broker decompresses the batch
+  // with the WebAssembly decoder instead of Node's own zstd, on every version of Node.
   const batch = Buffer.concat([header, ODD_ZSTD_FRAME, Buffer.from('502a4d1800000000', 'hex')])
   batch.writeInt32BE(batch.length - 12, BatchField.LENGTH)
   batch.writeInt16BE(Codec.ZSTD, BatchField.ATTRIBUTES)
@@ -416,13 +419,16 @@ t.test('a compaction gets more CPU time as its backlog grows', async (t) => {
   t.same([await urgencyAt(0), await urgencyAt(8 * 2 ** 20), await urgencyAt(2 ** 40)], [1, 9, 64])
 })
 
-t.test('a batch that decompresses to 140 MiB is searched by time and compacted', async (t) => {
-  const w = new LogWorld(COMPACT)
-  const value = Buffer.alloc(2 ** 20)
-  const records = Array.from({ length: 140 }, (_, i) => ({ timestamp: NOW_MS + i, key: Buffer.from('k'), value }))
-  w.log.appendAsFollower(buildBatch({ leaderEpoch: 0, codec: Codec.GZIP, level: 1, records }), { leaderEpoch: 0 })
-  w.log.write()
-  t.match(await w.log.offsetForTimestamp(NOW_MS + 135), { offset: 135 })
-  await compact(w)
-  t.match(stored(w), [{ recordCount: 1, maxTimestamp: NOW_MS + 139 }])
-})
+t.test(
+  'looking up an offset by timestamp and compaction both work on a batch that decompresses to 140 MiB',
+  async (t) => {
+    const w = new LogWorld(COMPACT)
+    const value = Buffer.alloc(2 ** 20)
+    const records = Array.from({ length: 140 }, (_, i) => ({ timestamp: NOW_MS + i, key: Buffer.from('k'), value }))
+    w.log.appendAsFollower(buildBatch({ leaderEpoch: 0, codec: Codec.GZIP, level: 1, records }), { leaderEpoch: 0 })
+    w.log.write()
+    t.match(await w.log.offsetForTimestamp(NOW_MS + 135), { offset: 135 })
+    await compact(w)
+    t.match(stored(w), [{ recordCount: 1, maxTimestamp: NOW_MS + 139 }])
+  },
+)

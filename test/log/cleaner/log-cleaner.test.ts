@@ -164,7 +164,7 @@ t.test('a log is compacted even if the broker was killed between a segment roll 
   t.equal(log.compactedTo, 2)
 })
 
-t.test('a disk that fails while a compaction is planned takes its directory offline', async (t) => {
+t.test('a log directory goes offline if the disk fails while the cleaner is choosing what to compact', async (t) => {
   const w = await World.start()
   w.fill(w.create('a'), 'xx')
   await w.logs.shutdown()
@@ -188,17 +188,20 @@ t.test('the cleaner metrics report the dirty bytes and the logs that cannot be c
   t.same([...w.logs.cleaner.metrics.uncleanable.values()], [{ partitions: 1, bytes }])
 })
 
-t.test('a timestamp in the future that holds up retention is reported once', async (t) => {
-  const w = await World.start()
-  const log = w.create('a', {})
-  const nowMs = w.time.wallMs()
-  const records = [{ timestamp: nowMs + 3_000_000, key: null, value: null }]
-  log.appendAsLeader(buildBatch({ records }), { leaderEpoch: 0, origin: 'client', nowMs })
-  await w.logs.cleaner.removeOldSegments()
-  await w.logs.cleaner.removeOldSegments()
-  t.match(w.warnings, [[/future timestamps/, { baseOffset: 0 }]])
-  t.equal(w.warnings.length, 1)
-})
+t.test(
+  'only one warning is logged when a timestamp in the future keeps retention from removing a segment',
+  async (t) => {
+    const w = await World.start()
+    const log = w.create('a', {})
+    const nowMs = w.time.wallMs()
+    const records = [{ timestamp: nowMs + 3_000_000, key: null, value: null }]
+    log.appendAsLeader(buildBatch({ records }), { leaderEpoch: 0, origin: 'client', nowMs })
+    await w.logs.cleaner.removeOldSegments()
+    await w.logs.cleaner.removeOldSegments()
+    t.match(w.warnings, [[/future timestamps/, { baseOffset: 0 }]])
+    t.equal(w.warnings.length, 1)
+  },
+)
 
 t.test('retention removes a large number of segments in several steps, not all at once', async (t) => {
   const w = await World.start()

@@ -12,8 +12,8 @@ import { CLUSTER_ID, directoryOf } from '../../controller/harness.ts'
 const SELF = 1
 
 /**
- * Creates a broker's lifecycle manager with a fake controller. The controller answers each heartbeat after `answerMs`,
- * with the fields of the object `heartbeat`.
+ * Creates a broker's lifecycle manager with a fake controller, which answers each heartbeat after `answerMs`. A test
+ * can change the controller's answers by setting the fields of the returned `heartbeat` object.
  */
 function createLifecycle({ answerMs = 0 } = {}) {
   const system = createMemorySystem(1)

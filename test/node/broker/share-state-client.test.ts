@@ -37,14 +37,17 @@ function setUp() {
   return { time, sent, acknowledge }
 }
 
-t.test('queued writes of one share partition are merged into one write, unless their epochs differ', async (t) => {
-  const { time, sent, acknowledge } = setUp()
-  const writes = [...Array.from({ length: 50 }, (_, index) => acknowledge(index + 1)), acknowledge(51, 1)]
-  await time.run(80)
-  t.same(new Set((await Promise.all(writes)).map(({ errorCode }) => errorCode)), new Set([ErrorCode.NONE]))
-  t.equal(sent.length, 6)
-  t.match(sent.slice(4), [
-    { leaderEpoch: 0, deliveryCompleteCount: 50, stateBatches: [{ firstOffset: 5, lastOffset: 50 }] },
-    { leaderEpoch: 1, deliveryCompleteCount: 51, stateBatches: [{ firstOffset: 51, lastOffset: 51 }] },
-  ])
-})
+t.test(
+  'queued writes of the state of one share partition are merged into one request, unless the writes have different leader epochs',
+  async (t) => {
+    const { time, sent, acknowledge } = setUp()
+    const writes = [...Array.from({ length: 50 }, (_, index) => acknowledge(index + 1)), acknowledge(51, 1)]
+    await time.run(80)
+    t.same(new Set((await Promise.all(writes)).map(({ errorCode }) => errorCode)), new Set([ErrorCode.NONE]))
+    t.equal(sent.length, 6)
+    t.match(sent.slice(4), [
+      { leaderEpoch: 0, deliveryCompleteCount: 50, stateBatches: [{ firstOffset: 5, lastOffset: 50 }] },
+      { leaderEpoch: 1, deliveryCompleteCount: 51, stateBatches: [{ firstOffset: 51, lastOffset: 51 }] },
+    ])
+  },
+)

@@ -22,7 +22,7 @@ function produceOf(c: ScenarioCluster, producer: Awaited<ReturnType<typeof produ
   return { transactionalId, acks: -1, timeoutMs: 30_000, topicData }
 }
 
-/** Writes one record to broker 2 in a transaction whose coordinator is broker 1, and commits it. */
+/** Writes one record to broker 2 in a transaction whose coordinator is broker 1, and commits the transaction. */
 async function transact(c: ScenarioCluster, transactionalId: string, topic: string, beforeCommit = () => {}) {
   const producer = await producerOf(c, transactionalId)
   await c.ask(2, API_KEY.PRODUCE, produceOf(c, producer, topic), { version: 12 })
@@ -50,7 +50,7 @@ t.test('a transaction marker that waits for a stalled follower does not delay ot
 })
 
 t.test(
-  'a transaction that waits for a stalled follower of its coordinator does not delay other transactions',
+  'a transaction that waits for a stalled follower of a __transaction_state partition does not delay transactions that use another partition of that topic',
   async (t) => {
     const c = await scenario(t, {
       controllers: 1,

@@ -8,17 +8,20 @@ import { readNodeConfig } from '../../../src/node/config/config-files.ts'
 import { keyOfVariable, mergeSources, parseTopicSpec } from '../../../src/node/config/config-sources.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 
-t.test('for each key, a flag takes precedence over the environment, the properties file and the default', async (t) => {
-  const flags = { 'num.partitions': '1' }
-  const environment = { KAFKA_NUM_PARTITIONS: '2', KAFKA_LOG_RETENTION_HOURS: '2' }
-  const file = { 'num.partitions': '3', 'log.retention.hours': '3', 'fetch.max.bytes': '3000' }
-  const { values, given } = resolveConfig({ flags, environment, file })
-  t.equal(values['num.partitions'], 1, 'flag')
-  t.equal(values['log.retention.hours'], 2, 'environment')
-  t.equal(values['fetch.max.bytes'], 3000, 'file')
-  t.equal(values['log.segment.bytes'], 1073741824, 'default')
-  t.strictSame([...given.keys()].sort(), ['broker.id', 'fetch.max.bytes', 'log.retention.hours', 'num.partitions'])
-})
+t.test(
+  'the sources of a config value are, from highest to lowest precedence, a flag, the environment, the properties file and the default',
+  async (t) => {
+    const flags = { 'num.partitions': '1' }
+    const environment = { KAFKA_NUM_PARTITIONS: '2', KAFKA_LOG_RETENTION_HOURS: '2' }
+    const file = { 'num.partitions': '3', 'log.retention.hours': '3', 'fetch.max.bytes': '3000' }
+    const { values, given } = resolveConfig({ flags, environment, file })
+    t.equal(values['num.partitions'], 1, 'flag')
+    t.equal(values['log.retention.hours'], 2, 'environment')
+    t.equal(values['fetch.max.bytes'], 3000, 'file')
+    t.equal(values['log.segment.bytes'], 1073741824, 'default')
+    t.strictSame([...given.keys()].sort(), ['broker.id', 'fetch.max.bytes', 'log.retention.hours', 'num.partitions'])
+  },
+)
 
 t.test('each merged setting records the source that it came from', async (t) => {
   const merged = mergeSources({
@@ -93,21 +96,24 @@ t.test(
   },
 )
 
-t.test('settings without effect are named in one warning, unless they have their default value', async (t) => {
-  const warningsOf = (file: Record<string, string>) => resolveConfig({ file }).warnings
-  const set = {
-    'num.io.threads': '16',
-    'metrics.num.samples': '3',
-    'zookeeper.connect': 'z',
-  }
-  t.strictSame(warningsOf({ ...set, 'num.partitions': '3', 'background.threads': '10' }), [
-    'these settings have no effect here: num.io.threads, metrics.num.samples, zookeeper.connect',
-  ])
-  t.strictSame(warningsOf({ 'metric.reporters': 'com.acme.Reporter', 'acme.url': 'http://a' }), [
-    'these settings have no effect here: metric.reporters, acme.url',
-  ])
-  t.strictSame(warningsOf({ 'metrics.num.samples': '2', 'num.io.threads': '8' }), [])
-})
+t.test(
+  'one warning names all given settings that the broker ignores, except those that are set to their default value',
+  async (t) => {
+    const warningsOf = (file: Record<string, string>) => resolveConfig({ file }).warnings
+    const set = {
+      'num.io.threads': '16',
+      'metrics.num.samples': '3',
+      'zookeeper.connect': 'z',
+    }
+    t.strictSame(warningsOf({ ...set, 'num.partitions': '3', 'background.threads': '10' }), [
+      'these settings have no effect here: num.io.threads, metrics.num.samples, zookeeper.connect',
+    ])
+    t.strictSame(warningsOf({ 'metric.reporters': 'com.acme.Reporter', 'acme.url': 'http://a' }), [
+      'these settings have no effect here: metric.reporters, acme.url',
+    ])
+    t.strictSame(warningsOf({ 'metrics.num.samples': '2', 'num.io.threads': '8' }), [])
+  },
+)
 
 t.test('an invalid value is an error that names the key', async (t) => {
   for (const [key, value] of [
@@ -207,13 +213,16 @@ t.test('a missing properties file is an error with its path', async (t) => {
   })
 })
 
-t.test('a topic is specified as name:partitions:replication factor', async (t) => {
-  t.match(parseTopicSpec('orders'), { name: 'orders', partitions: 1, replicationFactor: -1 })
-  t.match(parseTopicSpec('orders:3'), { name: 'orders', partitions: 3, replicationFactor: -1 })
-  t.match(parseTopicSpec(' orders:3:2 '), { name: 'orders', partitions: 3, replicationFactor: 2 })
-  for (const spec of ['', ':3', 'orders:many', 'orders:3:many', 'orders:1.5'])
-    t.throws(() => parseTopicSpec(spec), { name: 'ConfigError', message: /^Topic ".*".*write name:partitions/ })
-})
+t.test(
+  'a topic specification is parsed as name:partitions:replication factor, where both numbers are optional',
+  async (t) => {
+    t.match(parseTopicSpec('orders'), { name: 'orders', partitions: 1, replicationFactor: -1 })
+    t.match(parseTopicSpec('orders:3'), { name: 'orders', partitions: 3, replicationFactor: -1 })
+    t.match(parseTopicSpec(' orders:3:2 '), { name: 'orders', partitions: 3, replicationFactor: 2 })
+    for (const spec of ['', ':3', 'orders:many', 'orders:3:many', 'orders:1.5'])
+      t.throws(() => parseTopicSpec(spec), { name: 'ConfigError', message: /^Topic ".*".*write name:partitions/ })
+  },
+)
 
 t.test('the setup of a node', async (t) => {
   t.test('takes port, host and data directory from flags in preference to the file and the environment', async (t) => {

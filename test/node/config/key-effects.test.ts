@@ -11,13 +11,13 @@ import { brokerConfig, resolveConfig } from '../../../src/node/config/config.ts'
 import { LiveConfig } from '../../../src/node/config/live-config.ts'
 
 /**
- * Matches the source files that only validate config values. The search for uses of config keys skips them, because a
- * key that appears in them may still have no effect.
+ * Matches the source files that only validate config values. The search for uses of config keys skips these files,
+ * because a key may be validated and still have no effect.
  */
 const CHECKS = /(broker-values|group-config)\.ts$/
 /**
  * Matches the source files of the command-line tools, which are Kafka clients. The search for uses of config keys skips
- * them, because a client property may have the name of a broker key.
+ * these files, because a client property may have the same name as a broker config key.
  */
 const COMMANDS = /^cli[\\/]kafka-tools/
 

@@ -102,7 +102,7 @@ t.test(
 )
 
 t.test(
-  'a client cannot see secrets from config providers, nor read a file or a variable through a dynamic config',
+  'a client cannot see the secrets that config providers supply, and cannot use a dynamic config to read a file or an environment variable of the broker',
   async (t) => {
     const system = createSystem()
     const lines: string[] = []

@@ -162,14 +162,17 @@ t.test('if the port of the admin listener is in use, the error names the address
   await t.rejects(started(t, { 'odradek.admin.listener': taken }), { code: 'EADDRINUSE', message: new RegExp(taken) })
 })
 
-t.test('the log cleaner has the metrics of Apache Kafka, and a further metric for dirty bytes', async (t) => {
-  const names = [...(await scrape(await started(t, { 'odradek.admin.listener': '0' }))).keys()].map(
-    (name) => name.split('{')[0],
-  )
-  const ofManager = ['uncleanable_partitions_count', 'uncleanable_bytes', 'max_dirty_percent']
-  for (const name of [
-    ...ofManager.map((end) => `kafka_log_logcleanermanager_${end}`),
-    'odradek_log_cleaner_dirty_bytes',
-  ])
-    t.ok(names.includes(name), name)
-})
+t.test(
+  'a node serves the log cleaner metrics that Apache Kafka defines, and also odradek_log_cleaner_dirty_bytes',
+  async (t) => {
+    const names = [...(await scrape(await started(t, { 'odradek.admin.listener': '0' }))).keys()].map(
+      (name) => name.split('{')[0],
+    )
+    const ofManager = ['uncleanable_partitions_count', 'uncleanable_bytes', 'max_dirty_percent']
+    for (const name of [
+      ...ofManager.map((end) => `kafka_log_logcleanermanager_${end}`),
+      'odradek_log_cleaner_dirty_bytes',
+    ])
+      t.ok(names.includes(name), name)
+  },
+)

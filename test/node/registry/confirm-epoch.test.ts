@@ -2,8 +2,8 @@ import t from 'tap'
 import { confirmEpoch, type EpochAnswer } from '../../../src/node/registry/confirm-epoch.ts'
 
 /**
- * Returns whether the followers confirm to the leader, broker 1, that its leader epoch is still current. A follower
- * that has no entry in `answers` is down.
+ * Returns whether the followers confirm that the leader epoch of broker 1, the leader, is still current. A follower
+ * that has no entry in `answers` is treated as down.
  */
 const confirms = (isr: number[], elr: number[], minIsr: number, answers: Record<number, EpochAnswer>) =>
   confirmEpoch(

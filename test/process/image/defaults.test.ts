@@ -91,12 +91,12 @@ t.test(
   },
 )
 
-t.test('a variable with Bitnami’s prefix overrides the same variable without it', async (t) => {
+t.test('a variable with Bitnami’s prefix KAFKA_CFG_ overrides the KAFKA_ variable for the same setting', async (t) => {
   t.equal(started({ KAFKA_CFG_NUM_PARTITIONS: '3', KAFKA_NUM_PARTITIONS: '2' }).values['num.partitions'], 3)
 })
 
 t.test(
-  'if a volume is mounted at the data path of another Kafka image, the data is stored there, unless this image’s own volume already has data',
+  'the broker stores its data in a volume that is mounted at the data path of another Kafka image, unless the default volume of the Odradek image already has data',
   async (t) => {
     const dirs = (situation: Situation, variables = {}) => started(variables, situation).values['log.dirs']
     t.same(dirs({}), [VOLUME])
@@ -118,7 +118,7 @@ t.test('a data directory that was written by a ZooKeeper-based cluster is refuse
 })
 
 t.test(
-  'a ZooKeeper cluster’s data in the volume of wurstmeister’s image is named in a warning, and not used',
+  'if the volume at /kafka, the data path of the wurstmeister/kafka image, has data of a ZooKeeper-based cluster, the broker warns and does not use that data',
   async (t) => {
     const files = { '/kafka/kafka-logs-abc/meta.properties': 'version=0\nbroker.id=1\n' }
     const { values, warnings } = started({}, { files, mounts: ['/kafka'] })
@@ -128,7 +128,7 @@ t.test(
 )
 
 t.test(
-  'CLUSTER_ID is ignored only if the data directory is already formatted and the broker is started through the start script path of another Kafka image',
+  'CLUSTER_ID is ignored only if the data directory is already formatted and the container runs the broker under the path that another Kafka image uses for its start script',
   async (t) => {
     const files = { [`${VOLUME}/meta.properties`]: KRAFT_META }
     const id = (situation: Situation) => started({ CLUSTER_ID: 'x' }, situation).environment?.CLUSTER_ID
@@ -172,7 +172,7 @@ t.test(
 )
 
 t.test(
-  'client certificates are required with the same variables and key store files that make Bitnami’s image require them',
+  'the variables and key store files that make Bitnami’s image require client certificates have the same effect in the Odradek image',
   async (t) => {
     const tls = { KAFKA_CFG_LISTENERS: 'SSL://:9093' }
     const files = { '/bitnami/kafka/config/certs/kafka.keystore.jks': '' }

@@ -100,13 +100,16 @@ t.test('meta.properties is written as by Apache Kafka, and read back', async (t)
   })
 })
 
-t.test('meta.properties of version 0 has a broker.id, and may lack the version', async (t) => {
-  const old: MetaProperties = { version: 0, clusterId: null, nodeId: 5, directoryId: null }
-  t.same(decodeMetaProperties('broker.id=5\n'), old)
-  t.match(encodeMetaProperties(old, 0), /^broker\.id=5$/m)
-  t.same(decodeMetaProperties(encodeMetaProperties(old, 0)), old)
-  t.same(decodeMetaProperties(''), { ...old, nodeId: null })
-})
+t.test(
+  'version 0 of meta.properties stores the node id as broker.id, and a file without a version line is read as version 0',
+  async (t) => {
+    const old: MetaProperties = { version: 0, clusterId: null, nodeId: 5, directoryId: null }
+    t.same(decodeMetaProperties('broker.id=5\n'), old)
+    t.match(encodeMetaProperties(old, 0), /^broker\.id=5$/m)
+    t.same(decodeMetaProperties(encodeMetaProperties(old, 0)), old)
+    t.same(decodeMetaProperties(''), { ...old, nodeId: null })
+  },
+)
 
 t.test('invalid meta.properties are refused', async (t) => {
   for (const bad of [

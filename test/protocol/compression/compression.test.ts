@@ -140,13 +140,16 @@ t.test('raw snappy, empty streams and concatenated streams are read', async (t) 
   t.ok(decompress(Codec.SNAPPY, twice).equals(Buffer.concat([TEXT, LARGE])))
 })
 
-t.test('a snappy block that claims gigabytes is refused without allocating them', async (t) => {
-  const claims = hex('ff ff ff ff 0f 00 00')
-  t.throws(() => decompress(Codec.SNAPPY, claims), code(ErrorCode.MESSAGE_TOO_LARGE))
-  t.throws(() => decompress(Codec.SNAPPY, hex('ff ff ff 0f 00 00')), code(ErrorCode.UNKNOWN_SERVER_ERROR))
-  const negative = Buffer.concat([hex('82534e4150505900 00000001 00000001'), hex('ffffffff 00')])
-  t.throws(() => decompress(Codec.SNAPPY, negative), code(ErrorCode.UNKNOWN_SERVER_ERROR))
-})
+t.test(
+  'a snappy block whose header states an uncompressed size of gigabytes is refused before that much memory is allocated',
+  async (t) => {
+    const claims = hex('ff ff ff ff 0f 00 00')
+    t.throws(() => decompress(Codec.SNAPPY, claims), code(ErrorCode.MESSAGE_TOO_LARGE))
+    t.throws(() => decompress(Codec.SNAPPY, hex('ff ff ff 0f 00 00')), code(ErrorCode.UNKNOWN_SERVER_ERROR))
+    const negative = Buffer.concat([hex('82534e4150505900 00000001 00000001'), hex('ffffffff 00')])
+    t.throws(() => decompress(Codec.SNAPPY, negative), code(ErrorCode.UNKNOWN_SERVER_ERROR))
+  },
+)
 
 t.test(
   'lz4 frames have a correct header checksum, but frames for magic 0 have the incorrect checksum that old clients write',
@@ -305,7 +308,7 @@ t.test(
   },
 )
 
-t.test('zstd is refused below magic 2', async (t) => {
+t.test('zstd compression and decompression are refused for the old message formats, magic 0 and magic 1', async (t) => {
   t.throws(() => compress(Codec.ZSTD, TEXT, { magic: 1 }), code(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE))
   t.throws(() => decompress(Codec.ZSTD, TEXT, { magic: 0 }), code(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE))
 })

@@ -6,7 +6,7 @@ import { missingPackages, withPackageLoader } from '../../../protocol/compressio
 import { ErrorCode } from '../../../protocol/errors.ts'
 
 t.test(
-  'a codec without its prebuilt package throws UNSUPPORTED_COMPRESSION_TYPE, and the message names the package',
+  'if the prebuilt npm package of a codec is missing, the codec throws UNSUPPORTED_COMPRESSION_TYPE with an error message that names the package',
   async (t) => {
     const putBack = withPackageLoader((name) => {
       throw new Error(`Cannot find module '${name}'`)

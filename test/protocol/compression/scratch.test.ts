@@ -32,7 +32,7 @@ function outcomeOf(work: () => Buffer | undefined): string | undefined {
   }
 }
 
-/** Runs `work`, and fails if it falls back to the npm package of a codec. */
+/** Runs `work` with a package loader that throws, so that `work` cannot fall back to the npm package of a codec. */
 function withoutPackages<T>(work: () => T): T {
   const putBack = withPackageLoader(() => {
     throw new Error('not to be used')

@@ -74,7 +74,8 @@ t.test(
   'the native and the WebAssembly zstd decoder give the same result or error if a bit outside of a Huffman stream is flipped',
   options,
   async (t) => {
-    // At a negative level, libzstd stores the literals without Huffman coding.
+    // At a negative compression level, libzstd stores the literals without Huffman coding. These frames use level -2,
+    // so no flipped bit can be in a Huffman stream.
     for (const frame of [framesOf(textOf(1000), -2)[1]!, framesOf(textOf(20_000), -2)[0]!]) {
       const inHeaders = Array.from({ length: 56 }, (_, bit) => 32 + bit)
       const anywhere = Array.from({ length: 40 }, () => random.below(8 * frame.length))

@@ -15,7 +15,7 @@ import {
 import { readInt64, writeInt64 } from '../../../protocol/records/integers.ts'
 import { failsWith, golden, LOG_APPEND_TIME_MS, MAX_TIMESTAMP } from './fixtures.ts'
 
-t.test('the header fields of a v2 batch are read', async (t) => {
+t.test('BatchView returns the header fields of a v2 batch that the Java client wrote', async (t) => {
   const batch = BatchView.at(golden('v2_gzip'))
   t.equal(batch.magic, 2)
   t.equal(batch.baseOffset, 1000)
@@ -52,7 +52,7 @@ t.test('a batch without a producer has -1 as its producer id, producer epoch and
   t.equal(batch.timestampType, TimestampType.LOG_APPEND_TIME)
 })
 
-t.test('entries of magic 0 and 1 are read as batches without producer and leader epoch', async (t) => {
+t.test('a message of magic 0 or 1 is read as a batch that has no producer id and no leader epoch', async (t) => {
   const [v0] = batches(golden('v0_none'))
   t.same([v0!.magic, v0!.baseOffset, v0!.lastOffset, v0!.maxTimestamp, v0!.recordCount], [0, 1000, 1000, -1, 1])
   const v1 = BatchView.at(golden('v1_log_append'))
@@ -96,7 +96,7 @@ t.test('the checksum of a batch covers all bytes that follow the checksum field'
 })
 
 t.test(
-  'setting the timestamps that a batch already has changes no byte, not even unknown attribute bits',
+  'setTimestamps changes no byte if the batch already has the given timestamp type and timestamp, even if an unknown attribute bit is set',
   async (t) => {
     const bytes = golden('v2_none')
     bytes[BatchField.ATTRIBUTES] = 0x80
@@ -132,22 +132,25 @@ t.test('sequence numbers wrap around to 0 after the maximum', async (t) => {
   t.equal(BatchView.at(bytes).lastSequence, 2)
 })
 
-t.test('consecutive batches may differ in magic, and a truncated last batch is left out', async (t) => {
-  const all = [golden('v2_none'), golden('v1_gzip'), golden('v2_zstd'), golden('v0_snappy')]
-  const log = Buffer.concat(all)
-  t.same(
-    [...batches(log)].map((batch) => batch.magic),
-    [2, 1, 2, 0],
-  )
-  t.ok([...batches(log)].every((batch, index) => batch.bytes.equals(all[index]!) && batch.verifyCrc()))
-  const starts = [0, ...all.map((_, index) => all.slice(0, index + 1).reduce((sum, entry) => sum + entry.length, 0))]
-  fc.assert(
-    fc.property(fc.nat(log.length), (end) => {
-      const whole = starts.filter((start, index) => index > 0 && start <= end).length
-      return [...batches(log, 0, end)].length === whole && [...batches(log.subarray(0, end))].length === whole
-    }),
-  )
-})
+t.test(
+  'batches() reads consecutive batches of different magic values, and does not return a truncated last batch',
+  async (t) => {
+    const all = [golden('v2_none'), golden('v1_gzip'), golden('v2_zstd'), golden('v0_snappy')]
+    const log = Buffer.concat(all)
+    t.same(
+      [...batches(log)].map((batch) => batch.magic),
+      [2, 1, 2, 0],
+    )
+    t.ok([...batches(log)].every((batch, index) => batch.bytes.equals(all[index]!) && batch.verifyCrc()))
+    const starts = [0, ...all.map((_, index) => all.slice(0, index + 1).reduce((sum, entry) => sum + entry.length, 0))]
+    fc.assert(
+      fc.property(fc.nat(log.length), (end) => {
+        const whole = starts.filter((start, index) => index > 0 && start <= end).length
+        return [...batches(log, 0, end)].length === whole && [...batches(log.subarray(0, end))].length === whole
+      }),
+    )
+  },
+)
 
 t.test('reading a batch with an impossible size or magic byte throws CORRUPT_MESSAGE', async (t) => {
   const broken = (size: number, magic: number, length = 100) => {

@@ -25,7 +25,7 @@ t.test('the key of a control record consists of the version, which is 0, and the
 })
 
 t.test(
-  'a control record key that is too short or has a negative version is refused; later versions are read as v0',
+  'a control record key is refused if it is too short or has a negative version, and a key with a version above 0 is read as version 0',
   async (t) => {
     t.throws(() => parseControlKey(null), invalid)
     t.throws(() => parseControlKey(hex('000000')), invalid)

@@ -12,27 +12,30 @@ const offsetsOf = (set: Buffer) => [...batches(set)].flatMap((entry) => readMess
 const codecsOf = (set: Buffer) => [...batches(set)].map((entry) => entry.codec)
 
 for (const magic of [0, 1] as LegacyMagic[]) {
-  t.test(`converting v2 batches to magic ${magic} keeps their codec and drops their record headers`, async (t) => {
-    for (const name of ['none', 'gzip', 'snappy', 'lz4'] as const) {
-      const set = downConvert([golden(`v2_${name}`)], magic)
-      t.ok([...batches(set)].every((entry) => entry.verifyCrc() && entry.magic === magic))
-      t.same(
-        [...batches(set)].flatMap((entry) => readMessages(entry)),
-        PLAIN_RECORDS.map(({ timestamp, key, value }, index) => ({
-          offset: 1000 + index,
-          timestamp: magic === 0 ? -1 : timestamp,
-          timestampType: TimestampType.CREATE_TIME,
-          key,
-          value,
-        })),
+  t.test(
+    `converting a v2 batch to magic ${magic} keeps the offsets, keys and values of the records, and drops the record headers`,
+    async (t) => {
+      for (const name of ['none', 'gzip', 'snappy', 'lz4'] as const) {
+        const set = downConvert([golden(`v2_${name}`)], magic)
+        t.ok([...batches(set)].every((entry) => entry.verifyCrc() && entry.magic === magic))
+        t.same(
+          [...batches(set)].flatMap((entry) => readMessages(entry)),
+          PLAIN_RECORDS.map(({ timestamp, key, value }, index) => ({
+            offset: 1000 + index,
+            timestamp: magic === 0 ? -1 : timestamp,
+            timestampType: TimestampType.CREATE_TIME,
+            key,
+            value,
+          })),
+        )
+      }
+      t.equal(
+        downConvert([golden('v2_none')], magic).toString('hex'),
+        golden(`v${magic}_none`).toString('hex'),
+        'the bytes of Apache Kafka',
       )
-    }
-    t.equal(
-      downConvert([golden('v2_none')], magic).toString('hex'),
-      golden(`v${magic}_none`).toString('hex'),
-      'the bytes of Apache Kafka',
-    )
-  })
+    },
+  )
 }
 
 t.test('down-conversion to magic 1 keeps LogAppendTime', async (t) => {
@@ -91,7 +94,7 @@ t.test(
 )
 
 t.test(
-  'down-conversion stops once its byte budget is used up, and throws MESSAGE_TOO_LARGE for a batch with a record count of 300,000',
+  'down-conversion stops once the byte budget that the caller passed is used up, and throws MESSAGE_TOO_LARGE for a batch that declares too many records (300,000)',
   async (t) => {
     const budget = { bytes: 1 }
     t.equal(offsetsOf(downConvert([golden('v2_gzip'), golden('v2_gzip')], 1, { budget })).length, 5)

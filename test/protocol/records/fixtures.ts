@@ -27,7 +27,10 @@ export const PLAIN_RECORDS = RECORDS.map(({ timestamp, key, value }) => ({ times
 export const MAX_TIMESTAMP = 1700000100000
 export const LOG_APPEND_TIME_MS = 1800000000000
 
-/** Returns a new copy of bytes that the Java client wrote, since tests change batches in place. */
+/**
+ * Returns the bytes that the Java client encoded for the fixture `name`. Each call returns a new buffer, because tests
+ * change batches in place.
+ */
 export const golden = (name: keyof typeof GOLDEN): Buffer => Buffer.from(GOLDEN[name], 'hex')
 
 /** Returns a pattern for `t.throws` that matches an error with this Kafka error code. */

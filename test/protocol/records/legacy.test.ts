@@ -110,7 +110,7 @@ t.test(
 )
 
 t.test(
-  'a wrapper message whose offset is below its last inner offset is refused, unless its offset is 0',
+  'a wrapper message is refused if its offset is not 0 and is below the offset of the last message that it wraps',
   async (t) => {
     t.same(offsets(wrapper(1, 0, inner(1, [0, 1, 2]))), [0, 1, 2])
     t.throws(() => offsets(wrapper(1, 1, inner(1, [0, 1, 2]))), invalid)

@@ -60,7 +60,7 @@ for (const [name, codec] of Object.entries(CODECS)) {
   })
 
   t.test(
-    `${name}: written records are read back, and scanRecords reports their timestamp range and null keys`,
+    `${name}: readRecords returns the records that buildBatch encoded, and scanRecords reports the timestamp range and whether any key is null`,
     async () => {
       fc.assert(
         fc.property(fc.array(anyRecord, { maxLength: 20 }), (records) => {
@@ -104,7 +104,7 @@ t.test('compressed batches differ from those of the Java client only in the comp
   }
 })
 
-t.test('with LogAppendTime every record has the time of the batch', async (t) => {
+t.test('in a batch with LogAppendTime, every record is read with the timestamp from the batch header', async (t) => {
   const records = read(golden('v2_log_append'))
   t.ok(records.every((record) => record.timestamp === LOG_APPEND_TIME_MS))
   const batch = BatchView.at(golden('v2_log_append'))
@@ -166,15 +166,18 @@ t.test('varints and varlongs of every size survive a round trip', async (t) => {
   t.equal(new Cursor(buffer, 0, far).varlong(), 2 ** 60)
 })
 
-t.test('a varint with too many bytes is refused, but a padded varint within the length limit is read', async (t) => {
-  t.throws(() => new Cursor(hex('808080808000'), 0, 6).varint(), invalid)
-  t.throws(() => new Cursor(hex('8080808080808080808000'), 0, 11).varlong(), invalid)
-  t.throws(() => new Cursor(hex('8080'), 0, 2).varint(), invalid)
-  t.equal(new Cursor(hex('8280808000'), 0, 5).varint(), 1)
-  t.equal(new Cursor(hex('82808080808080808000'), 0, 10).varlong(), 1)
-  const long = batchAround(hex('14 00 8000 8000 01 8000 8000'), 1)
-  t.equal([...readRecords(long)].length, 1)
-})
+t.test(
+  'a varint longer than 5 bytes or a varlong longer than 10 bytes is refused, but redundant bytes within these limits are accepted',
+  async (t) => {
+    t.throws(() => new Cursor(hex('808080808000'), 0, 6).varint(), invalid)
+    t.throws(() => new Cursor(hex('8080808080808080808000'), 0, 11).varlong(), invalid)
+    t.throws(() => new Cursor(hex('8080'), 0, 2).varint(), invalid)
+    t.equal(new Cursor(hex('8280808000'), 0, 5).varint(), 1)
+    t.equal(new Cursor(hex('82808080808080808000'), 0, 10).varlong(), 1)
+    const long = batchAround(hex('14 00 8000 8000 01 8000 8000'), 1)
+    t.equal([...readRecords(long)].length, 1)
+  },
+)
 
 t.test('records are refused if a declared size or count does not match their bytes', async (t) => {
   const cases: [string, string, number][] = [
@@ -232,7 +235,7 @@ t.test('an unknown codec is refused', async (t) => {
   t.throws(() => read(bytes), failsWith(ErrorCode.UNKNOWN_SERVER_ERROR))
 })
 
-t.test('decompression is limited to maxBytes', async (t) => {
+t.test('readRecords throws MESSAGE_TOO_LARGE if a batch decompresses to more than maxBytes', async (t) => {
   const batch = BatchView.at(
     buildBatch({ codec: Codec.ZSTD, records: [{ timestamp: 0, key: null, value: Buffer.alloc(1e6) }] }),
   )

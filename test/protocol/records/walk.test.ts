@@ -30,8 +30,9 @@ function withRecordBytes(batch: Buffer, codec: Codec, recordBytes: Buffer): Batc
 }
 
 /**
- * Compresses a batch's records as a series of zstd frames whose uncompressed lengths cycle through `sizes`. On
- * decompression, each frame becomes a separate chunk, and the chunks reuse the same memory.
+ * Compresses a batch's records as a series of zstd frames whose uncompressed lengths cycle through `sizes`. The
+ * decompressor returns each frame as a separate chunk of data, and reuses the memory of one chunk for the next. A test
+ * can thus use `sizes` to split a record across chunks.
  */
 function inPieces(batch: Buffer, sizes: readonly number[], body = batch.subarray(BatchField.RECORDS)): BatchView {
   const frames = [compress(Codec.ZSTD, Buffer.alloc(0))]
@@ -100,19 +101,22 @@ t.test('walkRecords with verify refuses the same damaged records as scanRecords'
   )
 })
 
-t.test('messages of magic 0 and 1 can be visited, and filtered into a v2 batch', async (t) => {
-  for (const name of ['v0_none', 'v0_gzip', 'v0_lz4', 'v1_none', 'v1_snappy', 'v1_lz4'] as const) {
-    for (const entry of batches(golden(name))) {
-      const messages = readMessages(entry)
-      t.same(walked(entry), fronts(messages), name)
-      const batch = BatchView.at(runSteps(filterRecords(entry, () => true))!)
-      t.same(
-        [...readRecords(batch)],
-        messages.map(({ timestampType: _, ...message }) => ({ ...message, headers: [] })),
-      )
+t.test(
+  'walkRecords reads messages of magic 0 and 1, and filterRecords turns such messages into a v2 batch',
+  async (t) => {
+    for (const name of ['v0_none', 'v0_gzip', 'v0_lz4', 'v1_none', 'v1_snappy', 'v1_lz4'] as const) {
+      for (const entry of batches(golden(name))) {
+        const messages = readMessages(entry)
+        t.same(walked(entry), fronts(messages), name)
+        const batch = BatchView.at(runSteps(filterRecords(entry, () => true))!)
+        t.same(
+          [...readRecords(batch)],
+          messages.map(({ timestampType: _, ...message }) => ({ ...message, headers: [] })),
+        )
+      }
     }
-  }
-})
+  },
+)
 
 t.test(
   'filtering a batch keeps its header fields, and keeps timestamps above 2^53 exact, even if the filter sets a delete horizon',

@@ -33,7 +33,7 @@ const encode = (version: number, value: typeof Sample.Input): string => {
 }
 const decode = (version: number, hex: string): Sample => Sample.decode(new Reader(Buffer.from(hex, 'hex')), version)
 
-t.test('a field has its default in versions that lack it', (t) => {
+t.test('decoding a message version that lacks a field gives the default value for that field', (t) => {
   t.equal(encode(0, { id: 1, name: 'a', items: [{ at: 2 }] }), '00000001000161000000000102')
   t.strictSame(decode(0, '00000001000161010000000102'), {
     id: 1,
@@ -121,7 +121,7 @@ t.test('the error for a missing or invalid value names the field', (t) => {
   t.end()
 })
 
-t.test('unknown versions are refused', (t) => {
+t.test('encoding or decoding a version that the message does not define throws an error', (t) => {
   t.throws(() => encode(4, { id: 1, name: 'a', items: [] }), { message: 'Sample has no version 4' })
   t.throws(() => decode(-1, ''), { name: 'DecodeError', message: 'Sample has no version -1' })
   t.equal(Sample.has(3), true)

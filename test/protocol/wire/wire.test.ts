@@ -136,7 +136,7 @@ t.test('a 64-bit integer above 2^53 is rounded when read with int53, and exact w
   t.end()
 })
 
-t.test('a read past the end throws and leaves the position unchanged', (t) => {
+t.test('a Reader that is asked for more bytes than remain throws DecodeError and keeps its position', (t) => {
   const reader = new Reader(Buffer.alloc(100), 10, 13)
   t.throws(() => reader.int32(), { name: 'DecodeError', message: 'expected 4 more bytes, got 3' })
   t.throws(() => reader.slice(4), DecodeError)
@@ -189,7 +189,7 @@ t.test('a Writer keeps large byte values by reference, and copies small byte val
   t.end()
 })
 
-t.test('bytes are read as a slice, not as a copy', (t) => {
+t.test('Reader.bytes returns a slice of the input buffer, not a copy', (t) => {
   const frame = Buffer.from('0000000201020304', 'hex')
   const slice = new Reader(frame).bytes()
   frame[4] = 9

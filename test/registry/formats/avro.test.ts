@@ -49,29 +49,32 @@ t.test('an invalid schema is refused with the location and the cause of the erro
   for (const [schema, message] of cases) t.throws(() => avro(schema), { name: 'SchemaError', message })
 })
 
-t.test('an incompatible change names the path of the field and the reason', async (t) => {
-  const order = (item: Record<string, unknown>) =>
-    avro(record('Order', { items: { type: 'array', items: record('Item', item) } }))
-  t.same(order({ n: 'long', sku: 'string' }).incompatibilities(order({ n: 'int' })), [
-    {
-      code: 'READER_FIELD_MISSING_DEFAULT_VALUE',
-      path: 'Order.items[].sku',
-      reason: "the reader's field has no default, and the writer does not have the field",
-    },
-  ])
-  t.same(problems(order({ n: 'int' }), order({ n: 'long' })), ['TYPE_MISMATCH Order.items[].n'])
-  t.same(problems(order({ n: ['null', 'int'] }), order({ n: ['null', 'string'] })), [
-    'MISSING_UNION_BRANCH Order.items[].n',
-  ])
-  t.same(problems(avro(record('a.A', {})), avro(record('b.A', {}))), [], 'names match without their namespace')
-  t.same(problems(avro(record('B', {})), avro(record('A', {}))), ['NAME_MISMATCH B'])
-  t.same(problems(avro(record('B', {}, { aliases: ['A'] })), avro(record('A', {}))), [])
-  const colour = (symbols: string[], more = {}) => avro({ type: 'enum', name: 'Colour', symbols, ...more })
-  t.same(problems(colour(['A']), colour(['A', 'B'])), ['MISSING_ENUM_SYMBOLS Colour'])
-  t.same(problems(colour(['A'], { default: 'A' }), colour(['A', 'B'])), [])
-  const list = avro(record('List', { next: ['null', 'List'] }))
-  t.same(problems(list, list), [])
-})
+t.test(
+  'the report of an incompatible schema change gives the path of the field and the reason for the incompatibility',
+  async (t) => {
+    const order = (item: Record<string, unknown>) =>
+      avro(record('Order', { items: { type: 'array', items: record('Item', item) } }))
+    t.same(order({ n: 'long', sku: 'string' }).incompatibilities(order({ n: 'int' })), [
+      {
+        code: 'READER_FIELD_MISSING_DEFAULT_VALUE',
+        path: 'Order.items[].sku',
+        reason: "the reader's field has no default, and the writer does not have the field",
+      },
+    ])
+    t.same(problems(order({ n: 'int' }), order({ n: 'long' })), ['TYPE_MISMATCH Order.items[].n'])
+    t.same(problems(order({ n: ['null', 'int'] }), order({ n: ['null', 'string'] })), [
+      'MISSING_UNION_BRANCH Order.items[].n',
+    ])
+    t.same(problems(avro(record('a.A', {})), avro(record('b.A', {}))), [], 'names match without their namespace')
+    t.same(problems(avro(record('B', {})), avro(record('A', {}))), ['NAME_MISMATCH B'])
+    t.same(problems(avro(record('B', {}, { aliases: ['A'] })), avro(record('A', {}))), [])
+    const colour = (symbols: string[], more = {}) => avro({ type: 'enum', name: 'Colour', symbols, ...more })
+    t.same(problems(colour(['A']), colour(['A', 'B'])), ['MISSING_ENUM_SYMBOLS Colour'])
+    t.same(problems(colour(['A'], { default: 'A' }), colour(['A', 'B'])), [])
+    const list = avro(record('List', { next: ['null', 'List'] }))
+    t.same(problems(list, list), [])
+  },
+)
 
 t.test('values are encoded as the Avro specification says', async (t) => {
   const decimal = { logicalType: 'decimal', precision: 5, scale: 2 }
@@ -134,7 +137,7 @@ t.test('as in Apache Avro for Java, a schema may have comments and may use a typ
 })
 
 t.test(
-  'an error in a multi-line schema names the line, and the error for a schema in another format mentions schemaType',
+  'the error for an invalid multi-line schema names the line, and the error for a Protobuf or JSON schema that is parsed as Avro says to set schemaType',
   async (t) => {
     t.throws(
       () => avro('{"type":"record","name":"A","fields":[\n{"name":"a","type":"int"},\n{"name":"b","type":"lnog"}]}'),

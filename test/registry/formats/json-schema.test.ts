@@ -98,7 +98,7 @@ t.test('a change is compatible if the new schema accepts all values of the old o
 })
 
 t.test(
-  'a value that does not match the schema is refused with the path of the mismatch, but can still be decoded',
+  'validation refuses a value that does not match the schema and gives the path of the mismatch, but decoding accepts such a value',
   async (t) => {
     const schema = jsonSchema(
       closed({ items: { items: open({ price: { multipleOf: 0.01 } }, { required: ['price'] }) } }),

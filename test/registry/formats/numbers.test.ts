@@ -117,9 +117,12 @@ t.test(
   },
 )
 
-t.test('a Protobuf double in quotes keeps its digits or is refused, like a number without quotes', async (t) => {
-  const schema = protobuf('syntax = "proto3"; message M { repeated double d = 1; string s = 2; }')
-  const text = '{"d":["0.1","1E3","NaN"],"s":"1234567890123456.78"}'
-  t.equal(readBack(schema, text), '{"d":[0.1,1000,"NaN"],"s":"1234567890123456.78"}')
-  t.throws(() => schema.encode(parsed('{"d":["1234567890123456.78"]}')), /1234567890123456.78 would lose digits/)
-})
+t.test(
+  'a number that is given as a JSON string for a Protobuf double field either keeps all its digits or is refused, as a plain JSON number does',
+  async (t) => {
+    const schema = protobuf('syntax = "proto3"; message M { repeated double d = 1; string s = 2; }')
+    const text = '{"d":["0.1","1E3","NaN"],"s":"1234567890123456.78"}'
+    t.equal(readBack(schema, text), '{"d":[0.1,1000,"NaN"],"s":"1234567890123456.78"}')
+    t.throws(() => schema.encode(parsed('{"d":["1234567890123456.78"]}')), /1234567890123456.78 would lose digits/)
+  },
+)

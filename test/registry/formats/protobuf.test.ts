@@ -199,14 +199,14 @@ t.test('an error in a declaration or an import names the line', async (t) => {
 })
 
 t.test(
-  'a schema that protoc would reject can still be parsed, and its objection() returns the protoc rule that it breaks',
+  'a schema that breaks a rule of protoc can still be parsed, and the method objection() describes the broken rule',
   async (t) => {
     for (const [text, objection] of PROTOC_CASES) t.match(protobuf(text).objection!() ?? 'none', objection, text)
   },
 )
 
 t.test(
-  'a payload whose message indexes fit two message types is refused as ambiguous, unless its content or the counting option decides between them',
+  'a payload whose message indexes fit two message types is refused as ambiguous, unless its content fits only one type or the caller says whether the indexes count map entry types',
   async (t) => {
     const schema = proto3(`message Order { map<string, string> notes = 1;
     message Tax { int32 rate = 1; } message Gift { bool wrapped = 1; } }`)

@@ -7,24 +7,33 @@ t.beforeEach(() => broker.reset())
 const ORDER = record('Order', 'id')
 const ORDER_2 = record('Order', 'id', 'note?')
 
-t.test('a schema has one id under all subjects, and a second registration adds no version', async (t) => {
-  const first = await register('a', ORDER)
-  t.match(first, { id: 1, version: 1, guid: /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/ })
-  t.same(await register('a', `\ufeff${JSON.stringify(JSON.parse(ORDER), null, 2).replaceAll('\n', '\r\n')}`), first)
-  t.match(await register('a', ORDER_2), { id: 2, version: 2 })
-  t.match(await register('b', ORDER), { id: 1, version: 1, guid: first.guid })
-  t.same(await ask('GET /schemas/ids/1?subject=b&name=ignored'), { schema: ORDER })
-  t.same(await ask(`GET /schemas/guids/${first.guid}`), { schema: ORDER })
-  t.same(await ask('POST /subjects/a?normalize=False', { schema: ORDER, unknown: 1 }), first)
-  t.same(await ask('GET /subjects/a/versions/1'), { subject: 'a', version: 1, id: 1, guid: first.guid, schema: ORDER })
-  for (const latest of ['latest', '-1']) t.match(await ask(`GET /subjects/a/versions/${latest}`), { version: 2 })
-  t.same(await ask('GET /subjects/a/versions/2/schema'), JSON.parse(ORDER_2))
-  t.same(await ask('GET /schemas/ids/1/subjects'), ['a', 'b'])
-  t.same(await ask('GET /schemas/ids/2/versions'), [{ subject: 'a', version: 2 }])
-  t.same(await ask('GET //subjects/?limit=-1'), ['a', 'b'])
-  t.same(await ask('GET /subjects?offset=1&limit=1'), ['b'])
-  t.match(await ask('GET /schemas?latestOnly=True&subjectPrefix=a'), { length: 1, 0: { version: 2 } })
-})
+t.test(
+  'a schema has the same id under all subjects, and registering the schema again under the same subject adds no version',
+  async (t) => {
+    const first = await register('a', ORDER)
+    t.match(first, { id: 1, version: 1, guid: /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/ })
+    t.same(await register('a', `\ufeff${JSON.stringify(JSON.parse(ORDER), null, 2).replaceAll('\n', '\r\n')}`), first)
+    t.match(await register('a', ORDER_2), { id: 2, version: 2 })
+    t.match(await register('b', ORDER), { id: 1, version: 1, guid: first.guid })
+    t.same(await ask('GET /schemas/ids/1?subject=b&name=ignored'), { schema: ORDER })
+    t.same(await ask(`GET /schemas/guids/${first.guid}`), { schema: ORDER })
+    t.same(await ask('POST /subjects/a?normalize=False', { schema: ORDER, unknown: 1 }), first)
+    t.same(await ask('GET /subjects/a/versions/1'), {
+      subject: 'a',
+      version: 1,
+      id: 1,
+      guid: first.guid,
+      schema: ORDER,
+    })
+    for (const latest of ['latest', '-1']) t.match(await ask(`GET /subjects/a/versions/${latest}`), { version: 2 })
+    t.same(await ask('GET /subjects/a/versions/2/schema'), JSON.parse(ORDER_2))
+    t.same(await ask('GET /schemas/ids/1/subjects'), ['a', 'b'])
+    t.same(await ask('GET /schemas/ids/2/versions'), [{ subject: 'a', version: 2 }])
+    t.same(await ask('GET //subjects/?limit=-1'), ['a', 'b'])
+    t.same(await ask('GET /subjects?offset=1&limit=1'), ['b'])
+    t.match(await ask('GET /schemas?latestOnly=True&subjectPrefix=a'), { length: 1, 0: { version: 2 } })
+  },
+)
 
 t.test('each error response has a code and a message, including the response for an unknown route', async (t) => {
   await register('a', ORDER)

@@ -80,14 +80,17 @@ t.test('session id 0 with epoch -1 fetches all partitions without a session', as
   t.equal(cache.size, 0)
 })
 
-t.test('epoch -1 closes the session and fetches all partitions', async (t) => {
-  const { cache } = cacheOf()
-  const id = open(cache, [partition('a', 0)])
-  const of = partition('b', 0)
-  const answer = cache.begin(request(id, -1, { partitions: [of] })).build([result(of)])
-  t.same([answer.errorCode, answer.sessionId, cache.size], [0, 0, 0])
-  t.same(named(answer.responses), ['b-0'])
-})
+t.test(
+  'a fetch with the id of an open session and session epoch -1 closes that session and returns all requested partitions',
+  async (t) => {
+    const { cache } = cacheOf()
+    const id = open(cache, [partition('a', 0)])
+    const of = partition('b', 0)
+    const answer = cache.begin(request(id, -1, { partitions: [of] })).build([result(of)])
+    t.same([answer.errorCode, answer.sessionId, cache.size], [0, 0, 0])
+    t.same(named(answer.responses), ['b-0'])
+  },
+)
 
 t.test('a fetch with session epoch 0 replaces the existing fetch session with a new session', async (t) => {
   const { cache } = cacheOf()
@@ -120,12 +123,15 @@ t.test(
   },
 )
 
-t.test('a session uses either topic names or topic ids', async (t) => {
-  const { cache } = cacheOf()
-  const id = open(cache, [partition('a', 0)])
-  const context = cache.begin(request(id, 1, { byTopicId: true }))
-  t.equal(context.errorCode, ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR)
-})
+t.test(
+  'a fetch that uses topic ids fails with FETCH_SESSION_TOPIC_ID_ERROR if its session was opened with topic names',
+  async (t) => {
+    const { cache } = cacheOf()
+    const id = open(cache, [partition('a', 0)])
+    const context = cache.begin(request(id, 1, { byTopicId: true }))
+    t.equal(context.errorCode, ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR)
+  },
+)
 
 t.test('incremental requests add, change and remove partitions', async (t) => {
   const { cache } = cacheOf()
@@ -153,31 +159,34 @@ t.test('the session epoch starts at 1 and wraps from 2147483647 to 1', async (t)
   t.equal(cache.begin(request(id, 3)).errorCode, ErrorCode.INVALID_FETCH_SESSION_EPOCH)
 })
 
-t.test('an incremental response has only partitions that changed for the client', async (t) => {
-  const { cache } = cacheOf()
-  const parts = [0, 1, 2, 3, 4, 5, 6].map((index) => partition('a', index))
-  const id = open(cache, parts)
-  const news = (more: Partial<SessionResult>[]) => parts.map((of, place) => result(of, more[place]))
-  let epoch = 1
-  const answer = (more: Partial<SessionResult>[]) =>
-    named(cache.begin(request(id, epoch++)).build(news(more)).responses)
+t.test(
+  'an incremental response lists only the partitions that have records, an error or other new information for the client',
+  async (t) => {
+    const { cache } = cacheOf()
+    const parts = [0, 1, 2, 3, 4, 5, 6].map((index) => partition('a', index))
+    const id = open(cache, parts)
+    const news = (more: Partial<SessionResult>[]) => parts.map((of, place) => result(of, more[place]))
+    let epoch = 1
+    const answer = (more: Partial<SessionResult>[]) =>
+      named(cache.begin(request(id, epoch++)).build(news(more)).responses)
 
-  t.same(answer([]), [])
-  const first = [
-    { records: [Buffer.from('x')] },
-    { errorCode: 3 },
-    { highWatermark: 11 },
-    { logStartOffset: 1 },
-    { preferredReadReplica: 2 },
-    { divergingEpoch: { epoch: 1, endOffset: 5 } },
-  ]
-  t.same(answer(first), ['a-0', 'a-1', 'a-2', 'a-3', 'a-4', 'a-5'])
-  t.same(
-    answer([{}, {}, { highWatermark: 11 }, { logStartOffset: 1 }]),
-    ['a-1', 'a-5'],
-    'partitions are repeated after an error or a diverging epoch, but not after other changes',
-  )
-})
+    t.same(answer([]), [])
+    const first = [
+      { records: [Buffer.from('x')] },
+      { errorCode: 3 },
+      { highWatermark: 11 },
+      { logStartOffset: 1 },
+      { preferredReadReplica: 2 },
+      { divergingEpoch: { epoch: 1, endOffset: 5 } },
+    ]
+    t.same(answer(first), ['a-0', 'a-1', 'a-2', 'a-3', 'a-4', 'a-5'])
+    t.same(
+      answer([{}, {}, { highWatermark: 11 }, { logStartOffset: 1 }]),
+      ['a-1', 'a-5'],
+      'partitions are repeated after an error or a diverging epoch, but not after other changes',
+    )
+  },
+)
 
 t.test('partitions that returned records move to the end of the session’s partition order', async (t) => {
   const { cache } = cacheOf()
@@ -210,14 +219,14 @@ t.test('in a full cache, any new session can evict a session that was idle for m
   time.advance(SESSION_IDLE_MS)
   t.equal(open(cache, [partition('c', 0)]), 0, 'not yet idle for long enough')
   time.advance(1)
-  // The cache is split into shards. The previous attempt to open a session failed in the first shard, and this attempt
-  // goes to another shard.
+  // The cache is split into shards, and each attempt to open a session goes to the next shard. The failed attempt above
+  // went to the first shard, so this attempt evicts `ids[1]`, the session in the second shard.
   t.ok(open(cache, [partition('c', 0)]) > 0)
   t.equal(cache.begin(request(ids[1]!, 1)).errorCode, ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
 })
 
 t.test(
-  "in a full cache, a follower's session evicts a consumer's session at once, but a consumer's session evicts an active session only if that session is smaller and over two minutes old",
+  'in a full cache, a new follower session evicts a consumer session at once, but a new consumer session evicts an active session only if the active session is over two minutes old and has fewer partitions',
   async (t) => {
     const { cache, time } = cacheOf(8)
     const ids = Array.from({ length: 8 }, (_, i) => open(cache, [partition('a', i)]))

@@ -26,12 +26,15 @@ function log(epochs: [number, number][], logEndOffset: number, more: Partial<Fol
   }
 }
 
-t.test('a new follower truncates to its high watermark only if its log has no leader epochs', (t) => {
-  t.same(truncationAtStart(log([[0, 0]], 10)), { kind: 'none' })
-  t.same(truncationAtStart(log([], 10, { highWatermark: 4 })), { kind: 'cut', to: 4 })
-  t.same(truncationAtStart(log([], 0)), { kind: 'none' })
-  t.end()
-})
+t.test(
+  'a replica that starts to follow a leader truncates its log to the high watermark only if the log has no leader epochs',
+  (t) => {
+    t.same(truncationAtStart(log([[0, 0]], 10)), { kind: 'none' })
+    t.same(truncationAtStart(log([], 10, { highWatermark: 4 })), { kind: 'cut', to: 4 })
+    t.same(truncationAtStart(log([], 0)), { kind: 'none' })
+    t.end()
+  },
+)
 
 t.test('a diverged log is truncated to the end of the last epoch that it shares with the leader', (t) => {
   const ours = log(

@@ -21,7 +21,7 @@ t.test(
 )
 
 // This test covers scenario F4 of the list in test/scenarios/README.md.
-t.test('an append with acks=all does not succeed if the ISR shrinks while it waits', async (t) => {
+t.test('a waiting append with acks=all times out if the ISR shrinks below min.insync.replicas', async (t) => {
   const c = await clusterWithTopic()
   c.pause(2, 3)
   const waiting = c.append(['a'], { timeoutMs: 5_000 })
@@ -129,7 +129,7 @@ t.test('a fenced follower that keeps fetching is added to the ISR once it is unf
 
 // This test covers scenario F9 of the list in test/scenarios/README.md.
 t.test(
-  'a leader with stale metadata keeps its ISR change pending until it receives the current metadata',
+  'if the controller refuses an ISR change because the leader has stale metadata, the change stays pending until the leader receives the current metadata',
   async (t) => {
     const c = await clusterWithTopic()
     const leader = c.node(1)
@@ -258,22 +258,25 @@ t.test(
   },
 )
 
-t.test('under-replicated, under-min-ISR and reassigning partitions are counted', async (t) => {
-  const c = await clusterWithTopic()
-  t.match(c.node(1).replicas.counts(), {
-    leaderCount: 1,
-    partitionCount: 1,
-    offlineReplicaCount: 0,
-    underReplicatedPartitions: 0,
-    underMinIsrPartitionCount: 0,
-    atMinIsrPartitionCount: 0,
-  })
-  t.match(c.node(2).replicas.counts(), { leaderCount: 0, partitionCount: 1, underReplicatedPartitions: 0 })
-  c.pause(2, 3)
-  c.change({ isr: [1, 2] })
-  t.match(c.node(1).replicas.counts(), { underReplicatedPartitions: 1, atMinIsrPartitionCount: 1 })
-  c.change({ isr: [1] })
-  t.match(c.node(1).replicas.counts(), { underMinIsrPartitionCount: 1, atMinIsrPartitionCount: 0 })
-  c.change({ isr: [1], replicas: [1, 2, 3], addingReplicas: [2, 3] })
-  t.match(c.node(1).replicas.counts(), { underReplicatedPartitions: 0, reassigningPartitions: 1 })
-})
+t.test(
+  'a broker counts how many of the partitions that it leads are under-replicated, below min.insync.replicas or being reassigned',
+  async (t) => {
+    const c = await clusterWithTopic()
+    t.match(c.node(1).replicas.counts(), {
+      leaderCount: 1,
+      partitionCount: 1,
+      offlineReplicaCount: 0,
+      underReplicatedPartitions: 0,
+      underMinIsrPartitionCount: 0,
+      atMinIsrPartitionCount: 0,
+    })
+    t.match(c.node(2).replicas.counts(), { leaderCount: 0, partitionCount: 1, underReplicatedPartitions: 0 })
+    c.pause(2, 3)
+    c.change({ isr: [1, 2] })
+    t.match(c.node(1).replicas.counts(), { underReplicatedPartitions: 1, atMinIsrPartitionCount: 1 })
+    c.change({ isr: [1] })
+    t.match(c.node(1).replicas.counts(), { underMinIsrPartitionCount: 1, atMinIsrPartitionCount: 0 })
+    c.change({ isr: [1], replicas: [1, 2, 3], addingReplicas: [2, 3] })
+    t.match(c.node(1).replicas.counts(), { underReplicatedPartitions: 0, reassigningPartitions: 1 })
+  },
+)

@@ -71,7 +71,7 @@ async function values(w: World): Promise<string[]> {
 
 /**
  * Completes a move by assigning the replica to the log directory /b in the metadata. Asserts that the replica is then
- * in /b and has the `expected` values.
+ * in /b, and that the values of its records equal `expected`.
  */
 async function completeMove(t: Test, w: World, expected: string[]): Promise<void> {
   assignDirectory(w, 'b')
@@ -341,7 +341,7 @@ t.test(
 )
 
 t.test(
-  'if the source directory fails during a move, the replica goes offline and is reported to the controller as being in that directory',
+  'if the source directory fails during a move, the replica goes offline, and the broker tells the controller that the replica is still in the source directory',
   async (t) => {
     const w = await world()
     await fill(w, 3)
@@ -458,7 +458,7 @@ t.test('a move loses no record if a power failure leaves a gap in the future log
 })
 
 t.test(
-  'a key that compaction removed while the directory of the future log was offline does not reappear when the move continues',
+  'if compaction removes a key from the current log while the future log is offline, the key does not reappear when the move continues',
   async (t) => {
     const config = { ...SMALL, 'cleanup.policy': 'compact', 'delete.retention.ms': '0' }
     const w = await world(config)
@@ -489,7 +489,7 @@ t.test(
 )
 
 t.test(
-  'a follower that has lost records completes a move between log directories only after truncating its log to before the gap',
+  'a follower whose log has a gap of lost records completes a move between log directories only after the log is truncated to the start of the gap',
   async (t) => {
     const w = await world(SMALL)
     await fill(w, 100)
@@ -510,8 +510,8 @@ t.test(
 )
 
 /**
- * Moves a replica to another log directory while records are being produced. The broker's disk operations are counted,
- * and operation number `at` and all later operations fail.
+ * Moves a replica to another log directory while records are being produced. The disk fails at operation number `at`,
+ * counted from the start of the move, and all later disk operations fail too.
  */
 async function moveOnFailingDisk(at: number, config: Record<string, string>) {
   const w = await world(config)

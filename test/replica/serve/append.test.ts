@@ -16,18 +16,21 @@ async function world(...args: Parameters<World['createTopic']>[1][]): Promise<Wo
   return made
 }
 
-t.test('acks other than -1, 0 and 1 are rejected for each partition that has no other error', async (t) => {
-  const w = await world({ partitions: 2 })
-  const results = await w.append([{ records: batch(['a']) }, { partition: 1, records: EMPTY }], { acks: 2 })
-  t.same(
-    results.map(({ errorCode, errorMessage, baseOffset }) => [errorCode, errorMessage, baseOffset]),
-    [
-      [ErrorCode.INVALID_REQUIRED_ACKS, null, -1],
-      [ErrorCode.INVALID_RECORD, null, -1],
-    ],
-  )
-  t.equal(w.partition('t').log.logEndOffset, 0)
-})
+t.test(
+  'if acks is not -1, 0 or 1, each partition of the request fails with INVALID_REQUIRED_ACKS, unless the partition has another error',
+  async (t) => {
+    const w = await world({ partitions: 2 })
+    const results = await w.append([{ records: batch(['a']) }, { partition: 1, records: EMPTY }], { acks: 2 })
+    t.same(
+      results.map(({ errorCode, errorMessage, baseOffset }) => [errorCode, errorMessage, baseOffset]),
+      [
+        [ErrorCode.INVALID_REQUIRED_ACKS, null, -1],
+        [ErrorCode.INVALID_RECORD, null, -1],
+      ],
+    )
+    t.equal(w.partition('t').log.logEndOffset, 0)
+  },
+)
 
 t.test(
   'an append to an unknown topic or partition is refused, and the appends to the other partitions of the request succeed',
@@ -79,14 +82,17 @@ t.test(
   },
 )
 
-t.test('Produce v0 to v2 without a complete message succeeds with base offset -1', async (t) => {
-  const w = await world()
-  const [result] = await w.append([{ records: EMPTY }], { apiVersion: 2 })
-  t.match(result, { errorCode: ErrorCode.NONE, baseOffset: -1 })
-})
+t.test(
+  'in Produce v0 to v2, an append whose data contains no complete message succeeds with base offset -1',
+  async (t) => {
+    const w = await world()
+    const [result] = await w.append([{ records: EMPTY }], { apiVersion: 2 })
+    t.match(result, { errorCode: ErrorCode.NONE, baseOffset: -1 })
+  },
+)
 
 t.test(
-  'an invalid size or magic in the first batch of any partition fails all partitions of the request with CORRUPT_MESSAGE',
+  'if the first batch of any partition has an invalid size or an invalid magic byte, all partitions of the request fail with CORRUPT_MESSAGE',
   async (t) => {
     const w = await world({ partitions: 2 })
     const bad = batch(['a'])
@@ -142,26 +148,29 @@ t.test('with too few in-sync replicas acks=-1 is refused before the append, and 
   t.match(await w.produce(batch(['a'])), { errorCode: ErrorCode.NONE, baseOffset: 0 })
 })
 
-t.test('records stay uncommitted if the ISR shrinks below min.insync.replicas while acks=-1 waits', async (t) => {
-  const w = await world({ replicas: [1, 2, 3], config: { 'min.insync.replicas': '2' } })
-  const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
-  await w.time.settle()
-  await w.fetch([{ fetchOffset: 0, currentLeaderEpoch: 0 }], { replicaId: 2 })
-  w.change('t', 0, { isr: [1, 2] })
-  await w.fetch([{ fetchOffset: 1, currentLeaderEpoch: 0 }], { replicaId: 2 })
-  t.match((await appended)[0], { errorCode: ErrorCode.NONE, baseOffset: 0 })
+t.test(
+  'records stay uncommitted if the ISR shrinks below min.insync.replicas while their append with acks=-1 waits for the followers',
+  async (t) => {
+    const w = await world({ replicas: [1, 2, 3], config: { 'min.insync.replicas': '2' } })
+    const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
+    await w.time.settle()
+    await w.fetch([{ fetchOffset: 0, currentLeaderEpoch: 0 }], { replicaId: 2 })
+    w.change('t', 0, { isr: [1, 2] })
+    await w.fetch([{ fetchOffset: 1, currentLeaderEpoch: 0 }], { replicaId: 2 })
+    t.match((await appended)[0], { errorCode: ErrorCode.NONE, baseOffset: 0 })
 
-  const second = w.append([{ records: batch(['b']) }], { acks: -1, timeoutMs: 50 })
-  await w.time.settle()
-  w.change('t', 0, { isr: [1] })
-  await w.time.run(50)
-  t.match(
-    (await second)[0],
-    { errorCode: ErrorCode.REQUEST_TIMED_OUT, baseOffset: 1 },
-    'the high watermark does not advance',
-  )
-  t.equal(w.partition('t').log.logEndOffset, 2)
-})
+    const second = w.append([{ records: batch(['b']) }], { acks: -1, timeoutMs: 50 })
+    await w.time.settle()
+    w.change('t', 0, { isr: [1] })
+    await w.time.run(50)
+    t.match(
+      (await second)[0],
+      { errorCode: ErrorCode.REQUEST_TIMED_OUT, baseOffset: 1 },
+      'the high watermark does not advance',
+    )
+    t.equal(w.partition('t').log.logEndOffset, 2)
+  },
+)
 
 t.test(
   'an append with acks=-1 fails with NOT_ENOUGH_REPLICAS_AFTER_APPEND if the ISR falls below min.insync.replicas between the commit and the response',
@@ -170,8 +179,8 @@ t.test(
     const sent = () => batch(['a'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
     await w.produce(sent())
     await w.fetch([{ fetchOffset: 1, currentLeaderEpoch: 0 }], { replicaId: 2 })
-    // The batch for partition 0 is a duplicate of a committed batch. The response to the whole request still waits for
-    // the new batch for partition 1.
+    // This request has two batches. The batch for partition 0 is a duplicate, so it is already committed. The batch for
+    // partition 1 is new, and delays the response for both partitions until it is committed too.
     const appended = w.append([{ records: sent() }, { partition: 1, records: batch(['b']) }], { acks: -1 })
     w.change('t', 0, { isr: [1] })
     await w.time.settle()
@@ -217,22 +226,25 @@ t.test(
   },
 )
 
-t.test('an append with acks=1 completes when its records have been written to the segment file', async (t) => {
-  const w = await world()
-  let answered = false
-  const appended = w.append([{ records: batch(['a']) }]).then((results) => {
-    answered = true
-    return results
-  })
-  await Promise.resolve()
-  await Promise.resolve()
-  t.notOk(answered, 'not in the turn of the event loop that appended them')
-  t.equal(w.partition('t').log.logEndOffset, 1)
-  t.equal(w.partition('t').writtenEnd, 0)
-  await w.time.settle()
-  t.match(await appended, [{ errorCode: 0, baseOffset: 0, logAppendTimeMs: -1, logStartOffset: 0 }])
-  t.same([w.partition('t').writtenEnd, w.partition('t').highWatermark], [1, 1])
-})
+t.test(
+  'an append with acks=1 completes only after its records have been passed to the operating system in a write to the segment file',
+  async (t) => {
+    const w = await world()
+    let answered = false
+    const appended = w.append([{ records: batch(['a']) }]).then((results) => {
+      answered = true
+      return results
+    })
+    await Promise.resolve()
+    await Promise.resolve()
+    t.notOk(answered, 'not in the turn of the event loop that appended them')
+    t.equal(w.partition('t').log.logEndOffset, 1)
+    t.equal(w.partition('t').writtenEnd, 0)
+    await w.time.settle()
+    t.match(await appended, [{ errorCode: 0, baseOffset: 0, logAppendTimeMs: -1, logStartOffset: 0 }])
+    t.same([w.partition('t').writtenEnd, w.partition('t').highWatermark], [1, 1])
+  },
+)
 
 t.test('appends made in the same event loop iteration share one disk write', async (t) => {
   const w = await world()
@@ -252,33 +264,42 @@ t.test('appends made in the same event loop iteration share one disk write', asy
   t.equal(writes, 1)
 })
 
-t.test('acks=-1 waits for the followers in the ISR', async (t) => {
-  const w = await world({ replicas: [1, 2] })
-  let answered = false
-  const appended = w.append([{ records: batch(['a', 'b']) }], { acks: -1 }).then((results) => {
-    answered = true
-    return results
-  })
-  await w.time.settle()
-  await w.fetch([{ currentLeaderEpoch: 0 }], { replicaId: 2 })
-  t.notOk(answered)
-  await w.fetch([{ fetchOffset: 2, currentLeaderEpoch: 0 }], { replicaId: 2 })
-  t.match(await appended, [{ errorCode: 0, baseOffset: 0 }])
-  t.same([w.replicas.produces.size, w.replicas.produces.watchedKeys], [0, 0])
-})
+t.test(
+  'an append with acks=-1 completes only after the followers in the ISR have replicated its records',
+  async (t) => {
+    const w = await world({ replicas: [1, 2] })
+    let answered = false
+    const appended = w.append([{ records: batch(['a', 'b']) }], { acks: -1 }).then((results) => {
+      answered = true
+      return results
+    })
+    await w.time.settle()
+    await w.fetch([{ currentLeaderEpoch: 0 }], { replicaId: 2 })
+    t.notOk(answered)
+    await w.fetch([{ fetchOffset: 2, currentLeaderEpoch: 0 }], { replicaId: 2 })
+    t.match(await appended, [{ errorCode: 0, baseOffset: 0 }])
+    t.same([w.replicas.produces.size, w.replicas.produces.watchedKeys], [0, 0])
+  },
+)
 
-t.test('with LogAppendTime the response has the time of the broker', async (t) => {
-  const w = await world({ config: { 'message.timestamp.type': 'LogAppendTime' } })
-  t.match(await w.produce(batch(['a'], { timestamp: 5 })), { errorCode: 0, logAppendTimeMs: w.time.wallMs() })
-})
+t.test(
+  'for a topic with LogAppendTime, the Produce response has the wall-clock time at which the broker appended the batch',
+  async (t) => {
+    const w = await world({ config: { 'message.timestamp.type': 'LogAppendTime' } })
+    t.match(await w.produce(batch(['a'], { timestamp: 5 })), { errorCode: 0, logAppendTimeMs: w.time.wallMs() })
+  },
+)
 
-t.test('records with an invalid timestamp are listed in the response', async (t) => {
-  const w = await world({ config: { 'message.timestamp.before.max.ms': '1000' } })
-  const result = await w.produce(batch(['a'], { timestamp: 5 }))
-  t.match(result, { errorCode: ErrorCode.INVALID_TIMESTAMP, baseOffset: -1, logStartOffset: 0 })
-  t.equal(result.recordErrors[0]?.batchIndex, 0)
-  t.type(result.errorMessage, 'string')
-})
+t.test(
+  'a batch with an invalid timestamp fails with INVALID_TIMESTAMP, and the Produce response lists the invalid records',
+  async (t) => {
+    const w = await world({ config: { 'message.timestamp.before.max.ms': '1000' } })
+    const result = await w.produce(batch(['a'], { timestamp: 5 }))
+    t.match(result, { errorCode: ErrorCode.INVALID_TIMESTAMP, baseOffset: -1, logStartOffset: 0 })
+    t.equal(result.recordErrors[0]?.batchIndex, 0)
+    t.type(result.errorMessage, 'string')
+  },
+)
 
 t.test('a batch larger than max.message.bytes fails with MESSAGE_TOO_LARGE', async (t) => {
   const w = await world({ config: { 'max.message.bytes': '1000' } })
@@ -329,18 +350,21 @@ t.test('records can be appended by topic id', async (t) => {
   ])
 })
 
-t.test('after a topic is created again its old id is unknown, and the new log is empty', async (t) => {
-  const w = await world()
-  await w.produce(batch(['a']))
-  const old = w.idOf('t')
-  w.apply(w.deleteRecord('t'), ...w.topicRecords('t'))
-  t.match(await w.append([{ topic: '', topicId: old, records: batch(['a']) }]), [
-    { errorCode: ErrorCode.UNKNOWN_TOPIC_ID },
-  ])
-  t.match(await w.produce(batch(['a'])), { errorCode: 0, baseOffset: 0 })
-})
+t.test(
+  'after a topic is deleted and recreated, an append with the old topic id fails with UNKNOWN_TOPIC_ID, and the new log is empty',
+  async (t) => {
+    const w = await world()
+    await w.produce(batch(['a']))
+    const old = w.idOf('t')
+    w.apply(w.deleteRecord('t'), ...w.topicRecords('t'))
+    t.match(await w.append([{ topic: '', topicId: old, records: batch(['a']) }]), [
+      { errorCode: ErrorCode.UNKNOWN_TOPIC_ID },
+    ])
+    t.match(await w.produce(batch(['a'])), { errorCode: 0, baseOffset: 0 })
+  },
+)
 
-t.test('acks=-1 fails with NOT_LEADER_OR_FOLLOWER if the broker loses leadership', async (t) => {
+t.test('a waiting append with acks=-1 fails with NOT_LEADER_OR_FOLLOWER if the broker loses leadership', async (t) => {
   const w = await world({ replicas: [1, 2] })
   const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
   await w.time.settle()
@@ -350,7 +374,7 @@ t.test('acks=-1 fails with NOT_LEADER_OR_FOLLOWER if the broker loses leadership
   ])
 })
 
-t.test('acks=-1 fails with UNKNOWN_TOPIC_OR_PARTITION if the topic is deleted', async (t) => {
+t.test('a waiting append with acks=-1 fails with UNKNOWN_TOPIC_OR_PARTITION if the topic is deleted', async (t) => {
   const w = await world({ replicas: [1, 2] })
   const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
   await w.time.settle()
@@ -406,20 +430,23 @@ t.test(
   },
 )
 
-t.test('with flush.messages=1 records are acknowledged and readable only after the sync', async (t) => {
-  const w = await world({ config: { 'flush.messages': '1' } })
-  const before = w.partition('t').highWatermark
-  const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
-  w.time.advance(0)
-  t.equal(w.partition('t').log.writtenEndOffset, 1)
-  t.equal(w.partition('t').highWatermark, before)
-  t.match(await appended, [{ errorCode: 0, baseOffset: 0 }])
-  t.same([w.partition('t').log.recoveryPoint, w.partition('t').highWatermark], [1, 1])
+t.test(
+  'with flush.messages=1, records are acknowledged and readable only after they have been synced to disk',
+  async (t) => {
+    const w = await world({ config: { 'flush.messages': '1' } })
+    const before = w.partition('t').highWatermark
+    const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
+    w.time.advance(0)
+    t.equal(w.partition('t').log.writtenEndOffset, 1)
+    t.equal(w.partition('t').highWatermark, before)
+    t.match(await appended, [{ errorCode: 0, baseOffset: 0 }])
+    t.same([w.partition('t').log.recoveryPoint, w.partition('t').highWatermark], [1, 1])
 
-  w.disk.hook = ({ kind }) => (kind === 'sync' ? new DiskError('EIO', 'sync: EIO') : undefined)
-  t.match(await w.produce(batch(['b'])), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, baseOffset: -1 })
-  t.equal(w.partition('t').highWatermark, 1)
-})
+    w.disk.hook = ({ kind }) => (kind === 'sync' ? new DiskError('EIO', 'sync: EIO') : undefined)
+    t.match(await w.produce(batch(['b'])), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, baseOffset: -1 })
+    t.equal(w.partition('t').highWatermark, 1)
+  },
+)
 
 t.test('the failure of one log directory does not affect appends to another log directory', async (t) => {
   const w = await World.start({ dirs: ['/one', '/two'] })
@@ -433,37 +460,43 @@ t.test('the failure of one log directory does not affect appends to another log 
   t.match(await appended, [{ errorCode: ErrorCode.KAFKA_STORAGE_ERROR }, { errorCode: 0, baseOffset: 0 }])
 })
 
-t.test('batches that a coordinator appends skip the validation of client batches, and can be read back', async (t) => {
-  const w = await world()
-  const sent = [batch(['a', 'b']), batch(['c'])]
-  for (const records of sent) {
-    const appended = w.append([{ records }], { origin: 'coordinator', acks: -1 })
-    await w.time.settle()
-    t.equal((await appended)[0]!.errorCode, 0)
-  }
-  const read: Buffer[] = []
-  for await (const buffer of w.replicas.readBatches('t', 0)) read.push(buffer)
-  t.same(offsets(read), [0, 2])
-  await t.rejects(
-    async () => {
-      for await (const _ of w.replicas.readBatches('nowhere', 0)) t.fail('nothing to read')
-    },
-    { code: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION },
-  )
-})
+t.test(
+  'batches that a coordinator appends are exempt from the validation that applies to clients, and can be read back',
+  async (t) => {
+    const w = await world()
+    const sent = [batch(['a', 'b']), batch(['c'])]
+    for (const records of sent) {
+      const appended = w.append([{ records }], { origin: 'coordinator', acks: -1 })
+      await w.time.settle()
+      t.equal((await appended)[0]!.errorCode, 0)
+    }
+    const read: Buffer[] = []
+    for await (const buffer of w.replicas.readBatches('t', 0)) read.push(buffer)
+    t.same(offsets(read), [0, 2])
+    await t.rejects(
+      async () => {
+        for await (const _ of w.replicas.readBatches('nowhere', 0)) t.fail('nothing to read')
+      },
+      { code: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION },
+    )
+  },
+)
 
-t.test('a new coordinator also reads records that it has just replicated but not yet written to disk', async (t) => {
-  const w = await World.start()
-  w.createTopic('t', { replicas: [1, 2], leader: 2 })
-  const { log } = w.partition('t')
-  log.appendAsFollower(batch(['a', 'b']), { leaderEpoch: 0 })
-  w.replicas.writer.add(w.partition('t'))
-  w.change('t', 0, { leader: 1 })
-  const read: Buffer[] = []
-  for await (const buffer of w.replicas.readBatches('t', 0)) read.push(buffer)
-  t.same(offsets(read), [0])
-  t.equal(w.partition('t').writtenEnd, 2)
-})
+t.test(
+  'when a follower becomes the leader, its coordinator also reads the replicated records that are not yet in the segment file',
+  async (t) => {
+    const w = await World.start()
+    w.createTopic('t', { replicas: [1, 2], leader: 2 })
+    const { log } = w.partition('t')
+    log.appendAsFollower(batch(['a', 'b']), { leaderEpoch: 0 })
+    w.replicas.writer.add(w.partition('t'))
+    w.change('t', 0, { leader: 1 })
+    const read: Buffer[] = []
+    for await (const buffer of w.replicas.readBatches('t', 0)) read.push(buffer)
+    t.same(offsets(read), [0])
+    t.equal(w.partition('t').writtenEnd, 2)
+  },
+)
 
 t.test('applying a metadata delta returns the partition changes that concern this broker', async (t) => {
   const w = await World.start()
@@ -475,7 +508,7 @@ t.test('applying a metadata delta returns the partition changes that concern thi
 })
 
 t.test(
-  'deleting a topic gives its directory the suffix -delete, and the topic name can be used again at once',
+  'deleting a topic adds the suffix -delete to its partition directories, so the topic name can be used again at once',
   async (t) => {
     const w = await world()
     await w.produce(batch(['a']))

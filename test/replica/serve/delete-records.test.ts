@@ -52,35 +52,38 @@ t.test('a topic with cleanup.policy=compact alone refuses DeleteRecords', async 
   t.match(await deleteTo(await filled({ config: { 'cleanup.policy': '' } }), 5), { errorCode: 0 })
 })
 
-t.test('DeleteRecords waits for live followers, but not for fenced ones', async (t) => {
-  const w = await filled({ replicas: [1, 2], isr: [1, 2] })
-  const follower = { fetchOffset: 100, currentLeaderEpoch: 0 }
-  const register = (fenced: boolean) =>
-    w.apply({
-      type: 'RegisterBrokerRecord',
-      version: 4,
-      value: {
-        brokerId: 2,
-        incarnationId: 'BBBBBBBBBBBBBBBBBBBBBA',
-        brokerEpoch: 10n,
-        endPoints: [],
-        features: [],
-        rack: null,
-        fenced,
-        logDirs: [],
-      },
-    })
-  register(false)
-  await w.fetch([{ ...follower, logStartOffset: 0 }], { replicaId: 2 })
-  const deleted = deleteTo(w, 50)
-  await w.time.settle()
-  t.equal(w.replicas.deletions.size, 1)
-  await w.fetch([{ ...follower, logStartOffset: 50 }], { replicaId: 2 })
-  t.match(await deleted, { errorCode: 0, lowWatermark: 50 })
+t.test(
+  'DeleteRecords waits until live followers have advanced their log start offsets, but does not wait for fenced followers',
+  async (t) => {
+    const w = await filled({ replicas: [1, 2], isr: [1, 2] })
+    const follower = { fetchOffset: 100, currentLeaderEpoch: 0 }
+    const register = (fenced: boolean) =>
+      w.apply({
+        type: 'RegisterBrokerRecord',
+        version: 4,
+        value: {
+          brokerId: 2,
+          incarnationId: 'BBBBBBBBBBBBBBBBBBBBBA',
+          brokerEpoch: 10n,
+          endPoints: [],
+          features: [],
+          rack: null,
+          fenced,
+          logDirs: [],
+        },
+      })
+    register(false)
+    await w.fetch([{ ...follower, logStartOffset: 0 }], { replicaId: 2 })
+    const deleted = deleteTo(w, 50)
+    await w.time.settle()
+    t.equal(w.replicas.deletions.size, 1)
+    await w.fetch([{ ...follower, logStartOffset: 50 }], { replicaId: 2 })
+    t.match(await deleted, { errorCode: 0, lowWatermark: 50 })
 
-  const late = deleteTo(w, 60)
-  await w.time.run(1000)
-  t.match(await late, { errorCode: ErrorCode.REQUEST_TIMED_OUT, lowWatermark: -1 })
-  register(true)
-  t.match(await deleteTo(w, 70), { errorCode: 0, lowWatermark: 70 })
-})
+    const late = deleteTo(w, 60)
+    await w.time.run(1000)
+    t.match(await late, { errorCode: ErrorCode.REQUEST_TIMED_OUT, lowWatermark: -1 })
+    register(true)
+    t.match(await deleteTo(w, 70), { errorCode: 0, lowWatermark: 70 })
+  },
+)

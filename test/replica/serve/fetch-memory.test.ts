@@ -45,7 +45,7 @@ t.test(
 )
 
 t.test(
-  'the bytes that a Fetch response already holds are subtracted from the memory that it may still use',
+  'the bytes that have already been read for a Fetch response reduce the memory that is available for the rest of the response',
   async (t) => {
     const memory = new FetchMemory(() => 0)
     t.equal(memory.room(false, 10 * MIB), memory.room(false) - 10 * MIB)
@@ -85,8 +85,8 @@ t.test('Fetch v2 responses are not shortened when no memory is free', async (t) 
   w.createTopic('t')
   for (let i = 0; i < 3; i++) await w.produce(batchOf(1000))
   w.replicas.fetchMemory.take(MAX_FETCHED_BYTES)
-  // Although the memory for fetches is used up, the response must not be cut short. If it ended within the first
-  // message, old clients would report that the message is too large.
+  // Although the memory for fetches is used up, the response must not be cut short. If the response ended within its
+  // first message, old clients would report that the message is too large.
   const { records } = await w.fetchOne({}, { apiVersion: 2, maxBytes: 2147483647 })
   t.ok(size(records) > 2000)
 })

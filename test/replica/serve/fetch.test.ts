@@ -47,7 +47,7 @@ t.test(
 )
 
 t.test(
-  'each partition of a fetch gets the part of max_bytes that earlier partitions have left, so its last batch may be incomplete',
+  'each partition of a fetch may use only the part of max_bytes that earlier partitions have not used, even if that limit cuts off its last batch',
   async (t) => {
     const w = await world({ partitions: 3 })
     for (const partition of [0, 1, 2]) for (let i = 0; i < 3; i++) await w.produce(batchOf(1000), { partition })
@@ -118,18 +118,21 @@ t.test('a fetch at the high watermark is answered empty after the maximum wait',
   t.same([w.replicas.fetches.size, w.replicas.fetches.watchedKeys, w.time.pending], [0, 0, w.time.pending])
 })
 
-t.test('a fetch waiting in the purgatory completes when an append is written', async (t) => {
-  const w = await world({ partitions: 2 })
-  const fetched = watch(w.fetch([{ partition: 0 }, { partition: 1 }], { maxWaitMs: 500 }))
-  w.append([{ partition: 1, records: batch(['a']) }])
-  await Promise.resolve()
-  t.equal(fetched.value, undefined)
-  await w.time.settle()
-  t.same(
-    fetched.value?.map(({ records }) => offsets(records)),
-    [[], [0]],
-  )
-})
+t.test(
+  'a fetch waiting in the purgatory completes when new records have been written to the segment file of one of its partitions',
+  async (t) => {
+    const w = await world({ partitions: 2 })
+    const fetched = watch(w.fetch([{ partition: 0 }, { partition: 1 }], { maxWaitMs: 500 }))
+    w.append([{ partition: 1, records: batch(['a']) }])
+    await Promise.resolve()
+    t.equal(fetched.value, undefined)
+    await w.time.settle()
+    t.same(
+      fetched.value?.map(({ records }) => offsets(records)),
+      [[], [0]],
+    )
+  },
+)
 
 t.test('the bytes of all partitions count towards the min_bytes of a fetch', async (t) => {
   const w = await world({ partitions: 2 })
@@ -186,26 +189,29 @@ t.test('consumers get no records above the high watermark', async (t) => {
   t.same(offsets((await w.fetchOne({ currentLeaderEpoch: 0 }, { replicaId: 2 })).records), [0], 'a follower gets them')
 })
 
-t.test('read_committed returns no records after the start of an open transaction', async (t) => {
-  const w = await world()
-  await w.produce(batch(['a']))
-  const transactional = batch(['b'], { producerId: 9, producerEpoch: 0, baseSequence: 0, isTransactional: true })
-  const appended = w.append([{ records: transactional }], { apiVersion: 13 })
-  await w.time.settle()
-  t.equal((await appended)[0]!.errorCode, 0)
-  await w.produce(batch(['c']))
-  const committed = await w.fetchOne({}, { isolationLevel: 1 })
-  t.match(committed, { highWatermark: 3, lastStableOffset: 1, abortedTransactions: [] })
-  t.same(offsets(committed.records), [0])
-  const all = await w.fetchOne({}, { isolationLevel: 0 })
-  t.equal(all.abortedTransactions, null)
-  t.same(offsets(all.records), [0, 1, 2])
-  t.match(await w.fetchOne({ fetchOffset: 1 }, { isolationLevel: 1 }), {
-    errorCode: 0,
-    records: [],
-    abortedTransactions: [],
-  })
-})
+t.test(
+  'a fetch with read_committed returns only the records before the first offset of an open transaction',
+  async (t) => {
+    const w = await world()
+    await w.produce(batch(['a']))
+    const transactional = batch(['b'], { producerId: 9, producerEpoch: 0, baseSequence: 0, isTransactional: true })
+    const appended = w.append([{ records: transactional }], { apiVersion: 13 })
+    await w.time.settle()
+    t.equal((await appended)[0]!.errorCode, 0)
+    await w.produce(batch(['c']))
+    const committed = await w.fetchOne({}, { isolationLevel: 1 })
+    t.match(committed, { highWatermark: 3, lastStableOffset: 1, abortedTransactions: [] })
+    t.same(offsets(committed.records), [0])
+    const all = await w.fetchOne({}, { isolationLevel: 0 })
+    t.equal(all.abortedTransactions, null)
+    t.same(offsets(all.records), [0, 1, 2])
+    t.match(await w.fetchOne({ fetchOffset: 1 }, { isolationLevel: 1 }), {
+      errorCode: 0,
+      records: [],
+      abortedTransactions: [],
+    })
+  },
+)
 
 t.test(
   'a fetch fails if its leader epoch differs from that of the partition, and in v16 and later the response names the leader',
@@ -267,7 +273,8 @@ t.test(
     await w.produce(batch(['a']))
     const old = await w.fetchOne({}, { apiVersion: 3 })
     t.match(old, { errorCode: ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, highWatermark: -1, records: [] })
-    // Apache Kafka 4.3 also serves a zstd topic to Fetch versions 4 to 9, although earlier releases require version 10.
+    // Like Apache Kafka 4.3, this broker serves a zstd topic to Fetch v4 and later. Earlier Kafka releases require
+    // Fetch v10 for a zstd topic.
     for (const apiVersion of [4, 9, 10])
       t.match(await w.fetchOne({}, { apiVersion }), { errorCode: 0, highWatermark: 1 })
   },
@@ -431,23 +438,26 @@ t.test(
   },
 )
 
-t.test('a fetch is answered if the topic is deleted or leadership is lost during the disk read', async (t) => {
-  for (const kind of ['deleted', 'follower'] as const) {
-    const w = await world({ partitions: 2, replicas: [1, 2], isr: [1] })
-    await w.produce(batchOf(1000))
-    forgetTails(w)
-    const fetched = w.fetch([{ currentLeaderEpoch: 0 }, { partition: 1 }], { maxWaitMs: 1000 })
-    if (kind === 'deleted') w.apply(w.deleteRecord('t'))
-    else w.change('t', 0, { leader: 2 })
-    const [first, second] = await fetched
-    if (kind === 'deleted') {
-      const gone = [ErrorCode.NONE, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]
-      t.ok(gone.includes(first!.errorCode as 0), 'records read before the deletion, or the error')
-      t.equal(second!.errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    } else t.equal(second!.errorCode, 0)
-    t.equal(w.replicas.fetches.size, 0)
-  }
-})
+t.test(
+  'a fetch does not hang if the topic is deleted or the broker loses leadership while the records are being read from disk',
+  async (t) => {
+    for (const kind of ['deleted', 'follower'] as const) {
+      const w = await world({ partitions: 2, replicas: [1, 2], isr: [1] })
+      await w.produce(batchOf(1000))
+      forgetTails(w)
+      const fetched = w.fetch([{ currentLeaderEpoch: 0 }, { partition: 1 }], { maxWaitMs: 1000 })
+      if (kind === 'deleted') w.apply(w.deleteRecord('t'))
+      else w.change('t', 0, { leader: 2 })
+      const [first, second] = await fetched
+      if (kind === 'deleted') {
+        const gone = [ErrorCode.NONE, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]
+        t.ok(gone.includes(first!.errorCode as 0), 'records read before the deletion, or the error')
+        t.equal(second!.errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      } else t.equal(second!.errorCode, 0)
+      t.equal(w.replicas.fetches.size, 0)
+    }
+  },
+)
 
 t.test(
   'with read_committed, no aborted transactions are listed for a partition whose first batch does not fit into the response',
@@ -510,8 +520,8 @@ t.test('with any limits and offsets, a fetch returns an unchanged, contiguous ra
           const got = Buffer.concat(records)
           left = Math.max(0, left - got.length)
           if (got.length > 0) first = false
-          // A read from disk may return slightly fewer bytes than expected, because it omits a trailing fragment that
-          // is shorter than a batch header.
+          // If the size limit cuts off the last batch within its header, a read from disk omits that fragment of the
+          // batch. The result is then slightly shorter than `expected`.
           const short = expected - got.length
           const isExact = short === 0 || (cold && short > 0 && short < BATCH_OVERHEAD && got.length >= head)
           return errorCode === 0 && isExact && got.equals(all.subarray(0, got.length))
@@ -522,42 +532,48 @@ t.test('with any limits and offsets, a fetch returns an unchanged, contiguous ra
   )
 })
 
-t.test('a fetch waiting in the purgatory never misses an append', async () => {
-  await fc.assert(
-    fc.asyncProperty(
-      fc.array(fc.oneof(fc.constant('append' as const), fc.constant('turn' as const), fc.constant('fetch' as const)), {
-        maxLength: 30,
-      }),
-      async (steps) => {
-        const w = await world()
-        let seen = 0
-        let isWaiting = false
-        const consume = async () => {
-          if (isWaiting) return
-          isWaiting = true
-          const result = await w.fetchOne({ topic: 't', topicId: ZERO_UUID, fetchOffset: seen }, { maxWaitMs: 1000 })
-          seen += offsets(result.records).length
-          isWaiting = false
-        }
-        let appended = 0
-        for (const step of steps) {
-          if (step === 'append') {
-            appended += 1
-            w.append([{ records: batch(['x']) }])
-          } else if (step === 'fetch') consume()
-          else await w.time.settle()
-        }
-        await w.time.settle()
-        consume()
-        await w.time.settle()
-        if (seen < appended) return false
-        await w.time.run(1000)
-        return seen === appended && w.replicas.fetches.size === 0
-      },
-    ),
-    { numRuns: 40 },
-  )
-})
+t.test(
+  'in any order of appends and fetches, a fetch returns newly appended records without waiting for its timeout',
+  async () => {
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(
+          fc.oneof(fc.constant('append' as const), fc.constant('turn' as const), fc.constant('fetch' as const)),
+          {
+            maxLength: 30,
+          },
+        ),
+        async (steps) => {
+          const w = await world()
+          let seen = 0
+          let isWaiting = false
+          const consume = async () => {
+            if (isWaiting) return
+            isWaiting = true
+            const result = await w.fetchOne({ topic: 't', topicId: ZERO_UUID, fetchOffset: seen }, { maxWaitMs: 1000 })
+            seen += offsets(result.records).length
+            isWaiting = false
+          }
+          let appended = 0
+          for (const step of steps) {
+            if (step === 'append') {
+              appended += 1
+              w.append([{ records: batch(['x']) }])
+            } else if (step === 'fetch') consume()
+            else await w.time.settle()
+          }
+          await w.time.settle()
+          consume()
+          await w.time.settle()
+          if (seen < appended) return false
+          await w.time.run(1000)
+          return seen === appended && w.replicas.fetches.size === 0
+        },
+      ),
+      { numRuns: 40 },
+    )
+  },
+)
 
 t.test('an incremental fetch returns a partition only if it has records, changed offsets or an error', async (t) => {
   const w = await world({ partitions: 4 })

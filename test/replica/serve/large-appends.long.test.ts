@@ -111,15 +111,18 @@ t.test('a large batch is validated with the configs of its topic', async (t) => 
   ])
 })
 
-t.test('many small batches that together are large are validated over several event loop iterations', async (t) => {
-  const w = await World.start()
-  w.createTopic('t', { partitions: 8 })
-  const records = large(Codec.ZSTD, 6 * MIB)
-  const all = w.append([...Array(8).keys()].map((partition) => ({ records: Buffer.from(records), partition })))
-  const ends = [...Array(8).keys()].map((partition) => w.partition('t', partition).log.logEndOffset)
-  t.same(ends, [2, 2, 2, 0, 0, 0, 0, 0])
-  t.match(await settled(w, all), Array(8).fill({ errorCode: ErrorCode.NONE, baseOffset: 0 }))
-})
+t.test(
+  'small batches are validated over several event loop iterations if their total decompressed size is large',
+  async (t) => {
+    const w = await World.start()
+    w.createTopic('t', { partitions: 8 })
+    const records = large(Codec.ZSTD, 6 * MIB)
+    const all = w.append([...Array(8).keys()].map((partition) => ({ records: Buffer.from(records), partition })))
+    const ends = [...Array(8).keys()].map((partition) => w.partition('t', partition).log.logEndOffset)
+    t.same(ends, [2, 2, 2, 0, 0, 0, 0, 0])
+    t.match(await settled(w, all), Array(8).fill({ errorCode: ErrorCode.NONE, baseOffset: 0 }))
+  },
+)
 
 function checker(warnings: string[] = [], config = configWith({})) {
   const logger = { ...silentLogger, warn: (line: string) => void warnings.push(line) }
@@ -141,7 +144,7 @@ t.test(
 )
 
 t.test(
-  'time spent validating a batch in later event loop iterations counts towards the quota of its client',
+  'if the validation of a batch takes several event loop iterations, the time of the later iterations also counts towards the quota of the client',
   async (t) => {
     const w = await world()
     const onLaterWork = t.captureFn((_durationMs: number) => {})
@@ -166,11 +169,17 @@ t.test(
   },
 )
 
-t.test('a missing native compression package causes one warning, and its codec still works', async (t) => {
-  const records = large(Codec.GZIP, 100)
-  t.teardown(withPackageLoader((name) => createRequire(import.meta.url)(name === 'snappy' ? './missing' : name)))
-  const warnings: string[] = []
-  const check = checker(warnings, configWith({ 'compression.type': 'snappy' }))
-  t.match([check(records), check(records)], Array(2).fill({ maxTimestamp: 1767225600000 }))
-  t.match(warnings.join('\n'), /^the npm package snappy cannot be loaded, so snappy uses the slower snappy-wasm[^\n]*$/)
-})
+t.test(
+  'if the native package of a compression codec is missing, the broker warns once and uses a slower implementation of the codec',
+  async (t) => {
+    const records = large(Codec.GZIP, 100)
+    t.teardown(withPackageLoader((name) => createRequire(import.meta.url)(name === 'snappy' ? './missing' : name)))
+    const warnings: string[] = []
+    const check = checker(warnings, configWith({ 'compression.type': 'snappy' }))
+    t.match([check(records), check(records)], Array(2).fill({ maxTimestamp: 1767225600000 }))
+    t.match(
+      warnings.join('\n'),
+      /^the npm package snappy cannot be loaded, so snappy uses the slower snappy-wasm[^\n]*$/,
+    )
+  },
+)

@@ -47,11 +47,14 @@ t.test(
   },
 )
 
-t.test('timestamp -3 returns the first record with the largest timestamp', async (t) => {
-  const w = await filled()
-  t.match(await w.listOne(-3), { errorCode: 0, offset: 6, timestamp: 400, leaderEpoch: 0 })
-  t.match(await (await world()).listOne(-3), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
-})
+t.test(
+  'ListOffsets with the special timestamp -3 returns the first record that has the largest timestamp',
+  async (t) => {
+    const w = await filled()
+    t.match(await w.listOne(-3), { errorCode: 0, offset: 6, timestamp: 400, leaderEpoch: 0 })
+    t.match(await (await world()).listOne(-3), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
+  },
+)
 
 t.test(
   'a special timestamp that is unknown, or needs a later request version, fails with UNSUPPORTED_VERSION',
@@ -92,7 +95,7 @@ t.test(
 )
 
 t.test(
-  'a new leader returns no offsets above its log start until the high watermark reaches the start of its epoch',
+  'a new leader tells consumers no offset other than the log start offset until the high watermark reaches the start of the new leader epoch',
   async (t) => {
     const w = await filled({ replicas: [1, 2] })
     w.change('t', 0, { leader: 2 })
@@ -109,19 +112,22 @@ t.test(
   },
 )
 
-t.test('a partition that is named twice in a request gets a single error entry', async (t) => {
-  const w = await world({ partitions: 2 })
-  const entry = { topic: 't', partition: 0, currentLeaderEpoch: -1, timestamp: -1 }
-  const results = await w.replicas.listOffsets({ replicaId: -1, isolationLevel: 0, apiVersion: 5 }, [
-    entry,
-    { ...entry, partition: 1 },
-    { ...entry, timestamp: -2 },
-  ])
-  t.same(
-    results.map(({ errorCode }) => errorCode),
-    [ErrorCode.INVALID_REQUEST, 0],
-  )
-})
+t.test(
+  'a partition that is named twice in a ListOffsets request gets a single entry in the response, with INVALID_REQUEST',
+  async (t) => {
+    const w = await world({ partitions: 2 })
+    const entry = { topic: 't', partition: 0, currentLeaderEpoch: -1, timestamp: -1 }
+    const results = await w.replicas.listOffsets({ replicaId: -1, isolationLevel: 0, apiVersion: 5 }, [
+      entry,
+      { ...entry, partition: 1 },
+      { ...entry, timestamp: -2 },
+    ])
+    t.same(
+      results.map(({ errorCode }) => errorCode),
+      [ErrorCode.INVALID_REQUEST, 0],
+    )
+  },
+)
 
 t.test('ListOffsets v0 returns the start offsets of segments, newest first', async (t) => {
   const w = await world({ config: { 'segment.bytes': '1048576' } })
@@ -174,24 +180,27 @@ t.test('OffsetForLeaderEpoch returns the end offset of a leader epoch', async (t
   t.same(at(5, 7), [ErrorCode.FENCED_LEADER_EPOCH, -1, -1])
 })
 
-t.test('timestamps in nanoseconds are accepted and searched exactly, also across segments', async (t) => {
-  const w = await world({
-    config: { 'message.timestamp.after.max.ms': '9223372036854775807', 'index.interval.bytes': '1' },
-  })
-  const base = 1_767_225_600_000_000_000n
-  for (const nanos of [1n, 2n, 3n, 4n, 5n, 6n]) {
-    const records = batch(['x'], { producerId: Number(nanos), producerEpoch: 0, baseSequence: 0 })
-    for (const field of [BatchField.BASE_TIMESTAMP, BatchField.MAX_TIMESTAMP])
-      records.writeBigInt64BE(base + nanos, field)
-    writeBatchCrc(records, 0, records.length)
-    t.equal((await w.produce(records)).errorCode, ErrorCode.NONE)
-    if (nanos === 3n) w.partition('t').log.roll()
-  }
-  const { log } = w.partition('t')
-  for (const offset of [0, 1, 2, 3, 5]) {
-    const timestamp = base + BigInt(offset + 1)
-    t.strictSame(await log.offsetForTimestamp(timestamp), { offset, timestamp, leaderEpoch: 0 })
-  }
-  t.equal(await log.offsetForTimestamp(base + 7n), undefined)
-  t.strictSame(await log.maxTimestamp(), { offset: 5, timestamp: base + 6n, leaderEpoch: 0 })
-})
+t.test(
+  'a log accepts timestamps in nanoseconds, and a search by such a timestamp finds the exact record, even if the log has several segments',
+  async (t) => {
+    const w = await world({
+      config: { 'message.timestamp.after.max.ms': '9223372036854775807', 'index.interval.bytes': '1' },
+    })
+    const base = 1_767_225_600_000_000_000n
+    for (const nanos of [1n, 2n, 3n, 4n, 5n, 6n]) {
+      const records = batch(['x'], { producerId: Number(nanos), producerEpoch: 0, baseSequence: 0 })
+      for (const field of [BatchField.BASE_TIMESTAMP, BatchField.MAX_TIMESTAMP])
+        records.writeBigInt64BE(base + nanos, field)
+      writeBatchCrc(records, 0, records.length)
+      t.equal((await w.produce(records)).errorCode, ErrorCode.NONE)
+      if (nanos === 3n) w.partition('t').log.roll()
+    }
+    const { log } = w.partition('t')
+    for (const offset of [0, 1, 2, 3, 5]) {
+      const timestamp = base + BigInt(offset + 1)
+      t.strictSame(await log.offsetForTimestamp(timestamp), { offset, timestamp, leaderEpoch: 0 })
+    }
+    t.equal(await log.offsetForTimestamp(base + 7n), undefined)
+    t.strictSame(await log.maxTimestamp(), { offset: 5, timestamp: base + 6n, leaderEpoch: 0 })
+  },
+)

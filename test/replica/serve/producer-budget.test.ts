@@ -3,7 +3,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { batch, World } from '../world.ts'
 
 t.test(
-  'a broker that tracks its maximum number of producer ids refuses new producers until the state of existing producers is removed',
+  'a broker that has reached its limit of producer ids refuses new producers until the state of existing producers is removed',
   async (t) => {
     const world = await World.start({ maxProducers: 900 })
     world.createTopic('t')

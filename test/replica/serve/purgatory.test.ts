@@ -81,7 +81,7 @@ t.test(
 )
 
 t.test(
-  'a delayed operation completes only once, even if the completion of an operation makes the purgatory check its keys again',
+  'a delayed operation with two keys completes only once, even if the purgatory checks the second key during a check of the first key',
   async (t) => {
     const purgatory = new Purgatory<string>(new ManualTime())
     const inner = new Countdown(1)

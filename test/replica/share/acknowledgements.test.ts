@@ -7,7 +7,7 @@ const range = { firstOffset: 0, lastOffset: 4 }
 
 /**
  * Checks an ACCEPT acknowledgement from `memberId` for records that member `a` has acquired. Returns the error code, or
- * undefined if it is valid.
+ * undefined if the acknowledgement is valid.
  */
 function accept(memberId: string, pending?: object) {
   const run = { ...range, delivery: range, deliveryState: DELIVERY_STATE.ACQUIRED, owner: 'a', pending }
@@ -21,6 +21,9 @@ t.test('only the member that has acquired records can acknowledge them', async (
   t.equal(accept('b'), ErrorCode.INVALID_RECORD_STATE)
 })
 
-t.test('records cannot be acknowledged again while their first acknowledgement is being written', async (t) => {
-  t.equal(accept('a', { deliveryState: DELIVERY_STATE.AVAILABLE }), ErrorCode.INVALID_RECORD_STATE)
-})
+t.test(
+  'records cannot be acknowledged again while the share coordinator has yet to store their first acknowledgement',
+  async (t) => {
+    t.equal(accept('a', { deliveryState: DELIVERY_STATE.AVAILABLE }), ErrorCode.INVALID_RECORD_STATE)
+  },
+)

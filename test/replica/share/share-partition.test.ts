@@ -8,7 +8,10 @@ import { SharePartition } from '../../../src/replica/share/share-partition.ts'
 const SETTINGS = { maxLocks: 100, start: 'earliest' } as ShareSettings
 const STORED = { ...NO_STATE, stateEpoch: 1, startOffset: 0 }
 
-/** Returns a share partition with ten records, which has loaded `stored` from its share coordinator. */
+/**
+ * Returns a share partition whose log has ten records. The share partition has already loaded the state `stored` from
+ * its share coordinator.
+ */
 async function load(stored: StateResult) {
   const seen = { warnings: [] as string[], wakes: 0, answerSummary: (_summary: StateResult) => {} }
   const context = {

@@ -11,7 +11,7 @@ function setUp() {
 }
 
 t.test(
-  'share sessions report every requested partition that does not exist, but all sessions together store only a limited number of such partitions',
+  'a share session reports every unknown partition that its client requests, but the broker stores only a limited number of unknown partitions across all sessions',
   async (t) => {
     const { sessions, open } = setUp()
     const asked = partitionsOf(1000)

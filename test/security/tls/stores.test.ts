@@ -17,8 +17,9 @@ import { unusualCertificate } from './certificates.ts'
 type Texts = Record<string, string>
 
 /**
- * These stores were made by keytool of Java 17 and by openssl, most of them as in compat/security/store-matrix.js. Their
- * password is changeit. The key in ec.jks has the password keypass.
+ * Returns the path of a store that was made with Java 17's keytool or with openssl. Most of the stores were made in the
+ * way that compat/security/store-matrix.js makes its stores. The password of the stores is `changeit`. The key in
+ * ec.jks has the password `keypass`.
  */
 const made = (name: string) => resolve('test/security/tls/stores', name)
 const settings = (texts: Texts) =>
@@ -102,27 +103,30 @@ t.test(
   },
 )
 
-t.test("a PKCS12 store is read even if it uses BER's indefinite lengths and split strings", async (t) => {
-  const bytes = readFileSync(made('pbmac1.p12'))
-  const [version, content, mac] = fieldsOf(readValue(bytes))
-  const [type, explicit] = fieldsOf(content)
-  const data = fieldsOf(explicit)[0]!.content
-  const indefinite = (tag: number, ...parts: Buffer[]) =>
-    Buffer.concat([Buffer.of(tag, 0x80), ...parts, Buffer.alloc(2)])
-  const pieces = indefinite(
-    0x24,
-    ...[data.subarray(0, 99), data.subarray(99)].map((part) => der(TAG.OCTET_STRING, part)),
-  )
-  const split = indefinite(TAG.SEQUENCE, type!.encoded, indefinite(TAG.EXPLICIT, pieces))
-  const ownIn = (stored: Buffer) => readStore(stored, access).identities[0]!.chain[0].raw
-  t.strictSame(ownIn(indefinite(TAG.SEQUENCE, version!.encoded, split, mac!.encoded)), ownIn(bytes))
+t.test(
+  'a PKCS12 store is read even if it has values of indefinite length and strings that are split into pieces, as BER allows',
+  async (t) => {
+    const bytes = readFileSync(made('pbmac1.p12'))
+    const [version, content, mac] = fieldsOf(readValue(bytes))
+    const [type, explicit] = fieldsOf(content)
+    const data = fieldsOf(explicit)[0]!.content
+    const indefinite = (tag: number, ...parts: Buffer[]) =>
+      Buffer.concat([Buffer.of(tag, 0x80), ...parts, Buffer.alloc(2)])
+    const pieces = indefinite(
+      0x24,
+      ...[data.subarray(0, 99), data.subarray(99)].map((part) => der(TAG.OCTET_STRING, part)),
+    )
+    const split = indefinite(TAG.SEQUENCE, type!.encoded, indefinite(TAG.EXPLICIT, pieces))
+    const ownIn = (stored: Buffer) => readStore(stored, access).identities[0]!.chain[0].raw
+    t.strictSame(ownIn(indefinite(TAG.SEQUENCE, version!.encoded, split, mac!.encoded)), ownIn(bytes))
 
-  const sha1 = der(TAG.SEQUENCE, der(TAG.SEQUENCE, oid('1.3.14.3.2.26')), der(TAG.OCTET_STRING, Buffer.alloc(20)))
-  const endless = der(TAG.SEQUENCE, sha1, der(TAG.OCTET_STRING), der(TAG.INTEGER, Buffer.of(0x7f, 0, 0, 0)))
-  t.throws(() => ownIn(indefinite(TAG.SEQUENCE, version!.encoded, split, endless)), /must be from 1 to 5000000/)
-  t.throws(() => ownIn(Buffer.alloc(100_000, Buffer.of(TAG.SEQUENCE, 0x80))), /damaged or incomplete PKCS12/)
-  t.throws(() => ownIn(Buffer.from(bytes.toString('base64'))), /looks like Base64/)
-})
+    const sha1 = der(TAG.SEQUENCE, der(TAG.SEQUENCE, oid('1.3.14.3.2.26')), der(TAG.OCTET_STRING, Buffer.alloc(20)))
+    const endless = der(TAG.SEQUENCE, sha1, der(TAG.OCTET_STRING), der(TAG.INTEGER, Buffer.of(0x7f, 0, 0, 0)))
+    t.throws(() => ownIn(indefinite(TAG.SEQUENCE, version!.encoded, split, endless)), /must be from 1 to 5000000/)
+    t.throws(() => ownIn(Buffer.alloc(100_000, Buffer.of(TAG.SEQUENCE, 0x80))), /damaged or incomplete PKCS12/)
+    t.throws(() => ownIn(Buffer.from(bytes.toString('base64'))), /looks like Base64/)
+  },
+)
 
 t.test(
   'a key store with a long run of zero bytes is refused before the zeros are read as millions of entries',

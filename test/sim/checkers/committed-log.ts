@@ -10,8 +10,8 @@ interface CommittedBatch {
 }
 
 /**
- * The committed batches of a replicated log, as seen in the first replica that reported them as committed. From then
- * on, no replica may have different batches at these offsets.
+ * Remembers the committed batches of a replicated log. Each batch is taken from the first replica that reports the
+ * batch as committed. Once a batch is remembered, no replica may have a different batch at the same offset.
  */
 export class CommittedLog {
   readonly name: string

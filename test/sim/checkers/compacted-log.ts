@@ -5,7 +5,7 @@ import type { Log } from '../../../src/log/log.ts'
 import { AbortedTransactions } from '../transactions/aborted-transactions.ts'
 import { must } from '../violation.ts'
 
-/** A replica's contents are checked again each time this many further offsets have been committed. */
+/** The interval between two checks of a replica's contents, measured in committed offsets. */
 const COMPARE_EVERY = 25
 
 interface Write {
@@ -46,15 +46,19 @@ export class CompactedLog {
     if (isBehind) this.compare(replica, log)
   }
 
-  /** Checks the keys, values and last stable offset of a replica, unless it lacks the newest committed records. */
+  /**
+   * Checks a replica's keys, values and last stable offset against the committed records that this checker has
+   * collected. A replica that lacks the newest committed records is skipped.
+   */
   compare(replica: string, log: Log): void {
     if (log.highWatermark !== this.#end) return
     this.#comparedAt.set(log, this.#end)
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
     const stable = stableWithout([])
-    // These transaction markers are still above the high watermark. A replica that has loaded a producer snapshot may
-    // already treat their transactions as ended, as in Apache Kafka.
+    // These transaction markers are still above the high watermark. As in Apache Kafka, a replica that has loaded a
+    // producer snapshot may already treat the markers' transactions as ended. The check below therefore accepts a last
+    // stable offset that has moved past those transactions.
     const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
       log.lastStableOffset() >= stable && log.lastStableOffset() <= stableWithout(markers.map((one) => one.producerId)),

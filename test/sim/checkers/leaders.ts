@@ -4,7 +4,10 @@ import { must } from '../violation.ts'
 export class Leaders {
   readonly #byEpoch = new Map<string, number>()
 
-  /** Records that the host `reporter` considers `leader` the leader of an epoch, and checks that no host disagrees. */
+  /**
+   * Records that the host `reporter` considers the node `leader` the leader of `what` in `epoch`. `what` names the
+   * quorum or a partition. Checks that no host has reported a different leader of `what` for the same epoch.
+   */
   claim(what: string, epoch: number, leader: number, reporter: string): void {
     const key = `${what}/${epoch}`
     const known = this.#byEpoch.get(key)

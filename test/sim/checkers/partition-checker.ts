@@ -84,8 +84,9 @@ export class PartitionChecker implements Checker {
     this.#world.trace.note(node.host, `leads ${topic}-${index} in epoch ${leaderEpoch}`, { isr, end: log.logEndOffset })
     this.#leaders.claim(`${topicId}-${index}`, leaderEpoch, node.id, node.host)
     const key = `${node.host} ${topicId}-${index}`
-    // An epoch that this node has already led is not checked again. A restarted node briefly considers itself the
-    // leader of its old epoch, but does not serve clients in that time.
+    // The checks below are skipped if this node has already led the partition in this epoch or a later one. The reason
+    // is that a restarted node briefly considers itself the leader of its old epoch, but does not serve clients in that
+    // time.
     if (leaderEpoch <= (this.#led.get(key) ?? -1)) return
     this.#led.set(key, leaderEpoch)
     const end = committed.endBefore(leaderEpoch)
@@ -100,8 +101,8 @@ export class PartitionChecker implements Checker {
   }
 
   /**
-   * Checks that each member of the leader's ISR has all records below the leader's high watermark. The leader may not
-   * know yet that a member has left the ISR.
+   * Checks that each member of the leader's ISR has all records below the leader's high watermark. A member that the
+   * newest metadata no longer lists in the ISR is skipped, because the leader may not know of that change yet.
    */
   #compareIsr(leader: SimNode, partition: Partition, committed: CommittedLog): void {
     const { topicId, index, isr, highWatermark } = partition
@@ -115,9 +116,9 @@ export class PartitionChecker implements Checker {
   }
 
   /**
-   * Returns whether a member of the ISR is allowed to lack records. This is the case after a power loss, because the
-   * node stays in the ISR until the controller notices. Once the node has left the ISR, it must have all records when
-   * it rejoins.
+   * Returns whether a member of the ISR is allowed to lack records. A node may lack records after a power loss, because
+   * the node stays in the ISR until the controller notices the failure. Once the node has left the ISR, the node must
+   * have all records when it rejoins.
    */
   #mayLack({ unclean, host, id, powerLosses }: SimNode, { topicId, index, isr, leaderEpoch }: Partition): boolean {
     if (!unclean) return false

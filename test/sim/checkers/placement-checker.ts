@@ -6,9 +6,10 @@ import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
 
 /**
- * Checks that a node keeps each partition in only one log directory. Also checks that a node never gives a replica's
- * folder the suffix `-stray` if the metadata assigns the replica to the log directory that holds this folder. The
- * checks assume that topic names are not reused.
+ * Checks that a node keeps each partition in only one log directory. Also checks that a node does not set aside a
+ * correctly placed replica by giving the replica's folder the suffix `-stray`. A replica is correctly placed if its
+ * folder is in the log directory that the metadata assigns to the replica. The checks assume that topic names are not
+ * reused.
  */
 export class PlacementChecker implements Checker {
   /** For each node, how many times it had booted when its log directories were last checked. */
@@ -63,8 +64,8 @@ export class PlacementChecker implements Checker {
 }
 
 /**
- * Returns whether a log has records. A log that was created just before a power loss may be empty and lack its topic
- * id, and the node is right to rename such a log to `-stray`.
+ * Returns whether the log in the folder `dir` has records. The checker allows a node to give an empty log the suffix
+ * `-stray`, because a log that was created just before a power loss may be empty and lack its topic id.
  */
 function holdsRecords({ disk }: SimNode, dir: string): boolean {
   return disk.list(dir).some(({ name }) => name.endsWith('.log') && disk.stat(`${dir}/${name}`)!.size > 0)

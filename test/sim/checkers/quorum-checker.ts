@@ -59,10 +59,10 @@ export class QuorumChecker implements Checker {
   }
 
   /**
-   * Returns whether it is possible that a voter has all records below `end`. A node that has got a new disk counts as a
-   * different voter (KIP-853). The former voter is judged by the records that it had when its disk was lost, because
-   * the leader may still receive fetches that it sent before the loss. For a node that is down the result is true,
-   * since the checker does not read its disk.
+   * Returns whether it is possible that a voter has all records below `end`. A node whose disk was replaced counts as
+   * two voters, one with the old disk and one with the new disk (KIP-853). The old voter is judged by the records that
+   * were on the old disk when that disk was lost, because fetches that the old voter sent earlier may still reach the
+   * leader. For a node that is down the result is true, since the checker does not read that node's disk.
    */
   #mayHave({ id, directoryId }: Voter, end: number): boolean {
     const node = this.#world.nodes.find((one) => one.id === id)

@@ -93,8 +93,9 @@ async function recover(
 const losePower = (disk: MemoryDisk, random: SeededRandom): void => disk.losePower((limit) => random.below(limit))
 
 /**
- * Checks that the files written by log recovery survive a second crash. It stops the recovered logs cleanly, opens them
- * again, closes a segment, and then simulates a power failure.
+ * Simulates a second crash, to test that the files written by log recovery survive that crash. The function shuts the
+ * recovered logs down cleanly and opens them again. Then it rolls each non-empty active segment, flushes the logs, and
+ * simulates a power failure. Returns the logs as recovered after that failure.
  */
 async function crashAgain(
   recovered: LogManager,

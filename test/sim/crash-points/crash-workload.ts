@@ -133,8 +133,8 @@ export class CrashWorkload {
     // Producer 0 writes without transactions.
     const transaction = producerId === 0 ? undefined : (partition.open.get(producerId) ?? ++this.#transactions)
     const log = partition.log(this.#logs)
-    // After a truncation the log may have no last sequence for this producer, only its transaction marker. The producer
-    // then starts again at sequence 0.
+    // After a truncation, the log may know this producer only from a transaction marker, which has no sequence number.
+    // The producer then starts again at sequence 0.
     const baseSequence = (log.producers.producers.get(producerId)?.lastSequence ?? -1) + 1
     const batch = buildBatch({
       ...(transaction !== undefined && { producerId, producerEpoch: 0, baseSequence, isTransactional: true }),

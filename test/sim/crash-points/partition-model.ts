@@ -31,8 +31,8 @@ const textOf = ({ key, value }: Pick<WrittenRecord, 'key' | 'value'>): string =>
 
 /**
  * Checks the contents of a log that was recovered after a crash. The crash interrupted an operation of the workload, so
- * the function gets two descriptions of the expected records: `before` applied before that operation, and `after`
- * applies after it. A record must be in the log if both descriptions require it.
+ * the function gets two expectations. `before` describes the log at the start of that operation, and `after` describes
+ * the log at the end of that operation. A record must be in the log if both expectations require the record.
  *
  * @throws Violation
  */

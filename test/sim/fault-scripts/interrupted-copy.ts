@@ -8,9 +8,10 @@ const OFFSETS_MISSED = 10
 
 /**
  * This script tests that a follower with missing records does not join the ISR. The leader of a compacted partition
- * tells a follower to fetch the whole log again, and the follower crashes while it is emptying its own log. The
- * follower then gets a new leader, which repeats that demand only if it has itself removed tombstones or transaction
- * markers. So the follower cannot rely on the new leader to repair its half-emptied log.
+ * tells a follower to empty its log and to fetch the whole log again. The follower crashes while it is emptying its
+ * log, and then gets a new leader. The new leader tells the follower to start over only if the new leader has itself
+ * removed tombstones or transaction markers. So the follower cannot rely on the new leader to repair the half-emptied
+ * log.
  */
 export const interruptedCopy: FaultScript = function* (context) {
   const { world, random } = context
@@ -36,7 +37,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const onCrash = () => {
     hasCrashed = true
   }
-  // The original leader is paused, so that it loses its leadership without being restarted.
+  // The original leader must lose its leadership, and is paused for that purpose. It is not restarted, because after a
+  // restart it too would make the follower fetch the whole log again when it leads later in this script.
   leader.pause()
   crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
   absent.boot()

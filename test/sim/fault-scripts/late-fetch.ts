@@ -2,7 +2,10 @@ import type { Partition } from '../../../src/replica/partition.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { FaultScript, ScriptContext } from './script-context.ts'
 
-/** A delay that exceeds the longest time for which a follower's fetch waits for records at the leader. */
+/**
+ * How long the script waits for the follower to send its next Fetch request. The value exceeds the longest time for
+ * which the leader holds a follower's fetch while waiting for records.
+ */
 const FETCH_WAIT_MS = 700
 /**
  * The time from the expiry of the follower's old broker session until the restarted follower can join the ISR again.
@@ -29,8 +32,8 @@ export const lateFetch: FaultScript = function* (context) {
   world.extraLatencyMs.set(link, byMs)
   yield context.after(FETCH_WAIT_MS)
   follower.kill('synced')
-  // The delay is doubled, because messages from the follower's restarted process must arrive after those from its
-  // killed process.
+  // The extra latency from the follower to the leader is doubled, so that messages from the follower's restarted
+  // process arrive after the messages from its killed process.
   world.extraLatencyMs.set(link, 2 * byMs)
   yield context.after(1 + context.random.below(100))
   follower.boot()

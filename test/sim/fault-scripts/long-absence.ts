@@ -21,8 +21,9 @@ export const longAbsence: FaultScript = function* (context) {
   if (random.below(2) === 0) absent.kill('written')
   else context.cut(absent, ...world.nodes.filter((node) => node !== absent))
   yield context.after(ABSENCE_MS)
-  // Sometimes the leader is restarted, so that the absent replica returns to a new leader. That leader does not know
-  // which tombstones and transaction markers the former leader has removed.
+  // Sometimes the current leader is killed and restarted, so that the partition gets a new leader before the absent
+  // replica returns. The new leader does not know which tombstones and transaction markers the former leader has
+  // removed.
   const former = leader()
   if (former !== undefined && former !== absent && random.below(2) === 0) yield* restart(former)
   world.network.healAll()

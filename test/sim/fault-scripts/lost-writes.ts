@@ -60,9 +60,9 @@ function pickReplicas(context: ScriptContext): Roles | undefined {
 
 /**
  * Returns whether each partition on the node `restarted` has an in-sync replica on a node other than `restarted` and
- * `third`. These two nodes are the followers that the script restarts uncleanly. Without such a replica, the two
- * restarts would leave no eligible leader replica. The controller would then elect the last leader even if it has lost
- * records, as Apache Kafka does.
+ * `third`. The script restarts both `restarted` and `third` uncleanly, so a partition with no other in-sync replica
+ * would be left without an eligible leader replica. Like Apache Kafka, the controller would then elect the partition's
+ * last known leader, even if that node has lost records.
  */
 function hasOtherCopies({ controller }: ScriptContext, restarted: SimNode, third: SimNode): boolean {
   const topics = controller?.components?.loader.image.topics.byId

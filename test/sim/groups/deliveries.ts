@@ -54,8 +54,8 @@ export class Deliveries {
 
   /**
    * Checks that the share group has not skipped a record. Either a member must have accepted or rejected the record, or
-   * the record must have reached the delivery limit. The check demands only half of that limit, because members do not
-   * see deliveries whose response was lost.
+   * the record must have reached the delivery limit. Members do not see a delivery whose response was lost, so the
+   * check passes once a member has seen a delivery count of at least half the limit.
    */
   checkFinished(partition: number, offset: number): void {
     const { mayBeFinished, highestCount } = this.#stateOf({ partition, offset })

@@ -21,8 +21,8 @@ export class SimulatedGroup {
   readonly #world: World
   readonly #options: GroupOptions
   /**
-   * The current process of each member. A member gets a new process each time its previous one has left the group or
-   * was killed.
+   * The current members of the group. When a member leaves the group or is killed, a new member with a new client
+   * process takes its place in this array.
    */
   readonly #members: Member[] = []
   #isCalm = false
@@ -50,8 +50,8 @@ export class SimulatedGroup {
     const owned = this.#members.map(({ active }) => active)
     const isComplete = new Set(owned.flat()).size === items
     const busy = owned.filter(({ length }) => length > 0).length
-    // Some members may be idle, because the range assignor divides each topic separately. It keeps only as many members
-    // busy as a single topic has partitions.
+    // Some members may get no partitions. The range assignor divides each topic separately, so the number of members
+    // that get partitions is at most the partition count of a single topic.
     const isSpread =
       busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]

@@ -23,7 +23,8 @@ const REMOVED: readonly number[] = [
   ErrorCode.FENCED_MEMBER_EPOCH,
   ErrorCode.FENCED_INSTANCE_ID,
   ErrorCode.UNRELEASED_INSTANCE_ID,
-  // This error can come from a former coordinator that does not know that it was replaced.
+  // GROUP_ID_NOT_FOUND is expected although the group exists, because a former coordinator may return this error while
+  // it does not know that it was replaced.
   ErrorCode.GROUP_ID_NOT_FOUND,
 ]
 
@@ -44,8 +45,8 @@ export class Member {
   #assigned = NOTHING
   #owned = NOTHING
   /**
-   * The assignment that the member has last reported as owned. The field is undefined if that report may not have
-   * reached the coordinator.
+   * The partitions or tasks that the member last told the coordinator it owns. The field is undefined if the heartbeat
+   * with that information may not have reached the coordinator.
    */
   #reported: Assignment | undefined
   #leaseEndMs = 0

@@ -44,8 +44,8 @@ interface HeartbeatAnswer {
 export interface GroupProtocol {
   readonly groupId: string
   /**
-   * True if this kind of group gives a partition or an active task to at most one member. Only these kinds of group
-   * have static members in the simulation.
+   * True if the group gives each partition or active task to at most one member. The simulation uses static members
+   * only in groups for which this field is true.
    */
   readonly isExclusive: boolean
   readonly topics: readonly string[]

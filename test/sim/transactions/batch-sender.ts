@@ -60,8 +60,8 @@ export class BatchSender {
   }
 
   /**
-   * Sends one batch for each entry of `writes`, with retries. Returns NONE once all batches are acknowledged. After any
-   * other result, each batch may or may not have been written.
+   * Sends one batch for each entry of `writes`, with retries. Returns NONE once all batches are acknowledged. If
+   * another error code is returned, each batch may or may not be in its partition's log.
    */
   async send(producer: ProducerIdentity, writes: readonly PartitionWrite[]): Promise<ErrorCode> {
     const { client } = this.#process

@@ -7,9 +7,10 @@ import type { Checker, World } from '../world.ts'
 const SETTLED_AFTER_MS = 5000
 
 /**
- * Tracks which brokers each node believes to be the coordinators, that is, the leaders of the coordinator's internal
- * topic. A node that was cut off may still act as a coordinator, or send requests to a former coordinator. It may then
- * reject producers that got a newer epoch from the current coordinator.
+ * Tracks which brokers each node believes to be the coordinators. The coordinators are the partition leaders of the
+ * internal topic that is passed to the constructor. A node that was cut off from the cluster may still act as a
+ * coordinator, or send requests to a former coordinator. Such a node may reject producers that got a newer epoch from
+ * the current coordinator.
  */
 export class CoordinatorChanges implements Checker {
   readonly #world: World

@@ -5,8 +5,8 @@ import type { CommittedRecords } from './committed-records.ts'
 export class ClientTransaction {
   readonly name: string
   /**
-   * The values that this transaction has sent, acknowledged or not. Records for topics with retention or compaction are
-   * left out.
+   * The values of the records that the client has sent in this transaction, acknowledged or not. Records for topics
+   * with retention or compaction are left out, because the brokers may delete those records.
    */
   readonly values: string[] = []
   /** The total number of records that this transaction has sent, to any topic. */
@@ -37,8 +37,8 @@ export class ClientTransaction {
 }
 
 /**
- * Tracks all transactions of a simulation run, and checks the records of read_committed consumers against their
- * outcomes.
+ * Tracks all transactions of a simulation run. Checks that the records which read_committed consumers receive agree
+ * with the outcome of each transaction.
  */
 export class Ledger {
   readonly #transactions: ClientTransaction[] = []

@@ -34,10 +34,10 @@ export interface ProcessorOptions {
 }
 
 /**
- * Returns the committed offset of a group, or 0 if there is none. As in Apache Kafka, a broker that was paused or cut
- * off may still answer although it is no longer the coordinator. A group member does not get such an outdated answer,
- * because it has joined through the current coordinator. This client joins no group, so it asks again if a former
- * coordinator has answered.
+ * Returns the committed offset of a group, or 0 if there is none. If a former coordinator answers, this function asks
+ * again. As in Apache Kafka, a broker that was paused or cut off may still answer although it is no longer the
+ * coordinator. A group member would not get such an outdated answer, because a member has joined through the current
+ * coordinator. But the simulated client that calls this function joins no group.
  */
 export async function fetchOffset(
   process: ClientProcess,

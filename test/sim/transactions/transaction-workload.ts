@@ -22,8 +22,8 @@ const SOURCE_TOPIC = 'orders'
 const MAX_PROCESSORS = 2
 const TIMEOUTS_MS = [8000, 15_000, 25_000]
 /**
- * The level of the feature transaction.version from which clients use the protocol that bumps the epoch with each
- * transaction (KIP-890).
+ * If the feature transaction.version has at least this level, clients may use the protocol of KIP-890, which bumps the
+ * producer epoch with each transaction.
  */
 const EPOCH_BUMP_LEVEL = 2
 const UPGRADE_TYPE = { UPGRADE: 1, SAFE_DOWNGRADE: 2 } as const

@@ -99,8 +99,8 @@ export class TransactionalClient {
       return this.#process.client.request(address, API_KEY.INIT_PRODUCER_ID, body, { version: versions.initProducerId })
     })
     if (answer.errorCode !== ErrorCode.NONE) {
-      // A request to bump the epoch may be refused after a retry. A coordinator that was elected between the two
-      // attempts does not recognize the second attempt as a retry.
+      // If the client has sent its request to bump the epoch twice, the second attempt may be refused. A coordinator
+      // that was elected between the two attempts does not recognize the second attempt as a retry.
       const isExpected = body.producerId !== -1n && (tries > 1 || mayBeFenced())
       this.#check(isExpected, 'InitProducerId', answer.errorCode)
       throw new FencedError(errorName(answer.errorCode as ErrorCode))
@@ -224,8 +224,9 @@ export class TransactionalClient {
   }
 
   /**
-   * Handles an error code that ends the transaction, and always throws. If the code means that the producer was fenced,
-   * and fencing was to be expected, it throws AbortableError. Otherwise it throws a Violation.
+   * Handles an error code that ends the transaction, and always throws. Throws AbortableError if the code is a fencing
+   * error and the producer may indeed have been replaced or its transaction may have timed out. Throws a Violation in
+   * any other case.
    */
   #fail(what: string, code: number): never {
     this.#check(this.#mayBeFenced() && FENCED.has(code), what, code)

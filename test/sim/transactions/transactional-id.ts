@@ -68,7 +68,8 @@ export class TransactionalId {
       await this.#world.sleep(random.below(MAX_LIFE_MS))
       if (this.#isStopped) return
       if (random.below(3) > 0) process.kill()
-      // The next process starts after a random pause. If the pause is long, an open transaction times out first.
+      // The next process starts after a random pause. If the pause is long, a transaction that the previous process has
+      // left open times out before the next process starts.
       await this.#world.sleep(random.below([10, 1000, 30_000][random.below(3)]!))
     }
   }
