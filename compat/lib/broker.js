@@ -1,7 +1,6 @@
-// The broker under test: bin/odradek.js, started as a user would, or the broker at BOOTSTRAP_SERVERS if that is set.
-// For the latter there are two optional variables:
-//   RESTART_COMMAND  restarts the broker with its data; needed by the restart scenarios
-//   DATA_DIR         its log directory; needed to check record batches on disk
+// This file provides the broker under test. It starts bin/odradek.js as a user would, unless BOOTSTRAP_SERVERS names a
+// running broker. With such a broker, the restart scenarios need RESTART_COMMAND, a command that restarts the broker
+// with its data. The checks of record batches on disk need DATA_DIR, the broker's log directory.
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

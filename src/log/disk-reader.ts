@@ -70,8 +70,9 @@ export async function runLending<T>(
 }
 
 /**
- * The maximum number of reads that one search for a batch does synchronously instead of on the thread pool. The limit
- * is enough for a search that can rely on the index, because such a search needs only two reads.
+ * A search for a batch reads bytes that are in the page cache synchronously, but at most this many times. Later reads
+ * use the thread pool, so that a long scan does not block the event loop. A search that can rely on the index needs
+ * only two reads.
  */
 const MAX_CACHED_READS = 4
 

@@ -50,7 +50,7 @@ t.test('a short pattern that is expensive to compile or to run is refused', asyn
 })
 
 t.test(
-  'a pattern with a long list of alternative names compiles, but matching a very long text against the pattern throws an error',
+  'a pattern that lists 200 topic names matches them, and refuses a text that would exceed its limit on work',
   async (t) => {
     const matches = compilePattern(`^${Array.from({ length: 200 }, (_, index) => `topic-${index}`).join('|')}`)
     t.same(['topic-0', 'topic-199', 'topic-200'].map(matches), [true, true, false])

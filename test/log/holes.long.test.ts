@@ -167,7 +167,7 @@ t.test('a missing segment is found in a compacted log in which compaction has le
   t.same(w.open({ clean: true, compactedTo: 9 }).holes, [{ from: 3, to: 6 }])
 })
 
-t.test('retention does not move the log start past a range of lost records', async (t) => {
+t.test('retention does not move the log start past the offsets of a segment file that is missing', async (t) => {
   const w = await filled()
   await w.log.close()
   w.disk.remove(name(6))

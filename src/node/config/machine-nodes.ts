@@ -17,7 +17,10 @@ const ID_STEP = 1000
 const PORT_STEP = 100
 
 export interface MachineNodes {
-  /** The node that the user has configured. It runs in the process that the user has started. */
+  /**
+   * The first of the machine's nodes, whose configuration the user has written. The configurations of the other nodes
+   * are derived from it. This node runs in the process that the user has started.
+   */
   readonly first: NodeSetup
   /** The start options of the other nodes on this machine. They are brokers without the controller role. */
   readonly others: readonly StartOptions[]

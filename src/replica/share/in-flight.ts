@@ -100,9 +100,9 @@ export class InFlightRecords {
   }
 
   setState(run: Run, deliveryState: number, pending?: number): void {
-    // A run below the start offset has already been removed from `#counts`, so it must not change the counts again.
-    // `run` can lie below the start offset if it was dropped while its state was being written to the share
-    // coordinator.
+    // `#counts` holds the number of in-flight records in each state. It does not include a run (a range of offsets with
+    // one state) that lies below the start offset. The start offset can pass a run while the run's state is being
+    // written to the share coordinator.
     const size = run.lastOffset < this.#startOffset ? 0 : sizeOf(run)
     this.#count(stateOf(run), -size)
     Object.assign(run, { deliveryState, pending })

@@ -72,8 +72,9 @@ export function printAvro(root: AvroType, declared: ReadonlySet<string>, sorted:
 }
 
 /**
- * Returns the form in which the full name `name` is written inside `namespace`. The namespace is left out if it equals
- * `namespace`. Otherwise, if `name` has no namespace, the string passed as `noNamespace` is put in front of `name`.
+ * Returns how the full Avro name `name` is written inside the enclosing `namespace`. A name in that namespace is
+ * shortened to its last part. A name in another namespace stays whole. A name without any namespace gets the prefix
+ * `noNamespace`, so that it is not read as a name in the enclosing namespace.
  */
 function relative(name: string, namespace: string, noNamespace = ''): string {
   if (namespaceOf(name) === namespace) return simpleName(name)
