@@ -4,6 +4,7 @@ import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, batches } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { isFileRange } from '../../../src/base/chunks.ts'
 import { messagesOf } from '../../protocol/records/fixtures.ts'
 import { batch, batchOf, offsets, size, World } from '../world.ts'
 
@@ -593,4 +594,16 @@ t.test('an incremental fetch returns a partition only if it has records, changed
       [3, ErrorCode.OFFSET_OUT_OF_RANGE, 0],
     ],
   )
+})
+
+t.test('a follower gets file ranges that are marked as urgent, and a consumer does not', async (t) => {
+  const w = await world({ replicas: [1, 2], isr: [1] })
+  await w.produce(batchOf(1000))
+  w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+  const areUrgent = async (replicaId: number) => {
+    const { records } = await w.fetchOne({}, { replicaId, acceptsRange: () => true })
+    return records.filter(isFileRange).map(({ isUrgent }) => isUrgent === true)
+  }
+  t.same(await areUrgent(2), [true])
+  t.same(await areUrgent(-1), [false])
 })
