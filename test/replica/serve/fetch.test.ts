@@ -4,7 +4,7 @@ import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, batches } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { isFileRange } from '../../../src/base/chunks.ts'
+import { type Chunk, isFileRange } from '../../../src/base/chunks.ts'
 import { messagesOf } from '../../protocol/records/fixtures.ts'
 import { batch, batchOf, offsets, size, World } from '../world.ts'
 
@@ -602,7 +602,7 @@ t.test('a follower gets file ranges that are marked as urgent, and a consumer do
   w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
   const areUrgent = async (replicaId: number) => {
     const { records } = await w.fetchOne({}, { replicaId, acceptsRange: () => true })
-    return records.filter(isFileRange).map(({ isUrgent }) => isUrgent === true)
+    return (records as readonly Chunk[]).filter(isFileRange).map(({ isUrgent }) => isUrgent === true)
   }
   t.same(await areUrgent(2), [true])
   t.same(await areUrgent(-1), [false])
