@@ -36,11 +36,9 @@ const WARM_UP_REQUESTS = 30_000
 const GIGABIT_BYTES = 125 * MB
 
 /**
- * Measures the latency of a producer that sends at a constant rate, and the broker's memory, in five situations. In the
- * first situation, the broker is otherwise idle. In the next three, a consumer reads old records: from the page cache
- * at full speed, from the disk, and at 1 Gbit/s. In the fifth, the broker compacts the old records. The first three
- * situations alternate for several rounds, and their latency percentiles cover all rounds. Finally, the benchmark
- * compares how well compaction keeps up with a busy producer in Odradek and in Apache Kafka.
+ * Measures how other work in the broker affects the broker's memory and the latency of a producer that sends at a
+ * constant rate. The other work is either serving a consumer that reads old records, or compacting those records. The
+ * benchmark also compares how well compaction keeps up with a busy producer in Odradek and in Apache Kafka.
  */
 export async function background({ megabytes, perSecond, rounds }: Settings): Promise<object> {
   const measure = async (broker: StartedBroker, dir: string) => {
@@ -63,6 +61,7 @@ export async function background({ megabytes, perSecond, rounds }: Settings): Pr
     await load.ask('lap')
     await read()
     await read()
+    // The phases in this loop are repeated, and the latency percentiles of each phase cover all rounds.
     for (let round = 0; round < rounds; round++) {
       const isEvicted = evictFromPageCache(join(dir, `${KEYED}-0`))
       await phases.measure('idle', () => sleep(IDLE_MS))

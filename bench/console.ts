@@ -97,8 +97,8 @@ export function consoleBench(settings: Settings): Promise<object> {
 }
 
 /**
- * Compares this build with the build of another commit, by measuring a producer's latency while searches run. The two
- * brokers are measured alternately.
+ * Measures a producer's latency while the web console searches a topic for records. The measurement alternates between
+ * a broker of this build and a broker built from `commit`, to compare the two.
  */
 async function againstCommit(settings: Settings, commit: string): Promise<object> {
   const built = buildCommit(commit)
@@ -177,9 +177,8 @@ async function timeOf(work: () => Promise<unknown>): Promise<number> {
 }
 
 /**
- * Imitates an open page of the web console by polling each HTTP route in `routes`. Each request is followed by the same
- * pause as in a browser. At the time `endMs`, polling continues until every route has finished a pause, so that the
- * ratio of request time to pause time stays realistic.
+ * Imitates a browser that keeps a page of the web console open until about `endMs`. For each HTTP route in `routes`, a
+ * loop sends a request and then sleeps for the page's polling interval.
  */
 async function keepOpen(routes: readonly string[], load: (route: string) => Promise<unknown>, endMs: number) {
   const unfinished = new Set(routes)
@@ -191,6 +190,8 @@ async function keepOpen(routes: readonly string[], load: (route: string) => Prom
       // The rejection is ignored, because it only means that the simulated page was closed during the pause.
       await sleep(restMs(tookMs, lastTookMs), undefined, { signal }).catch(() => {})
       lastTookMs = tookMs
+      // The deadline is checked only after the sleep. Stopping right after a request would make the console look busier
+      // than it is with a real browser.
       if (performance.now() >= endMs) unfinished.delete(route)
       if (unfinished.size === 0) page.abort()
     }
@@ -199,8 +200,9 @@ async function keepOpen(routes: readonly string[], load: (route: string) => Prom
 }
 
 /**
- * Puts each kind of load in `works` on the web console while a producer is writing, and adds the producer's latencies
- * to `latencies`. Each load runs for a minimum time in each round.
+ * Measures a producer's latency while the web console is in use, and adds the results to `latencies`. Each function in
+ * `works` uses the console in one way, for example by searching. The functions run in turn, each for at least `seconds`
+ * seconds, and this sequence is repeated `rounds` times.
  */
 async function besideProducer(
   address: string,

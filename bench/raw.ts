@@ -3,12 +3,11 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 
 /**
- * Servers that do not parse requests, as a baseline for what Node can do on this machine. Each runs in its own process
- * and answers every request with `answerBytes` bytes from memory.
- *
- *   sink  also appends the requests to `files` files in turn, `writeBytes` per write. It is the baseline for Produce.
- *   pump  returns large responses. It is the baseline for Fetch.
- *   echo  returns small responses. It is the baseline for the latency of Produce.
+ * This program is a server that does not parse requests, as a baseline for what Node can do on this machine. It answers
+ * every request with `answerBytes` bytes from memory. The first argument chooses one of three modes:
+ * - The mode `sink` is the baseline for Produce. It also appends the requests to several files in turn.
+ * - The mode `pump` is the baseline for Fetch. It is used with large responses.
+ * - The mode `echo` is the baseline for the latency of Produce. It is used with small responses.
  */
 const SIZE_BYTES = 4
 const [kind, json] = process.argv.slice(2)

@@ -1,19 +1,19 @@
+// This program is a consumer that benchmarks run as a child process. Real consumers usually run on other machines, so
+// this one must take little CPU time from the broker. It therefore runs at the lowest priority, and does not decode
+// responses.
 import { connect } from 'node:net'
 import { constants, setPriority } from 'node:os'
 import { hostAndPort } from './connection.ts'
 import { fetchRequest } from './workload.ts'
 
-/**
- * The options of the benchmark's consumer, which runs in its own process. Each time the parent process sends a rate
- * limit in bytes per second, the consumer reads the topic's first partition from beginning to end within that limit.
- * The consumer must take little CPU time from the broker and the producer, because real consumers usually run on other
- * machines. The consumer therefore runs at the lowest priority and does not decode responses. It computes the next
- * offset from the size of each response, so all batches must have the same size.
- */
 export interface ReaderOptions {
   readonly address: string
   readonly topic: string
   readonly endOffset: number
+  /**
+   * The size of each record batch. All batches must be equally large, because the consumer counts the batches in a
+   * response by dividing the response's size by this number.
+   */
   readonly batchBytes: number
   readonly batchRecords: number
 }
@@ -37,6 +37,8 @@ const socket = connect({
   onread: { buffer: Buffer.allocUnsafe(READ_BYTES), callback: take },
 })
 const request = () => socket.write(fetchRequest(topic, [offset], FETCH_BYTES))
+// The parent process sends a message to have partition 0 read once, from beginning to end. The message is the maximum
+// rate in bytes per second.
 process.on('message', (limit: number) => {
   startedAt = performance.now()
   bytesPerSecond = limit

@@ -38,8 +38,9 @@ export async function start({ rounds, commit }: Settings): Promise<object> {
 }
 
 /**
- * Compares the start of this build with that of another commit. For each measurement, returns this build's result
- * divided by the other's, as the median over all rounds.
+ * Compares broker startup in this build and in a build of `commit`. Measures the time until the broker is ready, the
+ * time until it acknowledges a first record, and its memory when idle. Returns these figures for both builds, with the
+ * ratio of this build to the other.
  */
 async function startAgainst(commit: string, rounds: number): Promise<object> {
   const other = buildCommit(commit)

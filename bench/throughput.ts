@@ -90,9 +90,10 @@ async function ourTarget({ bootstrap, pid }: Settings, dir: string): Promise<Tar
 }
 
 /**
- * Warms up memory for the page cache by writing and deleting a file of `bytes` bytes, the amount of data in a round.
- * The warm-up is needed because on a virtual machine the first use of a memory page is slow. The effect is brief,
- * because the host may take free pages back within seconds.
+ * Keeps slow first-time memory access out of a measurement. In a virtual machine, the first write to a memory page is
+ * slow, because the host must first allocate the page. This function writes a file of `bytes` bytes, which makes the
+ * host allocate pages for the page cache. Deleting the file then frees those pages for the broker's files. Call this
+ * just before measuring, because the host may reclaim free pages within seconds.
  */
 export function touchPageCache(bytes: number): void {
   const path = join(tmpdir(), `odradek-bench-pages-${process.pid}`)
@@ -162,7 +163,8 @@ function loadOf({ megabytes, connections, inFlight }: Settings, requestBytes: nu
 }
 
 /**
- * Fills an empty topic. Returns Fetch requests for its newest and its oldest batches, and the expected response size.
+ * Fills an empty topic, and returns two Fetch requests, each with the size of its response. `tailRequest` reads the
+ * newest batch of each partition, and `oldRequest` reads the oldest batches.
  */
 export async function fillForFetch(broker: Measured, topic: string) {
   const batch = batchOf(BATCH_BYTES)

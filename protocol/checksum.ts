@@ -51,8 +51,9 @@ function nativeChecksums({ length }: Buffer): NativeChecksums | null {
 let folder: Crc32cFolder | null | undefined
 
 /**
- * Returns the shared `Crc32cFolder`, which shortens the input of a CRC-32C. The first call creates the folder. Returns
- * null if this process cannot run the folder's WebAssembly code.
+ * Returns the shared `Crc32cFolder` instance, and creates it on first use. The instance speeds up checksums by
+ * "folding": it reduces a large buffer to a small buffer that has the same CRC-32C. Returns null if this process cannot
+ * run the WebAssembly code for that.
  */
 function crc32cFolder(): Crc32cFolder | null {
   if (folder === undefined) {

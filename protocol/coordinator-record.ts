@@ -10,7 +10,7 @@ import { Writer } from './wire/writer.ts'
  */
 
 interface CoordinatorRecordType {
-  /** The schema of the record's key. `key.key` holds the number that identifies the record type. */
+  /** The schema of the record's key. The schema object also carries the record's type number, in its property `key`. */
   readonly key: AnyMessage
   readonly value: AnyMessage
 }

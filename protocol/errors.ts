@@ -1,7 +1,7 @@
 import { ExpectedError } from './expected-error.ts'
 
 /**
- * This file defines the error codes of Kafka 4.3 (protocol guide, "Error Codes"), and the three error classes that the
+ * This file defines the error codes of Kafka 4.4 (protocol guide, "Error Codes"), and the three error classes that the
  * protocol code throws. An error is retriable if the client may send the same request again.
  */
 

@@ -51,8 +51,8 @@ export interface ObservedRequests {
 }
 
 /**
- * If a connection closes before the client has logged in, the broker records a failure. The `api` field of that failure
- * holds this placeholder instead of the name of a Kafka API.
+ * If the broker closes a connection before the client has logged in, it records a failure. The `api` field of that
+ * failure holds this placeholder instead of the name of a Kafka API.
  */
 export const LOGIN = 'Login'
 /**
@@ -100,7 +100,9 @@ export interface ObservedGroupEvent {
 /** A group or a compaction that makes no progress for this long is reported as stalled. */
 export const STALL_MS = 10 * 60_000
 /**
- * The diagnostic data (`Evidence`) that a broker reports leaves out rebalances and requests that are older than this.
+ * How long an observation counts as recent. A broker's diagnostic data (`Evidence`) leaves out failed requests, log
+ * truncations and similar events that are older than this. It also leaves out groups that have been inactive for
+ * longer.
  */
 export const RECENT_MS = 30 * 60_000
 
@@ -113,8 +115,8 @@ export interface ClientEvidence {
   readonly reads: readonly TopicUse[]
   readonly refusals: readonly Refusal[]
   /**
-   * The time of the client's most recent Metadata request. Only a client that has logged in can send a Metadata
-   * request, so this time shows whether the client has recovered from an earlier failed login.
+   * The time of the client's most recent Metadata request. A client must log in before it can send this request. So if
+   * this time is later than a failed login, the client has since logged in successfully.
    */
   readonly metadataMs?: number | undefined
   /**
@@ -122,11 +124,14 @@ export interface ClientEvidence {
    * of Produce requests in which each request was the first Produce request on its connection.
    */
   readonly singleUse?: { readonly connections: number; readonly withinMs: number; readonly atMs: number } | undefined
-  /** Whether the client has sent any request besides the requests that clients use to discover brokers. */
+  /**
+   * Whether the client has got past bootstrapping. It is false while the client has sent only requests that may go to a
+   * bootstrap server, such as ApiVersions, Metadata, FindCoordinator and InitProducerId.
+   */
   readonly hasArrived: boolean
   /**
    * Describes a client that seems unable to reach the brokers. It is set if the client has asked for broker addresses
-   * several times in a row, and has sent no requests other than those that discover brokers.
+   * several times within a few seconds, and `hasArrived` is still false.
    */
   readonly search?: { readonly listener: string; readonly addresses: readonly string[]; readonly sinceMs: number }
   /**
@@ -157,7 +162,10 @@ export interface GroupEvidence {
   readonly lastReason: string | null
   /** The group's committed offsets that have not changed for at least ten minutes (`STALL_MS`). */
   readonly stalled: readonly { topic: string; partition: number; offset: number; sinceMs: number }[]
-  /** Clients that have fetched the group's offsets for a topic in which a partition had no committed offset. */
+  /**
+   * The clients that seem to read a topic for the first time in this group. A client is listed if it asked for the
+   * group's committed offset of a partition, and the group had none.
+   */
   readonly newReaders: readonly { readonly clientId: string; readonly topic: string }[]
 }
 
@@ -178,7 +186,10 @@ export interface PartitionEvidence {
    * is the log start offset at that time.
    */
   readonly gaps?: readonly { readonly clientId: string; readonly from: number; readonly to: number }[] | undefined
-  /** A client that has recently fetched with read_committed. */
+  /**
+   * The client id of the last consumer that fetched from this partition with read_committed. It is set only if that
+   * fetch was recent, and the last stable offset is below the high watermark.
+   */
   readonly committedReader?: string | undefined
   /**
    * Describes an overdue compaction. It is set if compaction of the partition has been due for at least ten minutes
@@ -191,7 +202,7 @@ export interface PartitionEvidence {
 
 export type CompactionObstacle = 'disabled' | 'transaction'
 
-/** Records that a replica has removed from its log, because a new leader did not have them. */
+/** Describes a log truncation in which a replica removed records that the new leader did not have. */
 export interface TruncationEvidence {
   readonly topic: string
   readonly partition: number
@@ -218,7 +229,10 @@ export interface Evidence {
   readonly partitions: readonly PartitionEvidence[]
   /** The topics that this broker has created because a client asked for their metadata. */
   readonly autoCreated: readonly { readonly topic: string; readonly clientId: string; readonly atMs: number }[]
-  /** The log truncations that have happened on this broker within the last RECENT_MS milliseconds. */
+  /**
+   * The log truncations on this broker within the last RECENT_MS milliseconds that may have removed acknowledged
+   * records.
+   */
   readonly truncations: readonly TruncationEvidence[]
   /** The replicated partitions that this broker leads and that a client writes to with acks=1. */
   readonly acksOne: readonly { readonly topic: string; readonly partition: number; readonly clientId: string }[]
@@ -233,7 +247,10 @@ export interface NodeEvidence {
    * has stopped answering the broker.
    */
   readonly quorum: { readonly leaderId: number; readonly voters: readonly number[] }
-  /** The replicas that are out of the ISR, apart from the new replicas of a reassignment. */
+  /**
+   * The replicas that are missing from the ISR of a partition that this broker leads. Replicas that a reassignment is
+   * still adding are not listed.
+   */
   readonly outOfSync: readonly { topic: string; partition: number; replica: number; forMs: number }[]
 }
 
@@ -251,17 +268,14 @@ export interface OffsetTrend {
   readonly topic: string
   readonly partition: number
   /**
-   * The changes of the offset, oldest first. Each change is a pair: the number of the sample that first showed the
-   * change (see `Trends`), and the new offset. The new offset is null if the broker had no value when it took that
-   * sample.
+   * The changes of the high watermark or committed offset, oldest first. `sample` says when the broker saw the change,
+   * as wall-clock time divided by TREND_STEP_MS. `offset` is the new value, or null if the broker no longer had the
+   * partition or the committed offset.
    */
   readonly changes: readonly (readonly [sample: number, offset: number | null])[]
 }
 
-/**
- * The offsets that the broker has sampled over the past five minutes. Each sample has a number, which is its wall-clock
- * time divided by TREND_STEP_MS.
- */
+/** The high watermarks and committed offsets of the past five minutes, which the broker samples every five seconds. */
 export interface Trends {
   /**
    * The numbers of the oldest and the newest sample, or null if the broker has no samples. A sample's number is its
@@ -282,8 +296,8 @@ export interface Observations {
   readonly evidence: Evidence
   readonly node: NodeEvidence
   /**
-   * The recent history of high watermarks and committed offsets. The query may name one topic, and otherwise covers all
-   * topics.
+   * The recent history of high watermarks and committed offsets. A client can ask for the history of one topic or of
+   * all topics.
    */
   readonly trends: Trends
 }
@@ -301,7 +315,10 @@ export function parseObservationKey(key: string): { question: keyof Observations
   return question === undefined ? undefined : { question: question as keyof Observations, about }
 }
 
-/** The most characters in the value of one config entry. A string in the Kafka protocol has at most 32767 bytes. */
+/**
+ * The maximum length of one config value in a DescribeConfigs response. The values are ASCII, with one byte per
+ * character, so this length stays below the Kafka protocol's limit of 32767 bytes for a string.
+ */
 const VALUE_LENGTH = 32_000
 
 /**

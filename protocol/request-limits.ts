@@ -18,8 +18,8 @@ export const REQUEST_LIMITS = {
    */
   elementTextBytes: 1024 * MIB,
   /**
-   * The maximum size of the response to a request with many array elements. The limit applies only if the broker
-   * divides the request into parts and builds the response part by part.
+   * Some requests list many independent items, such as the groups in DescribeGroups. The broker answers a long list in
+   * parts, and joins the answers into one response. This is the maximum size of such a response.
    */
   responseBytes: 128 * MIB,
   /** The maximum total size of the batches of one Produce request after decompression. */
@@ -41,12 +41,18 @@ export const REQUEST_LIMITS = {
 export const BROKER_LIMITS = {
   /**
    * A request with more array elements than this counts as large. The broker interleaves a large request with other
-   * work, and counts its elements towards the broker-wide limit `elements`.
+   * work. `BROKER_LIMITS.elements` limits the total number of elements in all large requests in progress.
    */
   largeRequestElements: 10_000,
-  /** The maximum total number of array elements and tagged fields in the large requests that have no response yet. */
+  /**
+   * The maximum number of array elements and tagged fields, summed over all requests in progress on a broker. Only
+   * requests with more than `largeRequestElements` elements count. Clients and cluster nodes have separate totals.
+   */
   elements: 2_000_000,
-  /** The maximum total size of the responses that are being built incrementally. */
+  /**
+   * The broker answers a request for many items, such as groups, in parts, and collects the answers in memory. This is
+   * the maximum total size of all such unfinished responses on a broker.
+   */
   responseBytes: 256 * MIB,
   /**
    * Once this many bytes of batches have been validated in one iteration of the event loop, further batches wait for a

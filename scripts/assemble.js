@@ -6,7 +6,7 @@ import wabt from 'wabt'
 /** The path of each module without its extension, and what the module does. */
 const MODULES = {
   'protocol/compression/block-decoders': 'decodes LZ4 and snappy blocks',
-  'protocol/crc32c-folding': 'shortens the input of a CRC-32C',
+  'protocol/crc32c-folding': 'reduces a buffer to fewer bytes that have the same CRC-32C',
 }
 
 for (const [path, purpose] of Object.entries(MODULES)) {
@@ -16,8 +16,8 @@ for (const [path, purpose] of Object.entries(MODULES)) {
     .toString('base64')
     .match(/.{1,116}/g)
   const name = basename(path)
-  const text = `// The encoded WebAssembly module that ${purpose}. \`npm run assemble\` generates it from
-// ${name}.wat.
+  const text = `// The encoded WebAssembly module that ${purpose}.
+// \`npm run assemble\` generates this file from ${name}.wat.
 export const ${name.toUpperCase().replaceAll('-', '_')}: string = \`
 ${lines.join('\n')}\`
 `

@@ -22,9 +22,10 @@ const lazyPackages: Record<string, () => object> = Object.assign(
 )
 
 t.test('scripts/lazy-packages.js lists each devDependency that the source loads at run time', async (t) => {
-  // These package names appear in the source, but the packages are not loaded on demand. "lz4" appears only as the name
-  // of a codec, and "kafkajs" as the name of a client. cross-spawn is part of the main bundle, and the build copies the
-  // binaries of fs-native-extensions.
+  // The search below would find these names in the source, but they need no entry in scripts/lazy-packages.js:
+  // - "lz4" and "kafkajs" are only the names of a codec and of a client there. The packages are not loaded.
+  // - cross-spawn is part of the main bundle.
+  // - fs-native-extensions has no JavaScript that the program uses. The build ships its native binaries separately.
   const notLazy = ['lz4', 'kafkajs', 'cross-spawn', 'fs-native-extensions']
   const names = Object.keys(manifest.devDependencies).filter((name) => !notLazy.includes(name))
   const named = new RegExp(`(?<!from |typeof import\\()['\`]((?:${names.join('|')})(?:/[\\w./-]+)?)(?:'|\\$\\{)`, 'g')
@@ -34,10 +35,13 @@ t.test('scripts/lazy-packages.js lists each devDependency that the source loads 
   for (const name of loaded) t.ok(name in lazyPackages, name)
 })
 
-t.test('each lazily loaded package exports the same names as the npm package that it stands in for', async (t) => {
-  for (const [name, load] of Object.entries(lazyPackages))
-    t.same(Object.keys(load()).sort(), Object.keys(createRequire(import.meta.url)(name)).sort(), name)
-})
+t.test(
+  'the bundled copy of each lazily loaded npm package exports the same names as the original in node_modules',
+  async (t) => {
+    for (const [name, load] of Object.entries(lazyPackages))
+      t.same(Object.keys(load()).sort(), Object.keys(createRequire(import.meta.url)(name)).sort(), name)
+  },
+)
 
 t.test('THIRD-PARTY-LICENSES.txt has the licences of the bundled npm packages and of their dependencies', async (t) => {
   const licenses = read('dist/program/THIRD-PARTY-LICENSES.txt')

@@ -27,7 +27,10 @@ interface Expected {
   readonly committed?: Readonly<Record<string, (readonly [offset: number, key: string, value: string])[]>>
   /** The committed offsets for the partitions of the topic `orders`, keyed by group id. */
   readonly groups: Readonly<Record<string, readonly number[]>>
-  /** Some of the configs of each topic. */
+  /**
+   * The config values that each topic must have, keyed by topic and then by config name. Configs that are not listed
+   * here are not checked.
+   */
   readonly configs: Readonly<Record<string, Readonly<Record<string, string>>>>
 }
 

@@ -7,9 +7,8 @@ const read = (path: string) => readFileSync(path, 'utf8')
 interface AllowedImports {
   imports: string[]
   /**
-   * The folders from which only types may be imported. If the importing folder needs an object from such a folder at
-   * run time, the importing folder declares an interface, and src/node passes in an object that implements the
-   * interface.
+   * The folders from which code may import only types. If the code needs an object from such a folder at run time, the
+   * code declares an interface, and src/node passes in an object that implements the interface.
    */
   types: string[]
 }
@@ -32,8 +31,8 @@ function importTable(text: string): Map<string, AllowedImports> {
 const ALLOWED_IMPORTS = importTable(read('ARCHITECTURE.md'))
 
 /**
- * Patterns that find direct access to the operating system. Code outside src/base must instead use the interfaces that
- * src/base provides for such access. "Ports" here means those interfaces, not network ports.
+ * Patterns that find direct use of clocks, timers and random numbers. Code outside src/base must instead use the
+ * interfaces that src/base provides for them (the "ports" of a ports-and-adapters design).
  */
 const PORTS: readonly [what: string, pattern: RegExp][] = [
   ['the wall clock', /\bDate\s*\.\s*now\b|\bnew\s+Date\s*\(\s*\)|\bDate\s*\(\s*\)/],
@@ -180,15 +179,15 @@ const SCENARIOS = [...read('test/scenarios/README.md').matchAll(/^\| (F\d+) \|/g
 const DECISIONS = readdirSync('docs/adr').map((name) => `ADR ${Number.parseInt(name, 10)}`)
 
 /**
- * Technical terms that consist of a letter and a number. `unknownReferences` skips these terms, which it would
- * otherwise mistake for references to numbered items.
+ * Technical terms that look like the id of a test scenario (a letter and a number). The check for broken references
+ * skips these terms.
  */
 const NO_REFERENCES = ['V8', 'S3']
 
 /**
- * Returns a file's references to numbered items that do not exist in the repository. A reference is either `ADR` and a
- * number, or a letter and a number. A letter and a number are valid only as the id of a test scenario, written as
- * `scenario F1`, or just as `F1` within test/scenarios.
+ * Returns the broken references in a file. A reference such as `ADR 14` must name a decision record in docs/adr. Any
+ * word that consists of a capital letter and a number is taken as a reference to a test scenario, and that scenario
+ * must exist. Outside test/scenarios, the word `scenario` must come before the id, as in `scenario F1`.
  */
 function unknownReferences(path: string, source: string): string[] {
   const citesScenario = (id: string, before: string) =>

@@ -109,8 +109,8 @@ export async function startFromEarliest(address: string, groupId: string): Promi
 export const javaLatency = (...config: string[]): Workload => ({
   partitions: 1,
   share: 0.01,
-  // `prepare` is defined, although empty, because all rounds of a workload with `prepare` share one topic. One topic is
-  // enough here, because the rounds write little data.
+  // The benchmark normally creates a new topic for each round, but keeps one topic for all rounds if the workload has a
+  // `prepare` function. This workload writes too little data to need new topics, so it has an empty `prepare`.
   prepare: async () => {},
   async measure({ contender, java, files, settings, topic }) {
     const perSecond = 1000

@@ -21,7 +21,10 @@ export const CONFIG = {
   'log.initial.task.delay.ms': '0',
 }
 
-/** The functions that start each pair of brokers or clusters. A pair has Odradek first, and then the other program. */
+/**
+ * The setups that measurements run on, each with a function that starts it. A setup is called a pair, because it runs
+ * two Kafka implementations side by side: Odradek, and either Apache Kafka or kfake (the fake broker of franz-go).
+ */
 const PAIRS = {
   'one node': () => startBoth({ count: 1, config: { ...CONFIG, ...TLS_CONFIG }, hasTls: true }),
   'three nodes': () => startBoth({ count: 3, config: CONFIG }),
@@ -53,7 +56,10 @@ export interface Row {
    * brokers.
    */
   readonly pair?: PairName
-  /** Returns the figures of Odradek and of the other program for every round. */
+  /**
+   * Returns one array per round. Each array holds Odradek's results at index 0, and the results of the broker that
+   * Odradek is compared with at index 1.
+   */
   measure(testbed: Testbed): Promise<Figures[][]>
 }
 
@@ -107,8 +113,8 @@ export class Testbed {
   }
 
   /**
-   * Stops a pair of brokers and the Java clients after a measurement has failed, because the clients of that
-   * measurement may still be sending requests. The next measurement starts the brokers and clients again.
+   * Cleans up after a failed measurement, whose clients may still be sending requests. Stops the Java clients, and all
+   * brokers of the setup that the measurement ran on. They are started again when a later measurement needs them.
    */
   async discard(pair: PairName | undefined): Promise<void> {
     await this.#java?.end()

@@ -18,8 +18,8 @@ export interface CostCase {
   prepare?(broker: StartedBroker): Promise<unknown>
   readonly load: Load
   /**
-   * If true, the broker is restarted after it has handled the expensive input. The benchmark then also measures how
-   * long the broker keeps a client waiting in the first two seconds after the restart.
+   * If true, the benchmark restarts the broker after `load` has finished. It then also measures the broker's slowest
+   * response time in the first two seconds after the restart.
    */
   readonly restarts?: boolean
 }

@@ -11,9 +11,12 @@ import { Connection } from '../connection.ts'
  */
 
 export interface Stall {
-  /** The longest wait for a response. */
+  /** The longest response time that this client has measured. */
   readonly waitMs: number
-  /** The most CPU time that the broker's main thread used during one wait. A busy machine does not inflate it. */
+  /**
+   * The most CPU time that the broker's main thread used while this client waited for a single response. Unlike
+   * `waitMs`, this figure does not grow when other processes keep the machine busy.
+   */
   readonly cpuMs: number
   /** False if the broker closed the connection. */
   readonly isServed: boolean

@@ -136,7 +136,10 @@ export class SharedNode {
     return java('Cluster', 'fill', this.bootstrap, round, ...this.#program.fills)
   }
 
-  /** Returns all data of the cluster, one item per line. */
+  /**
+   * Describes the cluster's state as sorted lines of text. The lines cover features, topics, configs, ACLs, quotas,
+   * SCRAM users and committed offsets, and include a hash of the records in each partition of a non-internal topic.
+   */
   async show() {
     return (await java('Cluster', 'show', this.bootstrap, this.saslBootstrap)).trim().split('\n')
   }

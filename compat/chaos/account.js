@@ -22,23 +22,24 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // If the application got no response for a record, the report need not list the record under 'gave up'. The record
-    // may have been sent to a broker that was already dead.
+    // `odradek chaos` reports 'gave up' for a record whose write failed and was not retried. It can do so only if a
+    // broker saw the attempt. A write without a response may have gone to a dead broker, so reporting it is `possible`
+    // but not `certain`.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // The report need not list every unprocessed order as skipped, because the broker may have delivered the order. The
-    // client library may have prefetched the order, and then dropped it when the application was killed or the consumer
-    // lost its partitions.
+    // A record counts as skipped only if the broker never delivered it. A record that the application did not see
+    // (`unread`) may still have been delivered: the client library may have prefetched it, and dropped it in a crash or
+    // a rebalance. So an unread record is in general only `possible` as a skipped record, and not `certain`.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
-    // If the topic `orders` holds two copies of an order, two invoices for that order are correct. The report therefore
-    // need not list that order as processed twice.
+    // The sample application writes one invoice for each record in the topic `orders`, so a duplicate invoice suggests
+    // that a record was processed twice. That is not `certain` if `orders` itself holds the record twice.
     twice: { certain: without(billedAgain, extraCopies(ordered)), possible: billedAgain },
   }
 }
 
 /**
- * Asserts that the records listed in the chaos report agree with `account`, the event log that the sample application
- * has written.
+ * Checks the report of `odradek chaos` (the first argument) against what the application under test has logged in
+ * `account`. Fails if the report omits a record that the log proves was mishandled, or lists a record that was not.
  *
  * @param kinds the kinds of problem to check in addition to those that the report mentions
  */

@@ -6,7 +6,10 @@ import { PAGES } from './pages.js'
 /** The time within which a page must show what has happened to the cluster. */
 const SHOWN_WITHIN_MS = 10_000
 
-/** Declares the outage scenario. It uses the given browser tab and the URL of the cluster's web console. */
+/**
+ * Registers a test that kills two of three nodes, and checks that the web console at `url` shows the outage and the
+ * recovery.
+ */
 export function outage({ tab, url }) {
   const { page, button, rows, sees } = tab
   const stateLine = page.locator('.state-line')

@@ -1,7 +1,6 @@
-// Saves screenshots of each console page as FOLDER/NAME-light.png, -dark.png and -phone.png. FOLDER is the first
-// argument. Any further arguments name the pages and dialogs to save. Each page is saved with all three nodes up, with
-// one node killed, and with two nodes killed. Dialogs are saved only with all nodes up. The flag --skip-one-down leaves
-// out the screenshots with one node killed. docs/console.png is the upper part of overview-light.png.
+// Saves screenshots of the web console's pages and dialogs, each in light mode, in dark mode and at the size of a
+// phone. Run it as `node screenshots.js FOLDER [NAME...]`. If names are given, only those pages and dialogs are saved.
+// To update the README's picture, crop the top of FOLDER/overview-light.png by hand, and save it as docs/console.png.
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DESKTOP, openTab, PHONE } from './browser.js'
@@ -88,6 +87,8 @@ async function saveViews(views, suffix = '') {
 await Promise.all([saveViews(DIALOGS), sleep(PLOT_MS)])
 await saveViews(VIEWS)
 clearInterval(writer)
+// Saves the pages again after killing one node, and then after killing a second node. The flag --skip-one-down leaves
+// out the first of these two sets of screenshots.
 for (const [id, suffix] of [
   [1, '-one-down'],
   [2, '-two-down'],

@@ -1,7 +1,9 @@
-// Runs the test program of each client library. The program has two commands, which both take the list of brokers:
-//   transform   copies the topic `input` to `output` in upper case. Each transaction also commits the group's offsets.
-//               The program prints a line for each committed transaction. If it exits, it is started again.
-//   read        prints each committed record of `output`: partition, offset of the input and value, separated by tabs
+// Runs the test program of each client library. Each program has two commands, which both take the list of brokers.
+// - The command `transform` copies the topic `input` to the topic `output` in upper case. Each transaction also commits
+//   the offsets of the consumer group. The program prints a line for each committed transaction, and is restarted if it
+//   exits.
+// - The command `read` prints a line for each committed record of `output`. The line has three tab-separated fields:
+//   the partition, the offset of the original record in `input`, and the value.
 import { appendFileSync } from 'node:fs'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,7 +1,7 @@
 // Runs members of the group `readers`, which read the topic `events` until their standard input ends.
-// Each member prints these lines:
-//   got PARTITION MS, gave PARTITION MS   when it gets or gives up a partition; MS is the wall-clock time
-//   read VALUE                            for each record that it reads
+// - A member prints `got PARTITION MS` when it is assigned a partition. MS is the wall-clock time in milliseconds.
+// - A member prints `gave PARTITION MS` when it gives up a partition.
+// - A member prints `read VALUE` for each record that it reads.
 import assert from 'node:assert/strict'
 import { delimiter } from 'node:path'
 import { fileURLToPath } from 'node:url'

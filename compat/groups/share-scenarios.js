@@ -118,8 +118,8 @@ class Queue {
   }
 
   /**
-   * Writes a record that each group rejects. Then waits until the dead-letter topic has one copy of the record per
-   * group.
+   * Checks that rejected records reach the dead-letter topic. Writes a record whose value tells the test's share
+   * consumers to reject it. Then waits until the dead-letter topic has one copy of the record for each share group.
    */
   async reject() {
     const value = await this.write('reject')
@@ -129,18 +129,18 @@ class Queue {
   }
 
   /**
-   * Checks that delivery counts survive `change`. Writes a record that each group releases twice, and runs `change`
-   * while the third delivery is unacknowledged. Afterwards the partition's leader must still count the first two
-   * deliveries.
+   * Checks that the callback `change`, which may for example move a partition's leader, does not reset a record's
+   * delivery count. The consumers of each share group release a test record twice, and leave its third delivery
+   * unacknowledged while `change` runs. The next delivery must then have a count of at least 3.
    */
   async holdDuring(change) {
     const value = await this.write('release,release,hold')
     await this.delivered(value, [1, 2, 3])
     await change()
     const later = (workers) => workers.deliveries(value).slice(3)
-    // Clients prefetch, so the record may be redelivered to the consumer that is still holding it. That consumer
-    // reports the new delivery only after it has accepted the held record. All consumers are therefore told to accept
-    // their held records after HOLD_MS.
+    // The test now waits for a fourth delivery. That delivery may go to the prefetch buffer of the consumer that is
+    // still blocked on the third delivery, and the test would never see it. So after HOLD_MS, the test tells all
+    // blocked consumers to accept their record and continue.
     const resumeAt = Date.now() + HOLD_MS
     const hasReturned = () => {
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
@@ -148,9 +148,9 @@ class Queue {
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // Two deliveries may both have the delivery count 3 if `change` replaces the partition's leader. The old leader
-    // persists the count 3 only if the client has closed its share session. Otherwise the new leader loads the count 2,
-    // and gives the next delivery the count 3 again.
+    // The record's fourth delivery may repeat the delivery count 3 if the partition's leader has changed. A leader
+    // persists a count only when the delivery ends, for example because the client closes its share session. If the
+    // third delivery had not ended, the new leader continues from the persisted count 2.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)
@@ -237,7 +237,8 @@ shareScenario('a share group moves to Apache Kafka and back with its state', MIX
     // written.
     await queue.holdDuring(() => move(to, OFFSETS, STATE, 'jobs'))
     assert.deepEqual(await queue.describe(), before)
-    // An Odradek leader now writes to a share coordinator of Apache Kafka, or the other way round.
+    // Moves only the share coordinator back to the previous broker, while the leader of `jobs` stays. One of the two is
+    // then Odradek and the other is Apache Kafka, which tests that they can exchange share state.
     await move(from, STATE)
     await queue.reject()
   }

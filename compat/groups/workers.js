@@ -1,7 +1,7 @@
-// Runs share consumers of the topic `jobs`. A record's value has an id and an action for each delivery, such as
-// `7,release,accept`; the last action also applies to later deliveries. The action `hold` accepts the record after the
-// worker has read a line from its standard input. For each delivery a worker prints the value, the delivery count and
-// the offset.
+// Runs share consumers ("workers") of the topic `jobs`. A record's value tells a worker what to do with the record. For
+// example, `7,release,accept` means: this is record 7, release it at its first delivery, and accept it at any later
+// delivery. The action `hold` means: wait for a line on standard input, and then accept the record. For each delivery,
+// a worker prints the value, the delivery count and the offset.
 import { fileURLToPath } from 'node:url'
 import { Program } from '../../dist/test/node/broker-process.js'
 import { JAVA } from './members.js'

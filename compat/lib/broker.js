@@ -14,11 +14,11 @@ const STOP_DEADLINE_MS = 5_000
 const LOG_LINES_KEPT = 40
 
 /**
- * Starts the broker. `config` holds broker properties, and `scramUsers` holds SCRAM credentials in the format of
- * `storage format --add-scram`. The result has `bootstrap` ('host:port'), `dataDir` (or null), `external`,
- * `recentLog()`, `restart({ signal })` and `stop()`. A restart uses SIGTERM or SIGKILL, and keeps the port and the
- * data. `stop()` runs `odradek doctor` first, and rejects if that check, or the same check before an earlier restart,
- * has found a problem.
+ * Starts a broker, and returns an object to address, restart and stop it. If BOOTSTRAP_SERVERS names a running broker,
+ * the object stands for that broker instead, and its `external` field is true.
+ *
+ * @param options.config broker properties.
+ * @param options.scramUsers SCRAM credentials, in the format of `storage format --add-scram`.
  */
 export async function startBroker({ config = {}, scramUsers = [] } = {}) {
   return process.env.BOOTSTRAP_SERVERS ? externalBroker(process.env) : ownBroker(config, scramUsers)
@@ -119,12 +119,13 @@ async function ownBroker(config, scramUsers) {
     })
   }
 
-  // `odradek doctor` runs only if the broker needs no login. The check is also skipped before a SIGKILL, because
-  // scenarios need that signal to arrive at once, while the broker is still busy.
+  // True if clients can connect without authentication or TLS. Only then can `odradek doctor` check the broker.
   const isOpen = !Object.keys(config).some((key) => /listener|sasl|ssl|authorizer/.test(key))
   let findings = ''
 
   async function end(signal) {
+    // Before a clean shutdown, `odradek doctor` checks the broker for problems, and `stop()` later throws if there were
+    // any. A SIGKILL is sent without this check, because the signal must arrive while the broker is still busy.
     if (isOpen && signal === 'SIGTERM') findings += await diagnose(running.bootstrap)
     running.child.kill(signal)
     let timer

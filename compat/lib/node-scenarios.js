@@ -1,18 +1,19 @@
-// The scenarios that kafkajs and @platformatic/kafka have in common. Each suite passes a `client` with these members:
-//
-//   codecs, missing              `codecs` lists the codecs to test; `missing` says why a codec cannot be loaded
-//   createTopic(bootstrap, topic, partitions, config)
-//   endOffset(bootstrap, topic)  returns the end offset of partition 0
-//   offsetAt(bootstrap, topic, timestamp)
-//   committed(bootstrap, groupId, topic)       returns the committed offsets, in the order of the partitions
-//   producer(bootstrap, { idempotent, retries, autoCreate })
-//                                `send({ topic, messages, codec, acks })` resolves with the base offsets; `close()`
-//   read({ bootstrap, topic, count, settleMs, groupId, fromEnd, onReady, seek })
-//                                returns records with a numeric offset and timestamp, and with data as Buffers or null
-//   member(bootstrap, groupId, topic, sink, options)   returns a group member with `assigned()` and `leave()`
-//   errorNames(error)
-//   checkStableGroup({ bootstrap, groupId, members }), checkEmptyGroup({ bootstrap, groupId })
-//                                check how the admin client describes a group; the second also deletes the group
+// The scenarios that kafkajs and @platformatic/kafka have in common. The test suite of each library passes in an
+// adapter object, `client`, with these members:
+// - `codecs` lists the compression codecs to test.
+// - `missing` is a message that says why the other codecs cannot be loaded.
+// - `createTopic(bootstrap, topic, partitions, config)` creates a topic.
+// - `endOffset(bootstrap, topic)` returns the end offset of partition 0.
+// - `offsetAt(bootstrap, topic, timestamp)` looks up an offset by timestamp.
+// - `committed(bootstrap, groupId, topic)` returns the committed offsets, in the order of the partitions.
+// - `producer(bootstrap, { idempotent, retries, autoCreate })` returns a producer with `send` and `close` methods. Its
+//   `send({ topic, messages, codec, acks })` resolves with the base offsets.
+// - `read({ bootstrap, topic, count, settleMs, groupId, fromEnd, onReady, seek })` returns records. Their offsets and
+//   timestamps are numbers, and their keys and values are Buffers or null.
+// - `member(bootstrap, groupId, topic, sink, options)` returns a group member with `assigned` and `leave` methods.
+// - `errorNames(error)` returns the names of the Kafka error codes in an error.
+// - `checkStableGroup({ bootstrap, groupId, members })` checks how the admin client describes a stable group.
+// - `checkEmptyGroup({ bootstrap, groupId })` does the same for an empty group, and then deletes the group.
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -7,8 +7,8 @@ import { connectAdmin, connectConsumer, connectProducer, consume, produce, withA
 export { codecs } from './client.js'
 
 /**
- * Creates a topic, and waits until every partition has a leader. The wait is needed because @platformatic/kafka resends
- * a whole request if any partition in the request has no leader.
+ * Creates a topic, and waits until every partition has a leader. If one partition of a Produce request has no leader
+ * yet, @platformatic/kafka resends the whole request, which can duplicate the records of the other partitions.
  */
 export async function createTopic(bootstrap, topic, partitions = 1, config = {}) {
   const configs = Object.entries(config).map(([name, value]) => ({ name, value }))

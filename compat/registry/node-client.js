@@ -1,7 +1,6 @@
-// Runs one of the two schema registry clients for Node, with the commands that scenarios.js describes. Both clients
-// send their records with kafkajs. Usage:
-//   node node-client.js kafkajs|confluent write PREFIX
-//   node node-client.js kafkajs|confluent read TOPIC...
+// Writes or reads records with a schema registry client for Node. The first argument chooses the registry client:
+// `kafkajs` or `confluent`. The other arguments are a `write` or `read` command, as described in scenarios.js. With
+// either registry client, kafkajs makes the connection to the broker.
 import { readFileSync } from 'node:fs'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 

@@ -1,8 +1,10 @@
-// Each client is a program that gets BOOTSTRAP_SERVERS and SCHEMA_REGISTRY_URL, reads plan.json, and prints JSON:
-//   write PREFIX   For each schema format, registers schemas/customer and versions 1 and 2 of schemas/order. Both
-//                  versions refer to the customer schema. Writes one order with each version to the topic PREFIX-TYPE.
-//                  Then tries to register the incompatible version 3, and prints the HTTP status for each topic.
-//   read TOPIC...  Prints the decoded orders, by topic.
+// Tests the schema registry with several client libraries. Each library has a test program, which gets the environment
+// variables BOOTSTRAP_SERVERS and SCHEMA_REGISTRY_URL, reads its test data from plan.json, and prints its result as
+// JSON. Each program has two commands.
+// - The command `write PREFIX` fills one topic per schema format, such as PREFIX-AVRO. It registers versions 1 and 2 of
+//   schemas/order, which both refer to schemas/customer, and writes one record with each version. It then tries to
+//   register the incompatible version 3, and prints the HTTP status of that attempt for each topic.
+// - The command `read TOPIC...` prints the decoded records of each topic.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -1,8 +1,4 @@
-// Tests that Odradek's commands and Confluent's serializers can decode each other's values. The Python serializer and
-// the JavaScript serializer each run in a program that gets a list of cases as JSON, and prints a list of results. If a
-// case has the field `bytes`, the result is the decoded value. Otherwise the program registers the case's schema, and
-// the result is the encoded value in Base64. Each program adds its own name to the Protobuf file that it registers, so
-// that the two programs get different schema ids.
+// Tests that Odradek's commands can decode the values that Confluent's serializers encode, and the other way round.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -10,6 +6,12 @@ import { promisify } from 'node:util'
 import { scenario } from '../lib/runner.js'
 
 const LONG = { deadlineMs: 180_000 }
+/**
+ * Helper programs that call Confluent's serializers. Each takes a JSON list of test cases, and prints a list of
+ * results. For a case with the field `bytes`, the program decodes those bytes. For any other case, it registers the
+ * schema, and encodes the value (printed as Base64). In Protobuf cases, each program adds its own name to the schema,
+ * so that the two programs get different schema ids.
+ */
 const PROGRAMS = { python: ['target/bin/python', '-B', 'values.py'], javascript: [process.execPath, 'values.cjs'] }
 const CASES = [
   { type: 'AVRO', schema: '"bytes"', value: 'hello \u00ff' },

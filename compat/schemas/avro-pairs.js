@@ -42,13 +42,14 @@ function schemaOf(seed, isChanged) {
 
   function union(place, depth) {
     const keys = new Set()
-    // A new branch is dropped if an earlier branch of the union has the same type. Any named types that the dropped
-    // branch declared are removed from `declared`, so that the rest of the schema does not refer to those types.
+    // Generates the random branches of an Avro union. Avro forbids two branches of the same type, so a branch that
+    // repeats a type is dropped.
     return some(place, ['0', '1', '2', '3']).flatMap((index) => {
       const before = new Set(declared)
       const branch = type(`${place}|${index}`, depth + 1, true)
       const key = branch.name ?? branch.type ?? branch
       if (keys.size < keys.add(key).size) return [branch]
+      // Forgets the named types that the dropped branch has declared, so that nothing refers to them later.
       for (const name of declared) if (!before.has(name)) declared.delete(name)
       return []
     })

@@ -30,10 +30,11 @@ scenario(
       assert.equal(isCompatible, verdict === 'COMPATIBLE', pairs[index].join('\n'))
       assert.equal(writer.text, printed)
       counts.compatible += Number(isCompatible)
-      // Long values are skipped, because a random value of a recursive type may exceed the registry's limits.
+      // Values of more than 500 bytes are skipped. A random value of a recursive type may be so large that it exceeds
+      // the registry's limits.
       if (hex === '-' || hex.length > 1000) continue
-      // Decoding the value and encoding it again must give the original bytes. If the whole schema is "bytes", this is
-      // true for any input, because such a value is encoded without a length prefix, as in Confluent's serializers.
+      // Decoding the value and encoding it again must give the original bytes. This check proves nothing for the plain
+      // schema "bytes", because Odradek, like Confluent's serializers, passes such a value through unchanged.
       assert.equal(writer.encode(writer.decode(Buffer.from(hex, 'hex'))).toString('hex'), hex, printed)
       counts.values++
     }

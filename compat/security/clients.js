@@ -114,8 +114,9 @@ function javaProperties({ server, ca: trusted, identity, user, password, jwt, to
 const withJava = async (clients) => (await java('Login', ...clients.map(javaProperties))).trim().split('\n')
 
 /**
- * Returns the client configurations by name. `outcome` is what the Java client must report: `read`, or the name of an
- * exception. Where it names an exception, the other clients may fail with any error.
+ * Returns the client configurations to test, by name. Each has an expected `outcome`. The outcome 'read' means that a
+ * client can write a record and read it back. Any other outcome is the exception that the Java client must throw.
+ * Clients of other libraries must then fail too, but with any error.
  */
 function clientsOf({ bootstrap, saslBootstrap }) {
   const ssl = { server: bootstrap, ca: ca.trustStore, outcome: 'read' }

@@ -65,8 +65,9 @@ function pkcs12(name, leaf, issuers, { options = '', password = PASSWORD } = {})
 }
 
 /**
- * Returns `stores`, which maps the name of each key store to its settings, and `commands`. Stores.java runs these
- * commands to create the key stores that need keytool.
+ * Prepares the key stores to test, and returns `{ stores, commands }`. `stores` maps the name of each key store to its
+ * broker settings. Some of the key stores do not exist yet: `commands` lists the commands that Stores.java must run to
+ * create them with keytool.
  */
 export function keyStores() {
   const commands = []

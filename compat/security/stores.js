@@ -156,8 +156,9 @@ function logsIn(broker, username) {
 }
 
 /**
- * Starts one node, with a listener for each key store and a listener for each client certificate. Returns the
- * certificates that the listeners present, and the clients that they accept.
+ * Starts one node with many TLS listeners, and returns how they behave. Each key store gets a listener, to see which
+ * certificate chain the node presents from that store. Each test client also gets a listener, with a trust store made
+ * for that client's test case, to see whether the node refuses the client's certificate.
  */
 async function observe(program, stores, clients, common) {
   const all = [...Object.values(stores), ...Object.values(clients).map(({ settings }) => settings)]

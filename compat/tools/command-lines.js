@@ -1,11 +1,7 @@
-// Scripts of command lines that are run with Apache Kafka's tools and with Odradek's, to compare the results. Each
-// script removes what it has created, so that both runs find the same cluster. The scripts use this notation:
-//   $B        --bootstrap-server with the address of the broker
-//   $DIR      the folder with FILES
-//   <<< a|b|  the input, with | for the end of a line
-//   ! ...     this line always runs with Apache Kafka's tool, to check the effect of the lines before it
-//   ~ ...     the two tools word their error messages differently, so only the presence of a message is compared
+// This file holds test scripts and the input files that they need. Each script is run once with Apache Kafka's
+// command-line tools and once with Odradek's, and the results are compared.
 
+/** The input files of the scripts, by file name. They are written to a temporary directory before each run. */
 export const FILES = {
   'client.properties': 'client.id=from-a-file\nrequest.timeout.ms=20000\n',
   'topic.properties': 'retention.ms=7000\nsegment.ms=9000\n',
@@ -24,6 +20,16 @@ controller.listener.names=CONTROLLER
 log.dirs=$DIR/data/c`,
 }
 
+/**
+ * The test scripts, with one command per line. Each script removes what it has created, so that the next run finds the
+ * same cluster.
+ * - `$B` stands for `--bootstrap-server` and the broker's address.
+ * - `$DIR` stands for the directory that holds the input files.
+ * - The text after `<<<` is the command's standard input, with `|` for each line break.
+ * - A line that starts with `!` always runs with Apache Kafka's tool, to check the effect of the lines before it.
+ * - A line that starts with `~` gives a differently worded error in each tool, so only the presence of an error message
+ *   is compared.
+ */
 export const SCRIPTS = {
   topics: `
     kafka-topics $B --list

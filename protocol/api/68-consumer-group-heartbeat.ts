@@ -3,8 +3,8 @@ import { array, int16, int32, string, struct, uuid } from '../schema/types.ts'
 
 /**
  * With ConsumerGroupHeartbeat, a member joins a consumer group, keeps its session alive, reports and receives its
- * assignment, and leaves the group (KIP-848). v1 adds subscriptions by regular expression, and lets the client choose
- * its member id (KIP-848, KIP-1082).
+ * assignment, and leaves the group (KIP-848). v1 adds subscriptions by regular expression (KIP-848), and requires the
+ * client to generate its own member id (KIP-1082).
  */
 
 export const ConsumerGroupHeartbeatRequest = message(

@@ -2,7 +2,10 @@ import { message } from '../schema/message.ts'
 import { array, boolean, int8, int16, int32, int64, string, struct, uint16 } from '../schema/types.ts'
 import { TopologyDescription } from './93-streams-group-topology-description-update.ts'
 
-/** StreamsGroupDescribe returns the state, topology and members of streams groups (KIP-1071). */
+/**
+ * This file defines the messages of StreamsGroupDescribe, the API that returns the state, topology and members of
+ * streams groups (KIP-1071).
+ */
 
 const KeyValue = { key: string, value: string }
 

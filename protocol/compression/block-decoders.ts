@@ -1,5 +1,5 @@
-// The encoded WebAssembly module that decodes LZ4 and snappy blocks. `npm run assemble` generates it from
-// block-decoders.wat.
+// The encoded WebAssembly module that decodes LZ4 and snappy blocks.
+// `npm run assemble` generates this file from block-decoders.wat.
 export const BLOCK_DECODERS: string = `
 AGFzbQEAAAABDwJgA39/fwBgBH9/f38BfwITAQdzY3JhdGNoBm1lbW9yeQIAAQMFBAAAAQEHEAIDbHo0AAIGc25hcHB5AAMKgQgEOwEBfyABIAJqIQMD
 QCABIAD9AAQA/QsEACABIAD9AAQQ/QsEECAAQSBqIQAgAUEgaiEBIAEgA0kNAAsLTAADQCABIABrQRBJBEAgASAA/QAEAP0LBAAgASABIABraiEBDAEL

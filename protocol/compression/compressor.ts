@@ -6,8 +6,8 @@ const FIRST_BUFFER_BYTES = 4096
 const PART_BYTES = 256 * 1024
 /**
  * The largest input that is compressed with zstd. Larger input is compressed with gzip instead. The limit exists
- * because zstd needs the whole input in memory: neither Node nor the zstd package can build one zstd frame
- * incrementally. Writing several frames would break clients that read only the first frame of a batch.
+ * because zstd needs the whole input in memory: the synchronous functions of Node and of the zstd package cannot build
+ * one frame from several parts. Writing several frames would break clients that read only the first frame of a batch.
  */
 const MAX_ZSTD_BYTES = 8 * 1024 * 1024
 

@@ -65,8 +65,9 @@ export class GzipEncoder {
 
 /** Decompresses one or more concatenated gzip members. Each yielded buffer may overwrite the previous buffer. */
 export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
-  // Strict mode must count the empty members (concatenated gzip streams), but Node's zlib does not report where a
-  // member ends. So zlib is not used for data that may contain an empty member.
+  // gzip data may consist of several concatenated streams, called members. Too many empty members overflow the Java
+  // client's stack, so strict mode counts them and refuses such data. Node's zlib does not report where a member ends,
+  // so data that may have an empty member is decompressed with the package pako instead.
   if (strict && data.includes(AFTER_EMPTY_MEMBER)) return yield* inflateInPieces(data, strict)
   // The reusable buffer is removed from `idleOutput` while the caller reads from the buffer. Otherwise another call of
   // `gzipPieces` could overwrite the buffer in the meantime.
@@ -102,8 +103,8 @@ function inflateInto(output: Buffer, data: Buffer): Buffer | undefined {
   const stream = reusedStream
   if (typeof stream._handle?.writeSync !== 'function' || stream._writeState === undefined) return undefined
   stream.reset()
-  // zlib gets room for one byte more than the gzip trailer declares, so that it does not stop early on a full output
-  // buffer. zlib thus reads on to the end of the data, where it verifies the checksum.
+  // zlib must read the gzip trailer to verify the checksum, but may stop before the trailer if the output buffer is
+  // full. The output limit is therefore one byte larger than the expected size.
   stream._handle.writeSync(constants.Z_FINISH, data, 0, data.length, output, 0, declared + 1)
   const [unusedOutput, unusedInput] = stream._writeState
   return !stream.destroyed && unusedOutput === 1 && unusedInput === 0 ? output.subarray(0, declared) : undefined

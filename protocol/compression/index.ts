@@ -75,8 +75,8 @@ export function compress(codec: Codec, data: Buffer, options?: CompressOptions):
 }
 
 /**
- * Decompresses the records of a batch and yields the output as a series of buffers, so that it is never all in memory.
- * A yielded buffer may be empty, and is valid only until the next buffer is requested.
+ * Decompresses the records of a batch and yields the output as a series of buffers, so that a large output need not be
+ * in memory all at once. A yielded buffer may be empty, and is valid only until the next buffer is requested.
  *
  * @param codec the codec id in the attributes of the batch, which may be invalid
  * @throws ProtocolError UNKNOWN_SERVER_ERROR if the codec id is 5, 6 or 7, or if the data is malformed

@@ -24,11 +24,7 @@ const BLOCK_DESCRIPTOR = 0x40
 const STORED_BLOCK = 0x80000000
 /** A block decompresses to at most 255 times its size, as each byte of a match length stands for up to 255 bytes. */
 const MAX_EXPANSION = 255
-/**
- * The upper bound for a block's decompressed size is MAX_EXPANSION times its compressed size, plus this margin.
- * MAX_EXPANSION accounts only for the extra bytes that encode a long match length. The margin covers the first part of
- * the length, which LZ4 stores in a separate token byte.
- */
+/** A safety margin in bytes, added to the estimated maximum size of a decompressed block. */
 const EXPANSION_SLACK = 64
 const MATCH_OFFSET_BYTES = 2
 const MIN_MATCH_BYTES = 4
@@ -99,16 +95,16 @@ function measure(block: Buffer): BlockLayout {
 }
 
 /**
- * Throws if the last match (a copy of earlier output) of an LZ4 block is too close to the end of the block. The format
- * forbids such blocks, and the reference library liblz4 relies on that rule, but the npm packages accept such blocks.
- * Like liblz4, the check of LAST_MATCH_DISTANCE assumes that the block ends at the maximum block size (`maxBytes`),
- * even if the block is shorter.
+ * Throws if the last match (a copy of earlier output) of an LZ4 block is too close to the end of the block. The
+ * reference library liblz4 refuses such blocks. The npm packages that this file uses to decompress would accept them.
  */
 function checkBlockEnd(block: Buffer, maxBytes: number): void {
   const { size, lastMatch } = measure(block)
   if (lastMatch === undefined) return
   if (size - lastMatch.end < LAST_LITERALS)
     throw undecodable('lz4', `a block has fewer than ${LAST_LITERALS} literals after its last match`)
+  // liblz4 measures this distance to the end of its output buffer, which has the maximum block size. So liblz4 accepts
+  // a late match in a block that is well below that size, and this check does too.
   if (maxBytes - lastMatch.start < LAST_MATCH_DISTANCE)
     throw undecodable('lz4', `a match begins in the last ${LAST_MATCH_DISTANCE} bytes of a full block`)
 }

@@ -49,8 +49,9 @@ export class Scratch {
   }
 
   /**
-   * Appends decompressed bytes to this buffer, or returns false if they do not fit. Bytes that `decode` has returned
-   * are already in place, so they are not copied.
+   * Appends decompressed bytes to this buffer's content, or returns false if they do not fit. The method `decode`
+   * writes its output directly after the current content. So if `piece` comes from `decode`, no copy is needed, and
+   * only the content's length is updated.
    */
   add(piece: Buffer): boolean {
     if (this.#used + piece.length > SCRATCH_BYTES) return false

@@ -5,9 +5,9 @@ import { INPUT_BYTES, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zs
 import { canDecodeNatively, nativePieces } from './zstd-native.ts'
 
 /**
- * This file decompresses zstd with a WebAssembly build of libzstd, which works on every version of Node. It handles the
- * input that the native decoder (zstd-native.ts) does not: large frames and concatenated frames. It also reports the
- * errors in invalid data.
+ * This file decompresses zstd with a WebAssembly build of libzstd, which works on every version of Node. This decoder
+ * is the fallback for Node's native decoder (zstd-native.ts). The fallback is used for large frames, for concatenated
+ * frames, and whenever the native decoder is missing or fails.
  */
 
 /** The C functions of libzstd. Their pointer arguments are addresses in `memory`. */
@@ -93,9 +93,9 @@ class Decoder {
   }
 
   /**
-   * The output buffer size to use for the next call of libzstd in strict mode. Strict mode must refuse the same frames
-   * as the Java client, and the output buffer size at the start of a frame affects whether libzstd refuses the frame.
-   * So at the start of each frame, `outputBytesAt` chooses a size that gives the same result as in the Java client.
+   * The size of the output buffer for the next call of libzstd in strict mode, which must refuse the same frames as the
+   * Java client. The size matters at the start of a frame: libzstd checks the frame's declared window size only if the
+   * decompressed frame does not fit in the output buffer.
    */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)
@@ -133,8 +133,9 @@ class Decoder {
 export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
   let skipped = canDecodeNatively(data) ? yield* nativePieces(data, strict) : 0
   if (skipped === undefined) return
-  // If the native decoder has refused the data, the WebAssembly decoder tries it again, so that all versions of Node
-  // accept the same data. Output that the native decoder has already yielded is skipped.
+  // The native decoder could not be used, or has failed. The WebAssembly decoder now starts from the beginning, so that
+  // all versions of Node accept the same data. The native decoder may have yielded some bytes before it failed.
+  // `skipped` counts those bytes, so that they are not yielded twice.
   for (const piece of wasmPieces(data, strict)) {
     yield piece.subarray(skipped)
     skipped = Math.max(0, skipped - piece.length)

@@ -34,10 +34,10 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Returns the size of the output buffer for the first call of libzstd on a frame in strict mode. libzstd checks the
- * window size that a frame declares only if the decompressed frame does not fit in the output buffer. A frame that
- * declares a window size therefore gets a buffer as small as the Java client's, so that libzstd refuses the same frames
- * as the Java client does.
+ * Chooses the size of the output buffer so that libzstd refuses the same frames as it does in the Java client. A frame
+ * may declare a window size that is too large. libzstd notices this only if the decompressed frame does not fit in the
+ * output buffer, so a large buffer could hide the error. A frame that declares a window size therefore starts with the
+ * Java client's small buffer size.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES

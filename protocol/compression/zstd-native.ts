@@ -19,8 +19,8 @@ let idleStream: ZlibStream | undefined
 let idleOutput: Buffer | undefined
 
 /**
- * Returns whether Node's native zstd decoder can be used for this data. The data must be exactly one frame, and this
- * version of Node must have a working decoder.
+ * Returns whether Node's native zstd decoder can be used for this data. The data must be exactly one frame of at most
+ * INPUT_BYTES, and this version of Node must have a working decoder.
  */
 export function canDecodeNatively(data: Buffer): boolean {
   isUsable ??= decodesSample()

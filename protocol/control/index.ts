@@ -11,9 +11,9 @@ import { SnapshotHeaderRecord } from './snapshot-header-record.ts'
 import { VotersRecord } from './voters-record.ts'
 
 /**
- * This file encodes and decodes the values of control records. Each value begins with an int16 version. In a control
- * record of the metadata log, the version is the first field of the message. In a transaction marker, the version
- * precedes the message.
+ * This file encodes and decodes the values of control records: transaction markers, and the control records of the
+ * metadata log. Each value begins with an int16 version. The schemas for the metadata log declare that version as a
+ * field. The schema of a transaction marker does not, so this file reads and writes a marker's version itself.
  */
 
 const MESSAGES = {
@@ -58,13 +58,13 @@ export function decodeControlRecord(type: number, value: Buffer): ControlRecord 
   const reader = new Reader(value)
   const version = reader.int16()
   if (version < 0) throw new DecodeError(`control record: invalid version ${version}`)
-  // In a transaction marker, the version is not one of the fields that `message` decodes. In all other control records
-  // the version is the first of those fields, so the reader must go back to the start. The call below decodes a record
-  // with an unknown, newer version as the newest known version. This is safe because new versions may only append
-  // fields.
+  // The version has just been read. Every schema except that of a transaction marker has the version as its first
+  // field, so rewind to let the schema read it again.
   if (!isMarker(type)) reader.position = 0
   return {
     type: type as ControlType,
+    // An unknown, newer version is decoded as the newest known one. This assumes that the newer version only appends
+    // fields to the end of the value.
     value: message.decode(reader, Math.min(version, message.newest)),
   } as ControlRecord
 }

@@ -28,9 +28,9 @@ export const ConsumerGroupMemberMetadataValue = message(
     subscribedTopicRegex: string.nullable(),
     rebalanceTimeoutMs: int32.default(-1),
     serverAssignor: string.nullable(),
-    // If this field is omitted, Apache Kafka treats the member as a classic member. For any other member, the encoder
-    // must therefore write an explicit null. The encoder omits a tagged field that equals its default, so the default
-    // of this field must not be null.
+    // This field is null for a member that does not use the classic protocol. The null must be written explicitly,
+    // because Apache Kafka reads a missing field as an empty struct, which marks a classic member. Do not add
+    // `.default(null)`: the encoder omits a tagged field that equals its default.
     classicMemberMetadata: struct({
       sessionTimeoutMs: int32,
       supportedProtocols: array({ name: string, metadata: bytes }),

@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, int32, string, uuid } from '../schema/types.ts'
 
 /**
- * This record stores the partition counts of a consumer group's topics (KIP-848). It is read but never written, because
- * Kafka releases since KIP-1101 no longer write it.
+ * This record stores the partition counts of a consumer group's topics (KIP-848). Kafka releases since KIP-1101 no
+ * longer create it, and neither does Odradek. Odradek only reads it, and writes tombstones to delete it.
  */
 
 export const ConsumerGroupPartitionMetadataKey = message(

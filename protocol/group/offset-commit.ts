@@ -5,7 +5,7 @@ import { exactInt53, int32, int53, string, uuid } from '../schema/types.ts'
  * This file defines the two record types that store a committed offset. Both have the same key fields. Old Kafka
  * releases wrote type 0 (LegacyOffsetCommit). The current type is 1 (OffsetCommit), whose value has several versions.
  * Only v1 has an expire timestamp. v3 adds the leader epoch (KIP-320). v4 is flexible and may have the topic id.
- * Odradek writes v3, unless the offset has an expire timestamp or a topic id.
+ * Odradek writes v1 if the offset has an expire timestamp, and v4 otherwise.
  */
 
 export const LegacyOffsetCommitKey = message(

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int32, string } from '../schema/types.ts'
 
-/** This record stores the target assignment of a streams group's member (KIP-1071). */
+/** This file defines the record that stores the target assignment of one member of a streams group (KIP-1071). */
 
 const TaskIds = { subtopologyId: string, partitions: array(int32) }
 

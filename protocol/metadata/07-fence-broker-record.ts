@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { int32, int64 } from '../schema/types.ts'
 
 /**
- * This record fences a broker. Controllers write this record only at old levels of metadata.version. Nodes still apply
- * the record if they find it in the metadata log.
+ * This record fences a broker. Apache Kafka writes it only below metadata.version 6. Odradek never writes it, but
+ * applies it if the metadata log contains it.
  */
 
 export const FenceBrokerRecord = message(

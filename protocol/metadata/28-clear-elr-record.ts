@@ -1,7 +1,10 @@
 import { message } from '../schema/message.ts'
 import { string } from '../schema/types.ts'
 
-/** Clears the eligible leader replicas (ELR) and the last known ELR of one topic, or of all topics (KIP-966). */
+/**
+ * Clears the eligible leader replicas (ELR) and the last known ELR of a topic's partitions (KIP-966). An empty
+ * `topicName` means all topics.
+ */
 
 export const ClearElrRecord = message(
   'ClearElrRecord',

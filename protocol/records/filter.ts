@@ -19,9 +19,10 @@ export interface FilterOptions {
 }
 
 /**
- * Returns a v2 batch with the records for which `keep` returns true, or undefined if there are no such records. The
- * records keep their offsets and timestamps. If the input is a v2 batch, the result also keeps its offset range, leader
- * epoch and producer.
+ * Copies the records for which `keep` returns true into a new v2 batch. The input may have any message format. The
+ * records keep their offsets and timestamps. A v2 input also passes on its offset range, leader epoch and producer.
+ * This generator yields so that the caller can let other work run. It returns the new batch, or undefined if no record
+ * is kept.
  *
  * @throws any error that `walkRecords` throws
  */

@@ -8,8 +8,8 @@ import { Cursor } from './varint.ts'
  */
 const MAX_STEP_BYTES = 256 * 1024
 /**
- * `PieceInput` yields a number of bytes to tell its caller how much work a step takes. This is the smallest number that
- * it yields, because even a tiny buffer costs a call of the codec.
+ * The generator methods of `PieceInput` yield a byte count, which tells the caller how much decompression work was
+ * done. Smaller counts are rounded up to this minimum, because even a tiny buffer costs a call of the codec.
  */
 const MIN_STEP_BYTES = 512
 const EMPTY: Buffer = Buffer.alloc(0)
@@ -32,11 +32,14 @@ export class PieceInput {
   readonly #pieces: Iterator<Buffer>
   /** The most recent buffer of decompressed bytes that the codec has returned. */
   #piece = EMPTY
-  /** The position in `#piece` at which the current step ends. Reading beyond this position requires another yield. */
+  /**
+   * A large buffer of decompressed bytes is read in portions, with a pause for other work before each portion. This is
+   * the position in that buffer at which the current portion ends.
+   */
   #stepEnd = 0
   /**
-   * The bytes of `#piece` before this position have been made available through `cursor`. The position normally equals
-   * `#stepEnd`. It can be lower while `cursor` reads from a temporary copy of bytes that span two pieces or two steps.
+   * The number of bytes of the current decompressed buffer that have been handed to `cursor`, either in place or as a
+   * copy.
    */
   #taken = 0
   /** The total size of all buffers that the codec has returned, except the most recent one. */

@@ -36,8 +36,8 @@ export class RecordView {
   /** Size of the value and the headers together, in the encoding of a v2 record. */
   restBytes = 0
   /**
-   * The callback that visits a record can set this field to receive the record's value and headers. After the callback
-   * returns, their bytes are passed to `sink.write`.
+   * To get the record's value and headers, the callback that visits the record stores a `ByteSink` here. After the
+   * callback returns, the bytes of the value and headers are passed to that object's `write` method.
    */
   sink: ByteSink | undefined = undefined
 
@@ -72,10 +72,10 @@ export type RecordVisitor = (record: RecordView) => boolean | void
 
 export interface WalkOptions {
   /**
-   * Turns on three extra checks. (1) The value and the headers of a record must end exactly where the record's declared
-   * size says. (2) A key must not exceed the size limit for keys. (3) The Java client must be able to decompress the
-   * records. This option cannot be combined with `RecordView.sink`, so the visitor callback cannot receive a record's
-   * value and headers.
+   * Turns on extra checks. (1) The value and the headers of a v2 record must end exactly where the record's declared
+   * size says. (2) A key in a compressed batch must not exceed `REQUEST_LIMITS.compressedKeyBytes`. (3) The Java client
+   * must be able to decompress the records. (4) Each legacy message inside a compressed wrapper must have a correct
+   * checksum. With this option, the caller cannot have values and headers copied out through `RecordView.sink`.
    */
   verify?: boolean
 }

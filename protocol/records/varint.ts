@@ -47,7 +47,7 @@ export class Cursor {
     throw invalidRecord('a varint of more than 5 bytes')
   }
 
-  /** Reads a 64-bit zigzag varint, which has at most 10 bytes. A value beyond 2^53 is rounded to the nearest double. */
+  /** Reads a 64-bit zigzag varint, which has at most 10 bytes. A value beyond ±2^52 may be rounded. */
   varlong(): number {
     let raw = 0
     for (let shift = 0; shift < 28; shift += 7) {

@@ -27,8 +27,9 @@ export function* walkMessages(entry: BatchView, visit: RecordVisitor, verify: bo
   if (!entry.isCompressed) return yield* new MessageWalk(entry, entry.bytes, false).run(visit)
   const wrapped = wrappedBytes(entry)
   const walk = () => new MessageWalk(entry, wrapped, verify)
-  // The inner offsets are used as they are in two cases. With magic 0 they are already absolute. And old producers
-  // (librdkafka before 0.9.2) left the offset of the compressed wrapper at 0, so it gives no base offset.
+  // With magic 0, the messages inside a compressed wrapper already have absolute offsets. Their offsets also stay
+  // unchanged if the wrapper's own offset is 0, because no base offset can be derived from that. librdkafka before
+  // 0.9.2 wrote such wrappers.
   if (entry.magic === 0 || entry.lastOffset === 0) return yield* walk().run(visit)
   // With magic 1 the inner messages have relative offsets, and their compressed wrapper has the absolute offset of the
   // last message. A first pass finds the last relative offset, from which the base offset follows.

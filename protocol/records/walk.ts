@@ -146,7 +146,7 @@ class BatchWalk {
     }
   }
 
-  /** Reads the fields between the length of a record and its value, and calls the visitor. */
+  /** Reads a record's attributes, timestamp, offset, key and value length, and then calls the visitor. */
   #visitNext(cursor: Cursor, size: number): void {
     const record = this.#record
     const start = cursor.at

@@ -74,8 +74,8 @@ export class Message<F extends Fields> {
   }
 
   /**
-   * Encodes the given elements of the array field named `field` ahead of the rest of the message. The bytes can later
-   * be inserted into the message through an `EncodedArray`.
+   * Encodes elements of the array field named `field` on their own, without a surrounding message. When the whole
+   * message is encoded later, the caller can pass these bytes in an `EncodedArray` as the value of that field.
    */
   encodeElements(field: string, version: number, elements: readonly unknown[]): Buffer {
     const key = `${field} ${version}`

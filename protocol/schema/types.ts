@@ -168,8 +168,8 @@ export const string = field<string>({ kind: 'string' })
 /** The field type for a byte string. Decoding returns a slice of the input buffer, not a copy. */
 export const bytes = field<Buffer, Uint8Array>({ kind: 'bytes' })
 /**
- * The field type for record batches or message sets, which stay encoded. Reading returns a slice of the input buffer,
- * and writing does not copy the bytes.
+ * The field type for record batches or message sets, which stay encoded. Reading returns a slice of the input buffer.
+ * Writing copies only buffers that are smaller than `BY_REFERENCE_BYTES`.
  */
 export const records = field<Buffer, BytesInput>({ kind: 'records' })
 export const uuid = field<string>({ kind: 'uuid' })

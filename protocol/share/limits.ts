@@ -12,8 +12,8 @@ export const SESSION_LIMITS = {
    */
   unknownOfSession: 1000,
   /**
-   * Once all share sessions together hold more partitions than this, no session keeps partitions that the broker does
-   * not know.
+   * A client may add partitions to its share session that the broker does not know yet. A session may keep such
+   * partitions only while the broker's other sessions together hold fewer than this many partitions, known or unknown.
    */
   unknownOfBroker: 50_000,
 } as const

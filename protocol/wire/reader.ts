@@ -18,13 +18,13 @@ const INT64 = new DataView(new ArrayBuffer(8))
 export interface ElementLimits {
   readonly elements: number
   /**
-   * The maximum number of array elements that the decoder may read without pausing to let other work run. The elements
-   * are counted from `Reader.pieceStart`.
+   * The maximum number of array elements in a part of a request that is decoded without a pause, such as one topic with
+   * its partitions. The limit keeps the decoder from blocking the event loop for long.
    */
   readonly pieceElements: number
   /**
-   * The limit on the number of array elements read so far, multiplied by the length of the longest string read so far.
-   * It bounds the memory that is needed when a string, such as a topic name, is copied once for each element.
+   * The maximum value of the product (number of array elements) * (length of the longest string). It bounds the memory
+   * that is needed when a string, such as a topic name, is copied once for each element.
    */
   readonly elementTextBytes: number
 }
@@ -44,11 +44,15 @@ export class Reader {
   readonly end: number
   /** The number of tagged fields read so far, plus the sum of all array lengths read so far. */
   elements = 0
-  /** Limits that are checked at each array length, before the elements are read. */
+  /**
+   * Limits on the number of array elements in the message. The reader checks them as soon as it has read an array's
+   * length, before it reads the elements.
+   */
   limits: ElementLimits | undefined
   /**
-   * The value of `elements` at the decoder's last pause to let other work run. The decoder may read at most
-   * `limits.pieceElements` further elements before it pauses again. If `pieceStart` is Infinity, that limit is off.
+   * A large request is decoded in pieces, such as one topic with its partitions, and `limits.pieceElements` limits the
+   * array elements in each piece. This field is the number of elements that had been counted when the current piece
+   * began. Infinity turns the limit off.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0

@@ -110,8 +110,8 @@ export class Writer {
   }
 
   /**
-   * Writes an int64. The value 2^63 is accepted although it is out of range, because `Reader.int53` rounds Java's
-   * Long.MAX_VALUE up to it.
+   * Writes an int64. The number 2^63 is out of range, but is accepted and written as Java's Long.MAX_VALUE, because
+   * `Reader.int53` rounds Long.MAX_VALUE up to 2^63.
    */
   int53(value: Int64): void {
     if (typeof value === 'bigint') this.int64(value)
@@ -244,7 +244,7 @@ export class Writer {
     for (const chunk of content.finish()) this.raw(chunk)
   }
 
-  // Writes one byte. The call to `#take` is a separate statement because it may replace `#buffer`. The expression
+  // In the methods below, the call to `#take` is a separate statement because it may replace `#buffer`. The expression
   // `this.#buffer[this.#take(1)]` could refer to the old buffer.
 
   #put8(value: number): void {

@@ -1,7 +1,7 @@
 /**
  * Produce: v0-13
  *
- * Behavior
+ * Behavior:
  * - Each partition succeeds or fails separately. The replica manager validates and appends the batches.
  * - A request with acks=0 gets no response. If such a request fails, the broker closes the connection, because the
  *   client has no other way to notice the error.
@@ -10,7 +10,7 @@
  * - Before the first batch of a transaction, the leader asks the transaction's coordinator whether the partition
  *   belongs to the transaction (KIP-890).
  *
- * Version notes
+ * Version notes:
  * - v0-2 carry message sets of magic 0 or 1, which are stored as magic 2. Apache Kafka 4 advertises these versions for
  *   librdkafka (KAFKA-18659), but refuses requests that use them.
  * - v7 allows zstd (KIP-110). v8 reports the invalid records (KIP-467).

@@ -1,13 +1,13 @@
 /**
  * Fetch: v0-18
  *
- * Behavior
+ * Behavior:
  * - Returns whole batches as stored, without copying them. Waits up to max_wait_ms for min_bytes.
  * - Requires READ on each topic, or CLUSTER_ACTION if the request is from a follower.
  * - A consumer above its quota gets a throttle time instead of records (KIP-13). Followers have no such quota.
  * - v7 added fetch sessions: the client sends only the partitions that changed (KIP-227).
  *
- * Version notes
+ * Version notes:
  * - v0-1 receive records converted to magic 0, v2-3 to magic 1. Apache Kafka 4 serves v4 and later.
  * - v4 adds isolation levels (KIP-98). v9 adds leader epochs (KIP-320). v10 allows zstd (KIP-110). v11 adds the
  *   client's rack (KIP-392). v12 reports diverging epochs (KIP-595). v13 identifies topics by id (KIP-516). v15 adds

@@ -1,14 +1,14 @@
 /**
  * ListOffsets: v0-11
  *
- * Behavior
+ * Behavior:
  * - Returns the first offset at or after a timestamp. Negative timestamps request special offsets: -1 the latest
  *   offset, -2 the earliest, -3 the offset with the largest timestamp, -4 the earliest in local storage, -5 the latest
  *   in tiered storage, and -6 the earliest that is still to be uploaded.
  * - Requires DESCRIBE on each topic.
  * - A partition that appears twice fails with INVALID_REQUEST.
  *
- * Version notes
+ * Version notes:
  * - v0 returns the base offsets of segments, newest first. Apache Kafka 4 serves v1 and later.
  * - v2 adds the isolation level (KIP-98), v4 leader epochs (KIP-320), and v10 a timeout.
  * - The special timestamp -3 needs v7, -4 needs v8, -5 needs v9, and -6 needs v11 (KIP-1023).

@@ -1,7 +1,7 @@
 /**
  * Metadata: v0-13
  *
- * Behavior
+ * Behavior:
  * - Returns the brokers and partitions that this node knows, with each broker's address for the request's listener.
  * - Requires DESCRIBE on each topic; a request for all topics returns only those the client may describe. Creating a
  *   topic requires CREATE on the cluster or on the topic.
@@ -9,7 +9,7 @@
  *   The same response names the new topic's leaders. Apache Kafka instead returns UNKNOWN_TOPIC_OR_PARTITION until the
  *   topic exists, and some clients do not retry after that error.
  *
- * Version notes
+ * Version notes:
  * - v0 requests all topics with an empty list, v1 and later with null. v4 can disable auto-creation. v8-10 include
  *   authorized operations of the cluster.
  * - v10 adds topic ids (KIP-516); v12 requests topics by id; v13 adds a top-level error (KIP-1102), always NONE here.
@@ -134,7 +134,7 @@ function describe(services: Services, topic: TopicImage, context: RequestContext
   }
 }
 
-/** Describes a partition. Gives an error and leader id -1 unless the leader is alive and has the request's listener. */
+/** The entry has an error and leader id -1 if the leader is down or has no endpoint for the client's listener. */
 function describePartition(
   services: Services,
   partition: PartitionImage,

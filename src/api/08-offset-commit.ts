@@ -1,13 +1,13 @@
 /**
  * OffsetCommit: v0-10
  *
- * Behavior
+ * Behavior:
  * - Requires READ on the group and on each topic.
  * - A partition can be rejected without failing the request, for example if the partition is unknown or the metadata
  *   string of its offset is too long. Writes the offsets of the other partitions in one record batch, and responds when
  *   that batch is committed in `__consumer_offsets`.
  *
- * Version notes
+ * Version notes:
  * - A v0 request asks to store offsets in ZooKeeper, so it gets UNSUPPORTED_VERSION for every partition. v2-4 carry a
  *   retention time.
  * - v9 allows member epochs of the consumer protocol (KIP-848). v10 identifies topics by id.

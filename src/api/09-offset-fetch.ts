@@ -1,13 +1,13 @@
 /**
  * OffsetFetch: v0-10
  *
- * Behavior
+ * Behavior:
  * - Requires DESCRIBE on the group and on each topic; a request for all topics returns only those the client may
  *   describe.
  * - A partition without a committed offset returns -1 and no error. If the list of topics is null, all offsets of the
  *   group are returned.
  *
- * Version notes
+ * Version notes:
  * - v0 read offsets from ZooKeeper, so it gets UNSUPPORTED_VERSION.
  * - v2 can request all topics. v7 adds require_stable (KIP-447). v8 can request several groups (KIP-709).
  * - v9 identifies members of the consumer protocol (KIP-848). v10 identifies topics by id.
@@ -75,7 +75,10 @@ async function fetchSeveral(services: Services, request: OffsetFetchRequest, con
   return { groups: [...answered, ...failedGroups] }
 }
 
-/** Keeps only the topics that the client may describe. It is used when a request asks for all topics. */
+/**
+ * Keeps only the topics that the client may describe. This matters when a request asks for all topics, because such a
+ * request has no list of topics that could be checked in advance.
+ */
 const visible = <T extends { name?: string | undefined }>(topics: readonly T[], mayDescribe: Right): T[] =>
   split(topics, mayDescribe, ({ name }) => name || undefined)[0]
 

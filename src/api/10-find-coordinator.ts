@@ -1,7 +1,7 @@
 /**
  * FindCoordinator: v0-6
  *
- * Behavior
+ * Behavior:
  * - For a group (key type 0), returns the leader of the group's `__consumer_offsets` partition. The first request
  *   creates this topic.
  * - For a transactional id (key type 1), does the same with the topic `__transaction_state`.
@@ -11,7 +11,7 @@
  *   these).
  * - Returns INVALID_REQUEST for an unknown key type and for a malformed share partition key.
  *
- * Version notes
+ * Version notes:
  * - v1 adds the key type. v4 accepts several keys (KIP-699). v6 adds the key type for share partitions (KIP-932). If
  *   there is no error, the error message is "NONE" in v1-3 and empty in v4 and later, as in Apache Kafka 4.
  */
@@ -94,8 +94,9 @@ async function leaderOf(
   const partition = services.image().topics.byName.get(topic)?.partitions.get(coordinator.partitionFor(key))
   const endpoint = partition && brokerEndpoint(services.image(), partition.leader, connection)
   if (!partition || !endpoint) return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-  // This broker may lead the partition before its coordinator has started, as when the internal topic has just been
-  // created. Wait for the coordinator to start, because the client will send its next request there at once.
+  // The coordinator for the key is the leader of one partition of an internal topic. If this broker has only just
+  // become that leader, it may not have taken up the coordinator role yet. Wait until it has, because the client will
+  // send its next request here at once.
   if (partition.leader === services.nodeId && !coordinator.leadership.isElected(partition.index))
     await services.settled()
   return {

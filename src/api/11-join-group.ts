@@ -1,10 +1,10 @@
 /**
  * JoinGroup: v0-9
  *
- * Behavior
+ * Behavior:
  * - Responds when all members have joined the rebalance, or when the rebalance timeout expires.
  *
- * Version notes
+ * Version notes:
  * - v1 adds the rebalance timeout. From v4 on, a new member first gets its id and must join again with it (KIP-394).
  * - v5 adds static members (KIP-345). v7 returns the protocol type. v8 adds the reason for joining (KIP-800).
  * - v9 can tell a group leader that is a static member to skip the assignment (KIP-814).

@@ -1,10 +1,10 @@
 /**
  * Heartbeat: v0-4
  *
- * Behavior
+ * Behavior:
  * - Renews the member's session; returns REBALANCE_IN_PROGRESS if the member must rejoin.
  *
- * Version notes
+ * Version notes:
  * - v3 adds static members (KIP-345).
  */
 import { HeartbeatRequest, HeartbeatResponse } from '../../protocol/api/12-heartbeat.ts'

@@ -1,10 +1,10 @@
 /**
  * LeaveGroup: v0-5
  *
- * Behavior
+ * Behavior:
  * - Removes members by member id, or static members by instance id.
  *
- * Version notes
+ * Version notes:
  * - v3 can remove several members at once (KIP-345). v5 adds the reason for leaving (KIP-800).
  */
 import { LeaveGroupRequest, LeaveGroupResponse } from '../../protocol/api/13-leave-group.ts'

@@ -1,11 +1,11 @@
 /**
  * SyncGroup: v0-5
  *
- * Behavior
+ * Behavior:
  * - The group's leader sends the assignments of all members. Once the coordinator has stored them, it responds to each
  *   member with that member's assignment.
  *
- * Version notes
+ * Version notes:
  * - v3 adds static members (KIP-345). v5 requires the protocol type and name (KIP-559).
  */
 import { SyncGroupRequest, SyncGroupResponse } from '../../protocol/api/14-sync-group.ts'

@@ -1,11 +1,11 @@
 /**
  * DescribeGroups: v0-6
  *
- * Behavior
+ * Behavior:
  * - Requires DESCRIBE on each group.
  * - The state of a missing group is Dead. Member metadata and assignments are returned only while a group is Stable.
  *
- * Version notes
+ * Version notes:
  * - v3 adds authorized operations. v4 adds instance ids (KIP-345).
  * - v6 returns GROUP_ID_NOT_FOUND with a message for a missing group (KIP-1043).
  */

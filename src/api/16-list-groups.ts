@@ -1,11 +1,11 @@
 /**
  * ListGroups: v0-5
  *
- * Behavior
+ * Behavior:
  * - Returns the groups that this node coordinates. A client with DESCRIBE on the cluster gets all of them; any other
  *   client gets only the groups that it may describe.
  *
- * Version notes
+ * Version notes:
  * - v4 adds group states (KIP-518), and v5 adds group types (KIP-848), both as filters and in the response.
  */
 import { ListGroupsRequest, ListGroupsResponse } from '../../protocol/api/16-list-groups.ts'

@@ -1,12 +1,12 @@
 /**
  * SaslHandshake: v0-1
  *
- * Behavior
+ * Behavior:
  * - Clients authenticate before any handler runs (src/security/sasl-server-authenticator.ts). This handler therefore
  *   gets a request only on a listener without SASL, or from a client that is already authenticated. It returns
  *   ILLEGAL_SASL_STATE and keeps the connection open.
  *
- * Version notes
+ * Version notes:
  * - After a v0 handshake the client sends SASL tokens without a request header. After a v1 handshake it sends them in
  *   SaslAuthenticate requests (KIP-152).
  */

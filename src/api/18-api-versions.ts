@@ -1,7 +1,7 @@
 /**
  * ApiVersions: v0-5
  *
- * Behavior
+ * Behavior:
  * - Returns the API versions that this node serves, the features this software supports, and the finalized feature
  *   levels.
  * - The APIs of client telemetry are listed only while a client metrics subscription exists, so that clients do not
@@ -15,9 +15,10 @@
  *   its own ids differ. A controller does not compare the ids. A request that has only one of the two ids gets
  *   INVALID_REQUEST.
  *
- * Version notes
- * - v3 has a flexible request, but its response header is v0 (KIP-511). v4 includes features with minimum level 0
- *   (KIP-584). v5 detects misrouted connections (KIP-1242).
+ * Version notes:
+ * - v3 uses the flexible encoding, but its response header stays at v0 (KIP-511).
+ * - v4 also lists the supported features (KIP-584) whose minimum level is 0.
+ * - v5 detects misrouted connections (KIP-1242).
  */
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../protocol/api/18-api-versions.ts'
 import { API_KEY } from '../../protocol/api/index.ts'

@@ -1,13 +1,13 @@
 /**
  * CreateTopics: v0-7
  *
- * Behavior
+ * Behavior:
  * - Requires CREATE on the cluster or on each topic. The response includes a topic's configuration only if the client
  *   has DESCRIBE_CONFIGS on that topic.
  * - The controller creates each topic separately, and responds when the replicas on its own node are ready, so that
  *   clients of a single broker can produce at once.
  *
- * Version notes
+ * Version notes:
  * - v1 adds validate_only. v4 accepts -1 for the default partition count and replication factor (KIP-464).
  * - v5 returns the effective configuration (KIP-525). v6 may get THROTTLING_QUOTA_EXCEEDED (KIP-599).
  * - v7 returns topic ids (KIP-516). Apache Kafka 4 serves v2 and later.

@@ -1,13 +1,14 @@
 /**
  * DeleteTopics: v0-6
  *
- * Behavior
+ * Behavior:
  * - Requires DELETE on the cluster or on each topic. Without DESCRIBE the response does not reveal whether a topic
  *   exists.
  * - The controller deletes each topic separately, and responds when its own node has removed the replicas.
  *
- * Version notes
- * - v3 may get TOPIC_DELETION_DISABLED. v5 adds error messages and may get THROTTLING_QUOTA_EXCEEDED (KIP-599).
+ * Version notes:
+ * - From v3 on, the error for disabled topic deletion is TOPIC_DELETION_DISABLED instead of INVALID_REQUEST.
+ * - From v5 on, the response has error messages, and may have the error THROTTLING_QUOTA_EXCEEDED (KIP-599).
  * - v6 can identify topics by id (KIP-516). Apache Kafka 4 serves v1 and later.
  */
 import { DeleteTopicsRequest, DeleteTopicsResponse } from '../../protocol/api/20-delete-topics.ts'

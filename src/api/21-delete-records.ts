@@ -1,12 +1,12 @@
 /**
  * DeleteRecords: v0-2
  *
- * Behavior
+ * Behavior:
  * - Requires DELETE on each topic. Rejects internal topics.
  * - Raises the log start offset of partitions that this broker leads. Responds when every live replica has done the
  *   same or the timeout expires (KIP-107).
  *
- * Version notes
+ * Version notes:
  * - v2 uses the flexible encoding.
  */
 import { DeleteRecordsRequest, DeleteRecordsResponse } from '../../protocol/api/21-delete-records.ts'

@@ -1,14 +1,14 @@
 /**
  * InitProducerId: v0-5
  *
- * Behavior
+ * Behavior:
  * - Without a transactional id: returns a new producer id with epoch 0 and stores nothing. Requires IDEMPOTENT_WRITE on
  *   the cluster, or WRITE on any topic (KIP-679). If the controller does not allocate producer ids in time, the error
  *   is COORDINATOR_LOAD_IN_PROGRESS, which producers retry.
  * - With a transactional id: fences the earlier producers that used the transactional id, and aborts their open
  *   transaction. Requires WRITE on the transactional id.
  *
- * Version notes
+ * Version notes:
  * - v3 lets a producer bump its epoch (KIP-360): the request has both producer id and epoch, or neither.
  * - v4 returns PRODUCER_FENCED (KIP-588); earlier versions return INVALID_PRODUCER_EPOCH.
  * - v6 (KIP-939) is unstable up to Apache Kafka 4.4, and is not served.
@@ -54,8 +54,8 @@ export const initProducerId = (services: Services) =>
   })
 
 /**
- * Allocates a producer id. Any failure of the controller becomes COORDINATOR_LOAD_IN_PROGRESS, because producers do not
- * retry other errors here.
+ * Allocates a producer id. Any failure of the controller becomes COORDINATOR_LOAD_IN_PROGRESS, which producers retry.
+ * Some producers would treat the original error, such as REQUEST_TIMED_OUT, as fatal.
  */
 async function newProducer({ producerIds }: Services): Promise<ProducerIdResult> {
   try {

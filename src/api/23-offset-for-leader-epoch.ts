@@ -1,12 +1,12 @@
 /**
  * OffsetForLeaderEpoch: v0-4
  *
- * Behavior
+ * Behavior:
  * - Requires CLUSTER_ACTION, which brokers have, or DESCRIBE on each topic.
  * - Returns the end offset of a leader epoch in this leader's log. Followers truncate their logs to that offset, and
  *   consumers use it to detect truncation.
  *
- * Version notes
+ * Version notes:
  * - v1 returns the epoch that was found. v2 adds the client's current leader epoch (KIP-320). v3 adds the replica id.
  *   Apache Kafka 4 serves v2 and later.
  */

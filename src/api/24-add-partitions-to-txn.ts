@@ -1,7 +1,7 @@
 /**
  * AddPartitionsToTxn: v0-5
  *
- * Behavior
+ * Behavior:
  * - Clients send v0-3. These versions require WRITE on the transactional id and on each topic. Clients cannot add
  *   internal topics.
  * - Partition leaders send v4 and later. These versions require CLUSTER_ACTION. One request can name several
@@ -9,7 +9,7 @@
  *   to verify that the open transaction already includes them.
  * - Adds all partitions or none: if one is refused, the others get OPERATION_NOT_ATTEMPTED.
  *
- * Version notes
+ * Version notes:
  * - v2 returns PRODUCER_FENCED; earlier versions return INVALID_PRODUCER_EPOCH. v4 and v5 are for brokers (KIP-890).
  */
 import { AddPartitionsToTxnRequest, AddPartitionsToTxnResponse } from '../../protocol/api/24-add-partitions-to-txn.ts'

@@ -1,12 +1,12 @@
 /**
  * AddOffsetsToTxn: v0-4
  *
- * Behavior
+ * Behavior:
  * - Adds the partition of `__consumer_offsets` that stores the group's offsets to the transaction, so that offsets can
  *   be committed in the transaction.
  * - Requires WRITE on the transactional id and READ on the group.
  *
- * Version notes
+ * Version notes:
  * - v2 returns PRODUCER_FENCED; earlier versions return INVALID_PRODUCER_EPOCH.
  * - Clients that use transaction version 2 do not send this request, because the group coordinator adds the partition
  *   for them (KIP-890).

@@ -1,12 +1,12 @@
 /**
  * EndTxn: v0-5
  *
- * Behavior
+ * Behavior:
  * - Commits or aborts the open transaction. Responds as soon as the decision is stored. The transaction markers are
  *   written afterwards.
  * - Requires WRITE on the transactional id.
  *
- * Version notes
+ * Version notes:
  * - v2 returns PRODUCER_FENCED; earlier versions return INVALID_PRODUCER_EPOCH.
  * - v5 bumps the epoch and returns the producer id and epoch for the next transaction (KIP-890).
  */

@@ -1,7 +1,7 @@
 /**
  * WriteTxnMarkers: v0-2
  *
- * Behavior
+ * Behavior:
  * - Requires CLUSTER_ACTION or ALTER on the cluster. Transaction coordinators have CLUSTER_ACTION. ALTER is accepted so
  *   that administrators can abort a transaction that no coordinator ends (KIP-664).
  * - Writes the marker that ends a transaction to partitions that this broker leads. Each partition has its own result,
@@ -9,7 +9,7 @@
  * - Markers for `__consumer_offsets` go through the group coordinator, which applies or drops the offsets of the
  *   transaction before the response.
  *
- * Version notes
+ * Version notes:
  * - v2 carries the transaction version (KIP-1228): from transaction version 2 on, a marker must increase the producer
  *   epoch.
  */

@@ -1,17 +1,19 @@
 /**
  * TxnOffsetCommit: v0-6
  *
- * Behavior
+ * Behavior:
  * - Requires WRITE on the transactional id, and READ on the group and on each topic.
  * - Commits offsets as part of a transaction. Consumers see the offsets only after the transaction has been committed
  *   (KIP-98).
  * - Before it writes the first offsets of a transaction, the group coordinator asks the transaction's coordinator
  *   whether the group's partition of `__consumer_offsets` belongs to the transaction (KIP-890).
  *
- * Version notes
- * - v0 and v1 get COORDINATOR_NOT_AVAILABLE in place of COORDINATOR_LOAD_IN_PROGRESS, which their clients do not expect.
- * - v3 names the member, whose generation is checked (KIP-447). v4 may get TRANSACTION_ABORTABLE.
- * - From v5 on the group coordinator adds the partition to the transaction. v6 identifies topics by id (KIP-1319).
+ * Version notes:
+ * - Before v2, clients do not expect COORDINATOR_LOAD_IN_PROGRESS, so they get COORDINATOR_NOT_AVAILABLE instead.
+ * - From v3 on, the request has the consumer's member id and generation, which the coordinator checks (KIP-447).
+ * - From v4 on, the response may have the error TRANSACTION_ABORTABLE.
+ * - From v5 on, the group coordinator itself adds the group's partition of `__consumer_offsets` to the transaction.
+ * - From v6 on, topics are identified by id (KIP-1319).
  */
 import { TxnOffsetCommitRequest, TxnOffsetCommitResponse } from '../../protocol/api/28-txn-offset-commit.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

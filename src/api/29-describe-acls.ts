@@ -1,11 +1,11 @@
 /**
  * DescribeAcls: v0-3
  *
- * Behavior
+ * Behavior:
  * - Returns the ACLs that match a filter, grouped by resource. It reads this node's copy of the metadata (KIP-140).
  * - Returns SECURITY_DISABLED if authorizer.class.name is not set, because ACLs would have no effect.
  *
- * Version notes
+ * Version notes:
  * - v1 adds pattern types (KIP-290). v3 adds the resource type USER (KIP-373). Apache Kafka 4 serves v1 and later.
  */
 import { DescribeAclsRequest, DescribeAclsResponse } from '../../protocol/api/29-describe-acls.ts'

@@ -1,7 +1,7 @@
 /**
  * DescribeConfigs: v0-4
  *
- * Behavior
+ * Behavior:
  * - Requires DESCRIBE_CONFIGS on each topic or group, or on the cluster for other resources.
  * - Returns configuration keys, each with its value and the source of that value. The resource may be a topic, a group,
  *   a client metrics subscription, this broker or this broker's loggers. The broker name '' selects the defaults of all
@@ -9,7 +9,7 @@
  * - Unlike Apache Kafka, this broker also answers the special keys in protocol/observations.ts, with diagnostic data
  *   about its clients, groups and partitions.
  *
- * Version notes
+ * Version notes:
  * - v0 has only a flag for default values. v1 adds the source and synonyms (KIP-226). v3 adds the type and
  *   documentation (KIP-569). Apache Kafka 4 serves v1 and later.
  */

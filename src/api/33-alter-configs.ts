@@ -1,13 +1,13 @@
 /**
  * AlterConfigs: v0-2
  *
- * Behavior
+ * Behavior:
  * - Replaces the whole configuration of a resource, such as a topic or a broker. Keys that are missing from the request
  *   are reset. The broker name '' selects the defaults of all brokers. Each resource succeeds or fails separately.
  * - Requires ALTER_CONFIGS on each topic or group, or on the cluster for other resources.
  * - The broker rejects invalid resources itself (alter-configs.ts), and forwards the others to the controller.
  *
- * Version notes
+ * Version notes:
  * - v2 uses the flexible encoding. IncrementalAlterConfigs supersedes this API (KIP-339).
  */
 import { AlterConfigsRequest, AlterConfigsResponse } from '../../protocol/api/33-alter-configs.ts'

@@ -1,16 +1,17 @@
 /**
  * AlterReplicaLogDirs: v0-2
  *
- * Behavior
+ * Behavior:
  * - Moves replicas between the log directories of this broker (KIP-113). Responds when the moves have begun;
  *   DescribeLogDirs shows a future replica until a move is complete. Each replica succeeds or fails separately.
  * - Returns NONE if the replica is in the directory already. Naming another directory cancels a running move.
  * - Directories are given as absolute paths. An unknown directory gets LOG_DIR_NOT_FOUND, and an offline directory gets
  *   KAFKA_STORAGE_ERROR.
- * - Returns REPLICA_NOT_AVAILABLE if the broker does not have the replica. The broker still remembers the requested
- *   directory. If the replica is assigned to this broker later, the broker creates the replica in that directory.
+ * - Returns REPLICA_NOT_AVAILABLE if the broker does not have the replica, or UNKNOWN_TOPIC_OR_PARTITION if the
+ *   partition does not exist. In both cases the broker remembers the requested directory. If the replica is assigned to
+ *   this broker later, the broker creates the replica in that directory.
  *
- * Version notes
+ * Version notes:
  * - v2 uses the flexible encoding. Apache Kafka 4 serves v1 and later.
  */
 import {

@@ -1,14 +1,14 @@
 /**
  * DescribeLogDirs: v0-5
  *
- * Behavior
+ * Behavior:
  * - Returns every log directory of this broker with the requested replicas in it; null requests all replicas. An
  *   offline directory returns KAFKA_STORAGE_ERROR and no replicas (KIP-113).
- * - The lag of a replica is the high watermark minus its log end offset. A replica that is being moved appears in both
- *   directories. The lag of the future replica says how far it is behind the current replica, and is -1 if the current
- *   replica's directory is offline.
+ * - The lag of a replica is the high watermark minus its log end offset, or 0 if that difference is negative.
+ * - A replica that is being moved appears in both directories. The lag of the future replica says how far it is behind
+ *   the current replica, and is -1 if the current replica's directory is offline.
  *
- * Version notes
+ * Version notes:
  * - v3 adds a top-level error. v4 adds the size of the volume (KIP-827). v5 reports cordoned directories (KIP-1066).
  * - Apache Kafka 4 serves v1 and later.
  */

@@ -1,11 +1,11 @@
 /**
  * SaslAuthenticate: v0-2
  *
- * Behavior
+ * Behavior:
  * - Clients authenticate before any handler runs. This handler therefore gets a request only on a listener without
  *   SASL, or from a client that is already authenticated. It returns ILLEGAL_SASL_STATE.
  *
- * Version notes
+ * Version notes:
  * - v1 adds the session lifetime (KIP-368). v2 uses the flexible encoding.
  */
 import { SaslAuthenticateRequest, SaslAuthenticateResponse } from '../../protocol/api/36-sasl-authenticate.ts'

@@ -1,13 +1,14 @@
 /**
  * CreatePartitions: v0-3
  *
- * Behavior
+ * Behavior:
  * - Requires ALTER on each topic.
- * - The controller adds the partitions to each topic separately (KIP-195), and responds when the replicas on its own
- *   node are ready, as for CreateTopics.
+ * - The controller adds partitions to existing topics (KIP-195). Each topic succeeds or fails separately.
+ * - If the controller's node is also a broker, the response waits until that broker has created its new replicas.
+ *   Clients of a single-node cluster can therefore produce to the new partitions at once.
  *
- * Version notes
- * - v3 may get THROTTLING_QUOTA_EXCEEDED (KIP-599).
+ * Version notes:
+ * - From v3 on, the response may have the error THROTTLING_QUOTA_EXCEEDED (KIP-599).
  */
 import { CreatePartitionsRequest, CreatePartitionsResponse } from '../../protocol/api/37-create-partitions.ts'
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'

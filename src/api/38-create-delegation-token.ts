@@ -1,11 +1,11 @@
 /**
  * CreateDelegationToken: v0-3
  *
- * Behavior
+ * Behavior:
  * - Refuses anonymous clients, and clients that have logged in with a token.
  * - A token for another owner requires CREATE_TOKENS on that user. Renewers must be of the type User.
  *
- * Version notes
+ * Version notes:
  * - v2 uses the flexible encoding. v3 can create tokens for other principals (KIP-373). Apache Kafka 4 serves v1 and
  *   later.
  */

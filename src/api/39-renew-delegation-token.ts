@@ -1,11 +1,11 @@
 /**
  * RenewDelegationToken: v0-2
  *
- * Behavior
+ * Behavior:
  * - Refuses anonymous clients, and clients that have logged in with a token.
  * - The owner or a renewer extends a token that has not expired, up to its maximum lifetime.
  *
- * Version notes
+ * Version notes:
  * - v2 uses the flexible encoding. Apache Kafka 4 serves v1 and later.
  */
 import {

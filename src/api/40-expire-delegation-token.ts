@@ -1,11 +1,12 @@
 /**
  * ExpireDelegationToken: v0-2
  *
- * Behavior
+ * Behavior:
  * - Refuses anonymous clients, and clients that have logged in with a token.
- * - The owner or a renewer sets when a token expires. A negative period removes the token at once.
+ * - The token's owner or one of its renewers sends the number of milliseconds after which the token should expire. If
+ *   that number is negative, the token is removed at once.
  *
- * Version notes
+ * Version notes:
  * - v2 uses the flexible encoding. Apache Kafka 4 serves v1 and later.
  */
 import {

@@ -1,13 +1,13 @@
 /**
  * DescribeDelegationToken: v0-3
  *
- * Behavior
+ * Behavior:
  * - Refuses anonymous clients, and clients that have logged in with a token.
  * - Returns tokens with their HMACs. A client sees a token if it is the token's owner, requester or renewer, or if it
  *   has DESCRIBE on the token or DESCRIBE_TOKENS on the owner.
  * - `owners` narrows the result to the tokens that these principals own, have requested or may renew.
  *
- * Version notes
+ * Version notes:
  * - v2 uses the flexible encoding. v3 adds the requester of the token (KIP-373). Apache Kafka 4 serves v1 and later.
  */
 import {

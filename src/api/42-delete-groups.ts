@@ -1,11 +1,11 @@
 /**
  * DeleteGroups: v0-3
  *
- * Behavior
+ * Behavior:
  * - Requires DELETE on each group.
  * - Deletes groups without members, and their offsets.
  *
- * Version notes
+ * Version notes:
  * - v3 has an error message for each group. Apache Kafka sets it only if its plug-in for storing Kafka Streams topology
  *   descriptions fails. This broker has no such plug-in, so the message is always null.
  */

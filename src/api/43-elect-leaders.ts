@@ -1,11 +1,11 @@
 /**
  * ElectLeaders: v0-2
  *
- * Behavior
+ * Behavior:
  * - The controller elects the preferred replica (KIP-183). In an unclean election, it may elect any live replica
  *   (KIP-460).
  *
- * Version notes
+ * Version notes:
  * - v0 elects only preferred replicas, and has no top-level error code, so errors are set on each partition.
  */
 import { ElectLeadersRequest, ElectLeadersResponse } from '../../protocol/api/43-elect-leaders.ts'

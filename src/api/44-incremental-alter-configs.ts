@@ -1,7 +1,7 @@
 /**
  * IncrementalAlterConfigs: v0-1
  *
- * Behavior
+ * Behavior:
  * - Changes individual configuration keys: it sets or deletes a value, or adds items to or removes items from a list
  *   value. The resource may be a topic, a group, a client metrics subscription or a broker. The broker name '' selects
  *   the defaults of all brokers. Each resource succeeds or fails separately. A request that changes the configuration
@@ -11,7 +11,7 @@
  * - The broker applies changes to its log levels (resource type 8, KIP-412) without the controller. The new levels last
  *   until the broker stops.
  *
- * Version notes
+ * Version notes:
  * - v1 uses the flexible encoding.
  */
 

@@ -1,10 +1,10 @@
 /**
  * AlterPartitionReassignments: v0-1
  *
- * Behavior
+ * Behavior:
  * - The controller starts reassignments of replicas, or cancels them (KIP-455).
  *
- * Version notes
+ * Version notes:
  * - v1 can disallow changes of the replication factor (KIP-860).
  */
 import {

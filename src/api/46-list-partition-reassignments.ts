@@ -1,7 +1,7 @@
 /**
  * ListPartitionReassignments: v0
  *
- * Behavior
+ * Behavior:
  * - The controller returns the reassignments in progress (KIP-455).
  */
 import {

@@ -1,7 +1,7 @@
 /**
  * OffsetDelete: v0
  *
- * Behavior
+ * Behavior:
  * - Requires DELETE on the group and READ on each topic (KIP-496).
  * - Fails with GROUP_SUBSCRIBED_TO_TOPIC for topics that members of a consumer group subscribe to, and with
  *   NON_EMPTY_GROUP if a group of another protocol type has members.

@@ -1,13 +1,13 @@
 /**
  * DescribeClientQuotas: v0-1
  *
- * Behavior
+ * Behavior:
  * - Returns the quotas of the entities that match every component of the request's filter (KIP-546). With `strict`, an
  *   entity matches only if it has no entity types besides those in the filter.
  * - Returns INVALID_REQUEST if an entity type is empty or repeated, if a match value does not fit its match type, or if
  *   the entity type `ip` is combined with other types. Returns UNSUPPORTED_VERSION for an unknown entity type.
  *
- * Version notes
+ * Version notes:
  * - v1 uses the flexible encoding.
  */
 import {

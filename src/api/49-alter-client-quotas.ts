@@ -1,12 +1,12 @@
 /**
  * AlterClientQuotas: v0-1
  *
- * Behavior
+ * Behavior:
  * - The controller sets and removes quotas of users, client ids and IP addresses. Each entity succeeds or fails
  *   separately. An entity whose name is null holds the default quota for its type (KIP-546).
  * - Each node enforces a quota as soon as it has read the quota from the metadata log (src/quota).
  *
- * Version notes
+ * Version notes:
  * - v1 uses the flexible encoding.
  */
 import { AlterClientQuotasRequest, AlterClientQuotasResponse } from '../../protocol/api/49-alter-client-quotas.ts'

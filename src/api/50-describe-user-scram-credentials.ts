@@ -1,7 +1,7 @@
 /**
  * DescribeUserScramCredentials: v0
  *
- * Behavior
+ * Behavior:
  * - Returns the SCRAM mechanisms and iteration counts of the requested users, but never their keys. Null or an empty
  *   list requests all users (KIP-554).
  * - Returns RESOURCE_NOT_FOUND for a user without credentials, and DUPLICATE_RESOURCE for a user that the request names

@@ -1,10 +1,10 @@
 /**
  * AlterUserScramCredentials: v0
  *
- * Behavior
+ * Behavior:
  * - The controller sets and removes SCRAM credentials (KIP-554). Each user succeeds or fails separately. The client
  *   sends a salted password; the controller stores the two keys derived from it.
- * - SASL_PLAINTEXT listeners authenticate clients by these credentials (src/security/scram-server.ts).
+ * - SASL_PLAINTEXT and SASL_SSL listeners authenticate clients by these credentials (src/security/scram-server.ts).
  */
 import {
   AlterUserScramCredentialsRequest,

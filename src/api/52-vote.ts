@@ -1,11 +1,11 @@
 /**
  * Vote: v0-2
  *
- * Behavior
+ * Behavior:
  * - A candidate requests this voter's vote. In a pre-vote, the sender is a node that is considering becoming a
  *   candidate.
  *
- * Version notes
+ * Version notes:
  * - v1 adds directory ids (KIP-853). v2 adds the pre-vote (KIP-996).
  */
 import { VoteRequest, VoteResponse } from '../../protocol/api/52-vote.ts'

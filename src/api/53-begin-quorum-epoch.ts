@@ -1,10 +1,10 @@
 /**
  * BeginQuorumEpoch: v0-1
  *
- * Behavior
+ * Behavior:
  * - A new quorum leader announces itself to the other voters.
  *
- * Version notes
+ * Version notes:
  * - v1 adds the leader's endpoints, and the id and directory id of the receiving voter (KIP-853).
  */
 import { BeginQuorumEpochRequest, BeginQuorumEpochResponse } from '../../protocol/api/53-begin-quorum-epoch.ts'

@@ -1,10 +1,10 @@
 /**
  * EndQuorumEpoch: v0-1
  *
- * Behavior
+ * Behavior:
  * - A resigning quorum leader names its preferred successors.
  *
- * Version notes
+ * Version notes:
  * - v1 adds the directory ids of the preferred successors (KIP-853).
  */
 import { EndQuorumEpochRequest, EndQuorumEpochResponse } from '../../protocol/api/54-end-quorum-epoch.ts'

@@ -1,10 +1,10 @@
 /**
  * DescribeQuorum: v0-2
  *
- * Behavior
+ * Behavior:
  * - The quorum leader returns voters and observers with their log end offsets (KIP-595, KIP-836).
  *
- * Version notes
+ * Version notes:
  * - v1 adds the times at which each replica last fetched and was last caught up.
  * - v2 adds directory ids and endpoints (KIP-853).
  */

@@ -1,10 +1,10 @@
 /**
  * AlterPartition: v2-3
  *
- * Behavior
+ * Behavior:
  * - A partition leader proposes in-sync replicas; the controller accepts or rejects each partition (KIP-497).
  *
- * Version notes
+ * Version notes:
  * - v2 identifies topics by id. v3 adds the broker epochs of the ISR members (KIP-903).
  */
 import { AlterPartitionRequest, AlterPartitionResponse } from '../../protocol/api/56-alter-partition.ts'

@@ -1,12 +1,12 @@
 /**
  * UpdateFeatures: v0-2
  *
- * Behavior
+ * Behavior:
  * - The controller applies either all of the requested feature levels or none of them. If it rejects any of them, the
  *   response has the top-level error INVALID_UPDATE_VERSION.
  * - Raising kraft.version to 1 moves the static voters into the metadata log (KIP-853).
  *
- * Version notes
+ * Version notes:
  * - v0 has the flag allow_downgrade. v1 replaces it with upgrade types, and adds validate_only (KIP-778).
  * - v2 no longer returns a result for each feature.
  */

@@ -1,12 +1,13 @@
 /**
  * Envelope: v0
  *
- * Behavior
+ * Behavior:
  * - Contains a client request that a broker forwards to the controller, with the client's principal and address
  *   (KIP-590). The controller handles it as if the client had sent it, and returns the whole response, header included.
- * - Returns NOT_CONTROLLER if this node is not the active controller, PRINCIPAL_DESERIALIZATION_FAILURE for an invalid
- *   principal, INVALID_REQUEST for an API that is not forwarded or an invalid address, and UNSUPPORTED_VERSION for a
- *   request that cannot be decoded.
+ * - Returns NOT_CONTROLLER if this node is not the active controller.
+ * - Returns PRINCIPAL_DESERIALIZATION_FAILURE if the client's principal is invalid.
+ * - Returns INVALID_REQUEST if the client's address is invalid, or if brokers may not forward requests of that API.
+ * - Returns UNSUPPORTED_VERSION if the client's request cannot be decoded.
  */
 import { EnvelopeRequest, EnvelopeResponse } from '../../protocol/api/58-envelope.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

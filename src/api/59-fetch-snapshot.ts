@@ -1,10 +1,10 @@
 /**
  * FetchSnapshot: v0-1
  *
- * Behavior
+ * Behavior:
  * - Returns a part of a metadata snapshot (KIP-630).
  *
- * Version notes
+ * Version notes:
  * - v1 adds directory ids (KIP-853).
  */
 import { FetchSnapshotRequest, FetchSnapshotResponse } from '../../protocol/api/59-fetch-snapshot.ts'

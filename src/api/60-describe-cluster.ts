@@ -1,7 +1,7 @@
 /**
  * DescribeCluster: v0-2
  *
- * Behavior
+ * Behavior:
  * - A broker listener returns the brokers (endpoint type 1), and a controller listener returns the controllers (type
  *   2). Each node is listed with its address for the listener that received the request.
  * - Returns MISMATCHED_ENDPOINT_TYPE if a request asks a broker listener for controllers, or a controller listener for
@@ -11,7 +11,7 @@
  * - A controller describes the cluster only if the client has ALTER on the cluster and the cluster's metadata.version
  *   supports controller registration.
  *
- * Version notes
+ * Version notes:
  * - v1 adds the endpoint type (KIP-919). v2 can include fenced brokers (KIP-1073).
  */
 import { DescribeClusterRequest, DescribeClusterResponse } from '../../protocol/api/60-describe-cluster.ts'

@@ -1,7 +1,7 @@
 /**
  * DescribeProducers: v0
  *
- * Behavior
+ * Behavior:
  * - Requires READ on each topic (KIP-664).
  * - Returns the idempotent and transactional producers of a partition, as this broker's log knows them. Followers answer
  *   too: their state can be compared with the leader's.

@@ -1,10 +1,10 @@
 /**
  * BrokerRegistration: v0-4
  *
- * Behavior
+ * Behavior:
  * - A broker registers with the controller (KIP-631).
  *
- * Version notes
+ * Version notes:
  * - v2 adds log directories (KIP-858). v3 adds the previous broker epoch (KIP-966).
  * - v4 includes features whose minimum level is 0.
  */

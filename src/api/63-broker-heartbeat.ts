@@ -1,11 +1,11 @@
 /**
  * BrokerHeartbeat: v0-2
  *
- * Behavior
+ * Behavior:
  * - Renews a broker's session. The request carries the broker's metadata offset, and says whether the broker wants to
  *   be fenced or to shut down (KIP-631).
  *
- * Version notes
+ * Version notes:
  * - v1 adds offline log directories (KIP-858). v2 adds cordoned log directories (KIP-1066).
  */
 import { BrokerHeartbeatRequest, BrokerHeartbeatResponse } from '../../protocol/api/63-broker-heartbeat.ts'

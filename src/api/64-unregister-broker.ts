@@ -1,7 +1,7 @@
 /**
  * UnregisterBroker: v0
  *
- * Behavior
+ * Behavior:
  * - The controller removes the registration of a broker (KIP-631).
  */
 import { UnregisterBrokerRequest, UnregisterBrokerResponse } from '../../protocol/api/64-unregister-broker.ts'

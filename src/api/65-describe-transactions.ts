@@ -1,7 +1,7 @@
 /**
  * DescribeTransactions: v0 (KIP-664)
  *
- * Behavior
+ * Behavior:
  * - Requires DESCRIBE on each transactional id. Omits topics that the client may not describe.
  * - Only the coordinator of a transactional id knows its state; other brokers return NOT_COORDINATOR.
  */

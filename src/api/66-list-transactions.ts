@@ -1,11 +1,11 @@
 /**
  * ListTransactions: v0-2
  *
- * Behavior
+ * Behavior:
  * - Returns the transactional ids that this broker coordinates and the client may describe. All filters must match.
  * - An unknown state name in the filter matches nothing, and the response lists it as unknown.
  *
- * Version notes
+ * Version notes:
  * - v1 filters by how long a transaction has been open (KIP-994). v2 filters by a regular expression that must match
  *   the whole transactional id (KIP-1152). An empty expression matches every transactional id.
  */

@@ -1,7 +1,7 @@
 /**
  * AllocateProducerIds: v0
  *
- * Behavior
+ * Behavior:
  * - The controller allocates a block of producer ids to a broker. No id is allocated twice (KIP-730).
  */
 import { AllocateProducerIdsRequest, AllocateProducerIdsResponse } from '../../protocol/api/67-allocate-producer-ids.ts'

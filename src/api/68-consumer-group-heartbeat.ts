@@ -1,7 +1,7 @@
 /**
  * ConsumerGroupHeartbeat: v0-1
  *
- * Behavior
+ * Behavior:
  * - A member sends this request to join a consumer group (epoch 0), or to leave it (epoch -1, or -2 for a static member
  *   that will return). While it is in the group, the member sends this request to renew its session, to report the
  *   partitions that it owns and to fetch its assignment. The coordinator assigns the partitions (KIP-848).
@@ -9,7 +9,7 @@
  *   topics that the client may describe.
  * - Returns UNSUPPORTED_VERSION if this group protocol is disabled.
  *
- * Version notes
+ * Version notes:
  * - v1 adds subscriptions by regular expression, and member ids that the client chooses (KIP-1082).
  */
 import {

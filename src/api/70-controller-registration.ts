@@ -1,7 +1,7 @@
 /**
  * ControllerRegistration: v0
  *
- * Behavior
+ * Behavior:
  * - A controller registers with the active controller (KIP-919).
  */
 import {

@@ -1,7 +1,7 @@
 /**
  * GetTelemetrySubscriptions: v0
  *
- * Behavior
+ * Behavior:
  * - Tells a client which metrics to report and how often (KIP-714). If several client metrics subscriptions match the
  *   client, the shortest of their intervals applies. A client without an instance id is assigned an id.
  * - A second request within the interval gets THROTTLING_QUOTA_EXCEEDED, unless the subscriptions have changed or the

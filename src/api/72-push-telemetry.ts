@@ -1,7 +1,7 @@
 /**
  * PushTelemetry: v0
  *
- * Behavior
+ * Behavior:
  * - A client sends this request to report its metrics (KIP-714). The node keeps the metrics that a subscription asks
  *   for, and shows them together with the node's own metrics.
  * - Returns UNKNOWN_SUBSCRIPTION_ID if the subscriptions have changed. Returns THROTTLING_QUOTA_EXCEEDED for a second

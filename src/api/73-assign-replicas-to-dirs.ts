@@ -1,8 +1,8 @@
 /**
  * AssignReplicasToDirs: v0
  *
- * Behavior
- * - A broker reports which log directory holds which replica (KIP-858).
+ * Behavior:
+ * - A broker tells the controller which log directory holds each of the broker's replicas (KIP-858).
  */
 import {
   AssignReplicasToDirsRequest,

@@ -1,12 +1,13 @@
 /**
  * ListConfigResources: v0-1
  *
- * Behavior
- * - Returns the names of all topics and live brokers, and of groups and client metrics subscriptions that have
- *   configuration. An empty list of types requests all types; an unknown type fails the request with
- *   UNSUPPORTED_VERSION.
+ * Behavior:
+ * - Lists the resources of the requested types. An empty list of types requests all types.
+ * - All topics and all live brokers are listed. A group or a client metrics subscription is listed only if
+ *   configuration has been set for it.
+ * - An unknown type fails the request with UNSUPPORTED_VERSION.
  *
- * Version notes
+ * Version notes:
  * - v0 is ListClientMetricsResources (KIP-714) and returns only client metrics. v1 adds the other resource types
  *   (KIP-1142).
  */

@@ -1,10 +1,12 @@
 /**
  * DescribeTopicPartitions: v0
  *
- * Behavior
- * - Returns topics sorted by name, with at most `response_partition_limit` partitions, and a cursor to the next
- *   partition if there are more (KIP-966). An empty list requests all topics; a missing topic is
- *   UNKNOWN_TOPIC_OR_PARTITION.
+ * Behavior:
+ * - Returns topics sorted by name, one page at a time (KIP-966). If more partitions remain, the response has a cursor
+ *   to the next one.
+ * - The number of partitions in a page is limited by the request's `response_partition_limit`, and by the broker's
+ *   `max.request.partition.size.limit`.
+ * - An empty list requests all topics. A missing topic gets UNKNOWN_TOPIC_OR_PARTITION.
  * - Requires DESCRIBE on each topic; a request for all topics returns only those the client may describe.
  */
 import {

@@ -1,10 +1,11 @@
 /**
  * ShareGroupHeartbeat: v1
  *
- * Behavior
+ * Behavior:
  * - A member sends this request to join a share group (epoch 0), to renew its session and fetch its assignment, or to
  *   leave (epoch -1). See KIP-932.
- * - A partition is assigned once the share coordinator has state for it, so the first response assigns no partitions.
+ * - A partition is assigned only after the share coordinator has created the group's state for it. The first member of
+ *   a new group therefore gets no partitions in its first response.
  * - Requires READ on the group and DESCRIBE on each subscribed topic.
  * - Returns UNSUPPORTED_VERSION while share.version is 0.
  */

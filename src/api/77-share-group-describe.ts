@@ -1,7 +1,7 @@
 /**
  * ShareGroupDescribe: v1
  *
- * Behavior
+ * Behavior:
  * - Returns the epochs and members of share groups, and the partitions of each member (KIP-932).
  * - Returns GROUP_ID_NOT_FOUND for a group of another type.
  * - Requires DESCRIBE on the group and on all topics that are assigned in it.

@@ -1,7 +1,7 @@
 /**
  * ShareFetch: v1-2
  *
- * Behavior
+ * Behavior:
  * - Locks records for a member of a share group and returns their batches, with the acquired offset ranges. Waits
  *   up to max_wait_ms for records. Also takes acknowledgements, as ShareAcknowledge does (KIP-932).
  * - A request with epoch 0 opens a share session, which remembers the partitions. A request with epoch -1 closes the
@@ -11,7 +11,7 @@
  * - A consumer above its quota gets a throttle time instead of records. Unlike in Apache Kafka, the withheld records
  *   are not locked, and do not count as delivered.
  *
- * Version notes
+ * Version notes:
  * - v2 adds an exact limit on the number of records (KIP-1206). It also allows a request that only renews locks
  *   (KIP-1222).
  */
@@ -82,9 +82,8 @@ const resultOf = ({ topicId, partition }: PartitionId, { failure, records, acqui
 })
 
 /**
- * Acquires records in the partitions of a share session. Returns the results of the partitions that have records or an
- * error, are new to the session, or had an error in their previous result. Returns undefined if the request would give
- * the session too many partitions.
+ * Acquires records in the partitions of a share session, and returns the results that belong in the response. Returns
+ * undefined if the request would give the session too many partitions.
  */
 async function fetchAll(
   services: Services,
@@ -120,6 +119,8 @@ async function fetchAll(
   for (const [place, failure] of refused.entries()) {
     if (failure) results.push([all[place]!, { failure, records: [], acquiredRecords: [] }])
   }
+  // A partition with neither records nor an error is normally left out of the response. It is included once after it
+  // joins the session, and once after an error, so that the client learns that the partition works.
   return results.filter(([id, { failure, records }]) => {
     const isReported = id.isUnreported || failure !== undefined || records.length > 0
     id.isUnreported = failure !== undefined

@@ -1,7 +1,7 @@
 /**
  * ShareAcknowledge: v1-2
  *
- * Behavior
+ * Behavior:
  * - Accepts, releases or rejects records that the member has acquired, within its share session (KIP-932). Responds
  *   when the share coordinator has stored the new delivery states. The acknowledgements of a partition apply together
  *   or not at all.
@@ -9,7 +9,7 @@
  * - Epoch -1 closes the session, and releases the other records that the member has acquired.
  * - Requires READ on the group and on each topic.
  *
- * Version notes
+ * Version notes:
  * - v2 can renew the locks on acquired records (KIP-1222).
  */
 import { ShareAcknowledgeRequest, ShareAcknowledgeResponse } from '../../protocol/api/79-share-acknowledge.ts'

@@ -1,10 +1,10 @@
 /**
  * AddRaftVoter: v0-1
  *
- * Behavior
+ * Behavior:
  * - Adds a voter to the metadata quorum (KIP-853).
  *
- * Version notes
+ * Version notes:
  * - v1 can request a response before the change is committed (KIP-1186).
  */
 import { AddRaftVoterRequest, AddRaftVoterResponse } from '../../protocol/api/80-add-raft-voter.ts'

@@ -1,7 +1,7 @@
 /**
  * RemoveRaftVoter: v0
  *
- * Behavior
+ * Behavior:
  * - Removes a voter from the metadata quorum (KIP-853).
  */
 import { RemoveRaftVoterRequest, RemoveRaftVoterResponse } from '../../protocol/api/81-remove-raft-voter.ts'

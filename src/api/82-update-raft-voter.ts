@@ -1,7 +1,7 @@
 /**
  * UpdateRaftVoter: v0
  *
- * Behavior
+ * Behavior:
  * - A voter reports its current endpoints and supported kraft.version levels (KIP-853).
  */
 import { UpdateRaftVoterRequest, UpdateRaftVoterResponse } from '../../protocol/api/82-update-raft-voter.ts'

@@ -1,7 +1,7 @@
 /**
  * InitializeShareGroupState: v0
  *
- * Behavior
+ * Behavior:
  * - Sets the start offset of share partitions and clears their delivery states. Group coordinators send it (KIP-932).
  * - Returns FENCED_STATE_EPOCH if the stored state has a higher epoch.
  * - Requires CLUSTER_ACTION. Each partition succeeds or fails separately.

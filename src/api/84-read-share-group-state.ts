@@ -1,7 +1,7 @@
 /**
  * ReadShareGroupState: v0
  *
- * Behavior
+ * Behavior:
  * - Returns the state of share partitions to their leader. Also stores the leader epoch from the request, so that
  *   earlier leaders are fenced (KIP-932).
  * - Requires CLUSTER_ACTION. Each partition succeeds or fails separately.

@@ -1,12 +1,12 @@
 /**
  * WriteShareGroupState: v0-1
  *
- * Behavior
+ * Behavior:
  * - The leader of a share partition sends this request to store the delivery states of its records (KIP-932).
  * - Returns FENCED_LEADER_EPOCH or FENCED_STATE_EPOCH if the leader must read the state again.
  * - Requires CLUSTER_ACTION. Each partition succeeds or fails separately.
  *
- * Version notes
+ * Version notes:
  * - v1 adds the number of records whose delivery is complete, from which the lag is computed (KIP-1226).
  */
 import {

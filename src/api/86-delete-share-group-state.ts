@@ -1,7 +1,7 @@
 /**
  * DeleteShareGroupState: v0
  *
- * Behavior
+ * Behavior:
  * - Deletes the state of share partitions. Group coordinators send it (KIP-932).
  * - A partition without state is not an error.
  * - Requires CLUSTER_ACTION. Each partition succeeds or fails separately.

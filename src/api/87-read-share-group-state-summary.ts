@@ -1,12 +1,12 @@
 /**
  * ReadShareGroupStateSummary: v0-1
  *
- * Behavior
+ * Behavior:
  * - Returns the start offset and the epochs of each share partition. The start offset is -1 for a partition without
  *   state (KIP-932).
  * - Requires CLUSTER_ACTION. Each partition succeeds or fails separately.
  *
- * Version notes
+ * Version notes:
  * - v1 adds the number of records whose delivery is complete, from which the lag is computed (KIP-1226).
  */
 import {

@@ -1,7 +1,7 @@
 /**
  * StreamsGroupHeartbeat: v0-1
  *
- * Behavior
+ * Behavior:
  * - A member sends this request to join a streams group with its topology (epoch 0), or to leave it (epoch -1, or -2
  *   for a static member that will return). While it is in the group, the member sends this request to renew its
  *   session, to report the tasks that it owns and to fetch its assignment. The coordinator assigns the tasks
@@ -11,7 +11,7 @@
  * - Requires READ on the group, DESCRIBE on each topic of the topology, and CREATE for the topics that are missing.
  * - Returns UNSUPPORTED_VERSION if this group protocol is disabled.
  *
- * Version notes
+ * Version notes:
  * - v1 widens the acceptable recovery lag to an int64, and adds a status code for missing client tags. This broker
  *   never asks clients for a description of the topology (KIP-1331).
  */

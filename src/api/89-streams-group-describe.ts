@@ -1,15 +1,17 @@
 /**
  * StreamsGroupDescribe: v0-1
  *
- * Behavior
+ * Behavior:
  * - Returns the epochs, the topology and the members of streams groups, and the current and target tasks of each member
  *   (KIP-1071).
  * - Returns GROUP_ID_NOT_FOUND for a group of another type.
  * - Requires DESCRIBE on the group and on all topics of its topology.
  * - Returns UNSUPPORTED_VERSION if this group protocol is disabled.
  *
- * Version notes
- * - v1 names the assignor. A client may ask for a description of the topology (KIP-1331), and learns that none is stored.
+ * Version notes:
+ * - From v1 on, the response has the name of the group's assignor.
+ * - From v1 on, a client may also ask for a separate topology description, which Streams clients can upload (KIP-1331).
+ *   This broker does not accept such uploads, so it always answers that no description is stored.
  */
 import {
   StreamsGroupDescribeRequest,

@@ -1,13 +1,13 @@
 /**
  * DescribeShareGroupOffsets: v0-1
  *
- * Behavior
+ * Behavior:
  * - Returns each share group's start offsets in the given partitions, or in all partitions for which the group has
  *   state (KIP-932). The offset is -1 for a partition that the group has not started to read.
  * - Requires DESCRIBE on the group and on each topic. If the request asks for all topics, the response lists only the
  *   topics that the client may describe.
  *
- * Version notes
+ * Version notes:
  * - v1 adds the lag: the number of records that are below the high watermark and have not completed delivery
  *   (KIP-1226).
  */

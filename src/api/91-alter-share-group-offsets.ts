@@ -1,7 +1,7 @@
 /**
  * AlterShareGroupOffsets: v0
  *
- * Behavior
+ * Behavior:
  * - Sets the start offsets of a share group, and clears the delivery states of the records in the affected partitions
  *   (KIP-932). Creates the group if it does not exist. Returns NON_EMPTY_GROUP if the group has members.
  * - Requires READ on the group and on each topic.

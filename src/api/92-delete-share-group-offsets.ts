@@ -1,7 +1,7 @@
 /**
  * DeleteShareGroupOffsets: v0
  *
- * Behavior
+ * Behavior:
  * - Deletes a share group's state for the given topics (KIP-932). The group then consumes these topics as a new group
  *   would. Returns NON_EMPTY_GROUP while the group has members.
  * - Requires DELETE on the group and READ on each topic.

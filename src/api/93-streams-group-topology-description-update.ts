@@ -1,10 +1,10 @@
 /**
  * StreamsGroupTopologyDescriptionUpdate: v0
  *
- * Behavior
- * - Apache Kafka hands the description of a topology to a plug-in, but has no such plug-in by default (KIP-1331). This
- *   broker answers as Apache Kafka does without a plug-in: UNSUPPORTED_VERSION. A client sends this request only when
- *   a heartbeat response asks for the description of the topology.
+ * Behavior:
+ * - A Streams client uploads a description of its topology, but only when a heartbeat response asks for it (KIP-1331).
+ * - Apache Kafka needs an optional plug-in to store the description, and returns UNSUPPORTED_VERSION without one. This
+ *   broker has no such plug-in, so it returns the same error.
  * - Requires READ on the group.
  */
 import {

@@ -1,7 +1,7 @@
 /**
  * UnregisterController: v0
  *
- * Behavior
+ * Behavior:
  * - The active controller removes the registration of another controller (KIP-1312). The set of voters does not
  *   change. A controller that still runs registers again.
  */

@@ -22,8 +22,8 @@ const REFUSED = {
 type Guarded = keyof typeof REFUSED
 
 /**
- * A permission check that allows every resource name. When `split` is given this check, it allows all items of a
- * request without checking each one.
+ * A permission check that allows every resource name. Code that filters the items of a request can compare a check with
+ * this constant, and skip the filtering.
  */
 export const EVERYTHING: Right = () => true
 

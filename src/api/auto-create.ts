@@ -15,7 +15,10 @@ interface NewTopic {
 export const errorOfMissing = (name: string): ErrorCode =>
   isLegalTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
 
-/** Creates each given topic that is missing and that the client may describe. Returns the outcome by topic name. */
+/**
+ * Creates each given topic that is missing, if the client may describe and create it. Returns the outcome by topic
+ * name. A topic that already exists, or that the client may not describe, has no outcome.
+ */
 export async function createMissingTopics(
   services: Services,
   names: readonly string[],
@@ -38,9 +41,10 @@ export async function createMissingTopics(
 }
 
 /**
- * Auto-creates a topic with the broker's defaults. Returns NONE once the topic's leaders are ready, or if another
- * request has created the topic in the meantime. Returns INVALID_TOPIC_EXCEPTION if the name collides with another
- * topic. Any other failure is reported as UNKNOWN_TOPIC_OR_PARTITION, as in Apache Kafka.
+ * Auto-creates a topic with the broker's defaults, and waits until this broker knows the topic and hosts its own
+ * replicas of it. Returns NONE on success, or if another request has created the topic in the meantime. Returns
+ * INVALID_TOPIC_EXCEPTION if the name collides with another topic. Any other failure is reported as
+ * UNKNOWN_TOPIC_OR_PARTITION, as in Apache Kafka.
  */
 export async function createMissingTopic(services: Services, name: string): Promise<ErrorCode> {
   const errorCode = await create(services, name)

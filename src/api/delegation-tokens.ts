@@ -22,8 +22,8 @@ export const tokenChangeHandler = <Q extends AnyMessage, S extends AnyMessage>(
     requiredClusterAccess: 'none',
     listeners: ['broker', 'controller'],
     forwarded: true,
-    // The broker refuses anonymous and token-authenticated clients before it forwards the request, because an Apache
-    // Kafka controller does not make this check.
+    // The broker checks the client before it forwards the request, because an Apache Kafka controller does not refuse a
+    // forwarded request from an anonymous client.
     splitRequest(wanted, context) {
       requireOwnCredentials(context)
       return { forController: wanted, isUnchanged: true, mergeResponse: (answer) => answer! }

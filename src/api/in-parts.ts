@@ -16,9 +16,10 @@ import type { Services } from './services.ts'
 type Division = readonly [asked: string, answered: string, elementsInPart: number]
 
 /**
- * Says for each API how a large request is split into smaller requests ("parts"). If a single requested item, such as a
- * group, can have a large response entry, each part contains only one item. The encoded entry can then be reused if the
- * request repeats that item.
+ * Says for each API how a large request is split into smaller requests ("parts"). Where the response entry for one
+ * item, such as a group, can be large, each part has only one item. A repeated item then gives an identical part, whose
+ * encoded response can be reused. Otherwise a client could cause a lot of work by naming the same large group thousands
+ * of times in one request.
  */
 export const DIVISIONS: Readonly<Record<string, Division>> = {
   MetadataRequest: ['topics', 'topics', 2048],
@@ -35,8 +36,8 @@ export const DIVISIONS: Readonly<Record<string, Division>> = {
 }
 
 /**
- * A request that asks about at most this many items, such as topics or groups, is not split into parts, unless its
- * arrays have more than `REQUEST_LIMITS.pieceElements` elements in total.
+ * A request for up to this many items, such as groups, is normally handled in one piece. It is still split if it has
+ * more than `REQUEST_LIMITS.pieceElements` array elements, counting nested ones such as partitions.
  */
 const MAX_UNDIVIDED = 8
 /**
@@ -55,7 +56,7 @@ interface Part {
   readonly bytes: Buffer
 }
 
-/** Holds the total size of the responses to large requests that are currently being built incrementally. */
+/** Counts the bytes of all unfinished responses to split requests, so that their total memory can be limited. */
 interface Building {
   bytes: number
 }

@@ -1,11 +1,11 @@
 /**
  * Fetch on a controller listener: v4-18
  *
- * Behavior
+ * Behavior:
  * - Followers and observers of the quorum fetch the metadata log (KIP-595). Returns INVALID_REQUEST below v13, because
  *   those versions cannot identify the topic by id.
  *
- * Version notes
+ * Version notes:
  * - v15 adds the replica state (KIP-903). v17 adds directory ids (KIP-853).
  * - v18 adds the replica's high watermark (KIP-1166).
  */

@@ -7,8 +7,9 @@ import type { DecodedRequest } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * The APIs that both clients and other nodes send to brokers. A client that poses as a node gains little from these
- * APIs, because none of them carries records or changes a topic.
+ * The APIs that both clients and other nodes send to brokers. Requests of nodes are exempt from quotas, and a client
+ * could pose as a node to get that exemption. For these APIs the risk is acceptable, because none of them carries
+ * records or changes a topic.
  */
 const ALSO_OF_NODES: readonly number[] = [
   API_KEY.API_VERSIONS,
@@ -20,9 +21,10 @@ const ALSO_OF_NODES: readonly number[] = [
 type Rights = Pick<Services, 'authorizer'>
 
 /**
- * Returns whether a request comes from another node of the cluster, judging only by its API and its connection. Nodes
- * are recognized by their client software name. Without an authorizer any client can imitate that name, so the name is
- * trusted only for the APIs that nodes use.
+ * Returns whether a request comes from another node of the cluster, without reading the request body. For an API that
+ * only nodes use, the API itself shows this. Otherwise the sender must have reported the client software name of a
+ * node. Any client can imitate that name, so it counts only on a controller listener and for the APIs in
+ * `ALSO_OF_NODES`. If there is an authorizer, the sender also needs the CLUSTER_ACTION permission in all cases.
  */
 export function isOfCluster(services: Rights, handler: Handler, context: RequestContext, kind: ListenerKind): boolean {
   const isForNodes =

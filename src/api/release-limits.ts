@@ -16,7 +16,10 @@ export class ReleaseLimits {
     this.#features = featuresOf(release)
   }
 
-  /** Returns the versions of an API that are both in the release and in `served`; undefined if there are none. */
+  /**
+   * Narrows `served`, the version range that this broker implements for an API, to the versions that the emulated Kafka
+   * release supports. Returns undefined if no version remains.
+   */
   versionsOf(apiKey: number, served: Versions): Versions | undefined {
     const [oldest, newest] = this.#versions.get(apiKey) ?? [0, -1]
     const common = [Math.max(oldest, served[0]), Math.min(newest, served[1])] as const
@@ -45,8 +48,8 @@ export class ReleaseLimits {
       finalizedFeatures: finalizedFeatures
         .map(({ name, maxVersionLevel }) => ({ name, level: highest(name, maxVersionLevel) }))
         .flatMap(({ name, level }) => (level > 0 ? [{ name, maxVersionLevel: level, minVersionLevel: level }] : [])),
-      // A Kafka release without feature flags runs with ZooKeeper. Such a release reports the version of its features
-      // znode as `finalizedFeaturesEpoch`. That znode is empty, so its version is 0.
+      // If the emulated Kafka release is too old to have feature flags, answer as that release does. It runs with
+      // ZooKeeper, and reports the version of its empty features znode here, which is 0.
       finalizedFeaturesEpoch: this.#features.size === 0 ? 0n : finalizedFeaturesEpoch,
     }
   }

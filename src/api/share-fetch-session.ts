@@ -10,8 +10,8 @@ import { askedPartitions, PARTITION_LIMIT_REACHED, senderOf } from './share-requ
 export const ACQUIRE_MODE = { BATCH_OPTIMIZED: 0, RECORD_LIMIT: 1 } as const
 
 /**
- * Opens or resumes the share session of a request. @throws ProtocolError if the request is invalid or unauthorized, or
- * the session cannot be opened or resumed
+ * Opens or resumes the share session of a request.
+ * @throws ProtocolError if the request is invalid or unauthorized, or the session cannot be opened or resumed
  */
 export async function sessionOf(
   services: Services,

@@ -34,7 +34,10 @@ export class ClockShift {
     return this.steps.at(-1)!.aheadMs
   }
 
-  /** Sets the clocks forward by `ms`, at the real time `realMs`. */
+  /**
+   * Sets the wall clock and the monotonic clocks forward by `ms`. `realMs` is the real time of the jump. If
+   * `keepSessions` is true, the clock for session timeouts does not jump, so the jump expires no group members.
+   */
   add(ms: number, realMs: number, keepSessions = false): void {
     this.steps = [...this.steps, { sinceMs: realMs, aheadMs: this.aheadMs + ms }]
     this.monotonicAheadMs.all += ms
@@ -71,9 +74,10 @@ export class AdjustableTime implements Clock, Timers {
 
   ageMs(timestampMs: number): number {
     const realMs = this.#clock.wallMs()
-    // Producers stamp records with the real time. So the amount by which the test clock was already ahead when the
-    // record was created must be subtracted from the record's age. A timestamp later than the real time must come from
-    // the test clock itself, so nothing is subtracted for such a timestamp.
+    // A test may have set this clock forward, but producers stamp records with the real time. Only the jumps after a
+    // record's creation should add to its age, so earlier jumps are subtracted. For example, a record produced just
+    // after a jump of one hour is new, not an hour old. A timestamp in the real future must come from this clock
+    // itself, and needs no correction.
     const aheadMs = timestampMs > realMs ? 0 : this.#shift.aheadAt(timestampMs)
     return this.wallMs() - timestampMs - aheadMs
   }

@@ -11,8 +11,9 @@ export interface FileRange extends ExternalBytes {
   readonly file: DiskFile
   readonly position: number
   /**
-   * If true, the broker does not slow down the sending of this range in favor of other active clients, provided that
-   * the bytes are in the page cache. The flag is set for responses to followers.
+   * True in responses to followers, which should be sent with the least delay. While other clients are active,
+   * sendfile(2) normally runs on the thread pool. For an urgent range in the page cache, it is called synchronously
+   * instead.
    */
   isUrgent?: boolean
   /**
@@ -27,7 +28,10 @@ export interface FileRange extends ExternalBytes {
 /** A piece of a response: bytes in memory, or a range of a file. */
 export type Chunk = Uint8Array | FileRange
 
-/** Returns whether records of this size should be sent as a file range rather than in buffers. */
+/**
+ * Asks a connection whether it accepts this many bytes of records as a `FileRange`, which is sent straight from the
+ * segment file with sendfile(2). If not, the records must be read into buffers.
+ */
 export type AcceptsRange = (bytes: number) => boolean
 
 export const isFileRange = (chunk: Chunk): chunk is FileRange => !ArrayBuffer.isView(chunk)

@@ -38,7 +38,10 @@ export type Synonym = string | { readonly key: string; readonly multiply: number
 
 interface KeyOptions<T> {
   doc: string
-  /** Whether and where the key can be changed at runtime. The default is 'read-only'. */
+  /**
+   * Whether the key can be changed at runtime: not at all ('read-only', the default), only for individual brokers
+   * ('per-broker'), or also for all brokers at once ('cluster-wide').
+   */
   update?: UpdateMode
   /** The broker config keys that supply the default value of this key. The first of them that is set is used. */
   synonyms?: readonly Synonym[]
@@ -55,7 +58,8 @@ interface KeyOptions<T> {
   inert?: boolean
   /**
    * If true, the key can be changed only in the configuration file and the change needs a restart, although Apache
-   * Kafka can change the key at runtime.
+   * Kafka can change the key at runtime. TLS keys are an exception: they can still be changed at runtime for one
+   * listener, with the prefix `listener.name.<listener>.`.
    */
   needsRestart?: boolean
   /**
@@ -370,7 +374,7 @@ export function parseValue(table: ConfigTable, name: string, raw: string): Parse
 export interface ParsedConfig<Table extends ConfigTable> {
   /** The value of every key in the table: the configured value if it is valid, otherwise the default. */
   values: ConfigOf<Table>
-  /** The error messages, one for each invalid value. */
+  /** The error messages, one for each invalid value and one for each required key that is missing. */
   errors: string[]
   /** Keys that are not in the table; `unknownKey` returns the warning for each. */
   unknown: string[]
@@ -407,9 +411,9 @@ export function defaultsOf<Table extends ConfigTable>(table: Table): ConfigOf<Ta
 }
 
 /**
- * Returns the value that each key in `table` inherits from the broker configuration. A key's `synonyms` list broker
- * keys, and the key inherits the value of the first of those broker keys that is set. If none is set, the key's own
- * default applies. A negative value means "no limit", so it is not converted between units.
+ * Returns the defaults that the configs in `table` inherit from the broker configuration. For example, a topic's
+ * retention.ms inherits from log.retention.ms, log.retention.minutes or log.retention.hours. These broker settings are
+ * its `synonyms`, and the first one that is set wins. If none is set, the built-in default applies.
  */
 export function defaultsFromSynonyms<Table extends ConfigTable>(
   table: Table,
@@ -422,6 +426,7 @@ export function defaultsFromSynonyms<Table extends ConfigTable>(
       const { key: other, multiply } = synonymOf(synonym)
       const value = broker[other]
       if (value === null || value === undefined) continue
+      // `multiply` converts units, such as hours to milliseconds. A negative value means "no limit" and stays as it is.
       values[name] = typeof value === 'number' && value > 0 ? value * multiply : value
       break
     }

@@ -5,8 +5,8 @@ import type { Clock, Timers } from './time.ts'
 /** The longest time for which a new directory exists only in memory before it is created on the disk. */
 export const DEFER_MS = 2000
 /**
- * The size of the largest write that is kept in memory instead of going to the disk. It is below the 61 bytes of a
- * record batch header, so records always go to the disk.
+ * A write is kept in memory only if it lies within this many bytes from the start of the file. The limit is below the
+ * 61 bytes of a record batch header, so records always go to the disk.
  */
 const MAX_DEFERRED_BYTES = 60
 
@@ -14,9 +14,9 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether a new directory may be kept in memory instead of being created on the disk at once. If the
-   * directory is kept in memory, the method is called again after DEFER_MS. A result of false from that second call
-   * means that the parent directory has been removed in the meantime, so the new directory is discarded.
+   * Returns whether a new directory may be kept in memory for a while instead of being created on the disk at once. The
+   * answer must stay true until the directory tree that contains `dir` is removed. The method is called again after
+   * DEFER_MS, and if it then returns false, the in-memory directory is discarded instead of being written.
    */
   mayDefer(dir: string): boolean
 }
@@ -148,8 +148,9 @@ export class DeferringDisk implements Disk {
   }
 
   /**
-   * Returns the underlying disk, after writing to it the in-memory directories that an operation on the tree at `root`
-   * needs. These are `root` itself, the parent of `root`, and all directories below `root`.
+   * Prepares an operation on the directory tree at `root`, and returns the underlying disk to run it on. Some
+   * directories may exist only in memory so far. If `root`, its parent or a directory below `root` is among them, that
+   * directory is first written to the disk.
    */
   #diskForTree(root: string): Disk {
     const prefix = root + path.sep
@@ -196,7 +197,7 @@ export class DeferringDisk implements Disk {
  */
 class Handle implements DiskFile {
   readonly path: string
-  /** The real file, which is opened when the directory is written to the disk. */
+  /** The open file on the underlying disk. It is undefined while the file and its directory exist only in memory. */
   stored: DiskFile | undefined
   readonly #file: DeferredFile
   readonly #clock: Clock

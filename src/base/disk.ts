@@ -39,8 +39,9 @@ export interface Disk {
   syncDir(path: string): void
   syncDirAsync(path: string): Promise<void>
   /**
-   * Locks `path` exclusively for this process. @throws DiskError ELOCKED if the path is already locked; the error says
-   * who holds the lock
+   * Locks `path` exclusively for this process.
+   *
+   * @throws DiskError ELOCKED if the path is already locked. The message names the process that holds the lock.
    */
   lock(path: string): { release(): void }
 }

@@ -7,13 +7,13 @@ const MAX_LENGTH = 50_000
 /** A pattern whose estimated cost (see `patternCost`) is above this limit is refused. */
 const MAX_COST = 40_000
 /**
- * The maximum cost of matching one text. That cost is the pattern's estimated cost multiplied by the length of the
- * text. The maximum is high enough for any accepted pattern to be matched against the longest possible topic name.
+ * Limits the work of one match, which is estimated as the pattern's size in RE2 instructions times the length of the
+ * text. The limit lets the largest accepted pattern be matched against the longest topic name (249 characters).
  */
 const MAX_MATCH_COST = MAX_COST * 250
 /**
- * A pattern whose estimated cost is above this value counts as large. For large patterns, the optimizations of the
- * regular expression engine RE2 take more time than they save.
+ * A pattern counts as large if its estimated size is above this many instructions of the regular expression engine RE2.
+ * Large patterns are compiled and run without some of RE2's optimizations, which would take more time than they save.
  */
 const SMALL_COST = 500
 

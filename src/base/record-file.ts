@@ -39,8 +39,9 @@ export function parseRecordFile(bytes: Uint8Array, source: string): PlacedRecord
 }
 
 /**
- * Parses one line of JSON into a record. Returns undefined for an empty line. Throws RecordJsonError, whose message
- * begins with `place`.
+ * Parses one line of JSON into a record. Returns undefined for an empty line. `place` says where the line comes from,
+ * such as `orders.jsonl, line 3`. If the line is not valid JSON or not a valid record, the function throws a
+ * RecordJsonError whose message begins with `place`.
  */
 export function parseRecordLine(line: string, place: string): PlacedRecord | undefined {
   // `trim` also removes a byte-order mark. One can appear at the start of any line if several files were concatenated.
@@ -51,15 +52,17 @@ export function parseRecordLine(line: string, place: string): PlacedRecord | und
 }
 
 /**
- * Parses JSON text that holds either an array of records or an object with the field `records` or `record`. The result
- * is that of JSON.parse, unless the text matches NEEDS_EXACT_PARSER. In that case, `withTexts` turns the keys and
- * values of the records into strings of JSON, so that their numbers stay exactly as they were written.
+ * Parses JSON text that holds Kafka records, either as an array or in an object's field `records` or `record`.
+ * JSON.parse can alter a payload, for example by turning `1.0` into `1`. If the text has anything that could be
+ * altered, each record's key, value and header values are returned as strings of JSON. Otherwise the result is that of
+ * JSON.parse.
  */
 export const parseWithRecords = (text: string): unknown => parseRecords(text, 'the text')
 
 /**
- * Parses JSON text that contains records, without changing how the numbers in their keys and values are written.
- * `convert` finds the records in the parsed JSON, and replaces their keys and values with JSON text.
+ * Parses JSON text that contains Kafka records, and keeps the numbers in their payloads as written, such as `1.0`. If
+ * JSON.parse might alter something, a slower parser is used, which remembers the text of each number. `convert` then
+ * turns each record's payloads back into JSON strings, before the remaining numbers become plain numbers.
  */
 function parseRecords(text: string, place: string, hint = '', convert = withTextsInRecords): unknown {
   try {

@@ -125,9 +125,9 @@ export function fromRecordJson(json: unknown): NewRecord {
 }
 
 /**
- * Returns whether an object is arbitrary JSON rather than a record. An object counts as arbitrary JSON if it lacks
- * `value` and has an unknown field. But if the first unknown field looks like a misspelt record field, the object
- * counts as a record.
+ * Returns whether the user seems to have given a bare payload, such as `{"id":1}`, instead of a record, such as
+ * `{"value":{"id":1}}`. An object with a mere typo, such as `{"valu":1}`, is not taken for a payload, so that its
+ * error message can suggest the right field name.
  */
 function isPlainDocument(json: Fields): boolean {
   if (json.value !== undefined) return false

@@ -4,8 +4,8 @@ import type { Timers } from './time.ts'
 /** For this long after a log line was written, identical lines are only counted instead of being written. */
 const PERIOD_MS = 10_000
 /**
- * The maximum number of different log lines whose repetitions are counted at one time. While this limit is reached, a
- * new line is written each time it occurs.
+ * The maximum number of distinct log messages whose repetitions are suppressed at the same time. Messages beyond this
+ * limit are not tracked, so all their repetitions are written.
  */
 const MAX_KEPT = 100
 

@@ -12,7 +12,8 @@ const TEMPORARY_SUFFIX = '.next.tmp'
  * Replaces a file atomically: writes a temporary file, syncs it asynchronously, and renames it. The caller must sync
  * the directory.
  *
- * @param file returns the path. `file` is called again before the rename, since the directory may have been renamed.
+ * @param file is a function that returns the current path of the file to replace. The path can change, because the
+ * directory may be renamed while the sync is in progress.
  * @param isWanted is called before the rename. If it returns false, the old file is kept.
  */
 export async function replaceFileAsync(

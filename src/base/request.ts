@@ -30,8 +30,8 @@ export interface ClientConnection {
   softwareName?: string
   softwareVersion?: string
   /**
-   * Whether the connection is still open. The field is undefined if the request did not arrive on a Kafka protocol
-   * connection of its own.
+   * Whether the connection is still open. The field is undefined if the client has no socket to this node, as for an
+   * in-process request or a request that a broker has forwarded in an Envelope.
    */
   readonly isOpen?: boolean
   /** Throttles the connection, so that none of its further requests is handled for `durationMs` (KIP-219). */
@@ -82,8 +82,9 @@ export interface Authenticator {
   /** True if the next frame is a SASL token without a request header. */
   readonly takesToken: boolean
   /**
-   * The reason why the client's credentials were refused. The connection reports this reason as a problem when it
-   * closes. The field is undefined if the authenticator has already given the reason in a `Reply` of the kind `close`.
+   * Why the client's credentials were refused, for the broker to log if the connection closes before the SASL exchange
+   * has ended. This can happen with OAUTHBEARER, where the client must acknowledge a refusal. The authenticator clears
+   * the field when it closes the connection itself, so that the reason is not logged twice.
    */
   readonly refusal?: string | undefined
   token(token: Buffer, connection: ClientConnection): Reply | Promise<Reply>

@@ -10,9 +10,10 @@ import { type Chunk, isFileRange } from './chunks.ts'
  * A missing release is harmless: the slab is not reused, and the garbage collector frees it like any buffer. An early
  * release corrupts data. There are two pairs of functions for taking and releasing a reference:
  *
- * - `hold` and `release` are for code that makes both calls itself. They accept any view of the slab.
- * - `lend` and `giveBack` are for bytes that pass through other code, such as responses. `giveBack` releases only the
- *   very objects that were passed to `lend`, each once, and ignores other buffers.
+ * - Use `hold` and `release` if the same code takes and releases the reference. They accept any view of the slab.
+ * - Use `lend` and `giveBack` if different code releases it. For example, the log calls `lend` on the records for a
+ *   Fetch response. After sending, the connection passes all buffers of the response to `giveBack`, which releases the
+ *   ones that are still lent and skips the rest.
  *
  * All four ignore memory that is not a slab.
  */

@@ -7,7 +7,10 @@ const DEFAULT_SLICE_MS = 2
  * requests.
  */
 const IDLE_TURN_MS = 0.05
-/** After other work was noticed, the event loop counts as busy for this long. */
+/**
+ * A long background task sleeps between its time slices while the event loop also has other work, such as client
+ * requests. It keeps doing so for this long after it last noticed such work.
+ */
 const BUSY_MS = 100
 
 /** Splits long work into short time slices, so that the event loop can serve clients between them. */
@@ -16,8 +19,8 @@ export class Slices {
   readonly #timers: Timers
   readonly #sliceMs: number
   /**
-   * The length of each time slice is multiplied by this factor, so that urgent work can get more CPU time. If the
-   * factor is above 1, `rest` never sleeps, and only yields for one iteration of the event loop.
+   * A factor for how long the task may run before it yields to the event loop. Raise it to give urgent work more CPU
+   * time. With a factor above 1, the method `rest()` also yields without sleeping.
    */
   urgency = 1
   #startMs: number

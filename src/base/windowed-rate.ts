@@ -6,7 +6,7 @@ interface Window {
 
 /**
  * Sums values over several recent time windows, like Kafka's SampledStat. A window starts when its first value is
- * recorded. It is dropped once the age of its last value exceeds the combined length of all windows.
+ * recorded. It is dropped once the age of its last value reaches `count` times `windowMs`.
  */
 export class WindowedRate {
   readonly #windowMs: number
@@ -46,9 +46,9 @@ export class WindowedRate {
   }
 
   /**
-   * Returns the time span by which the sum is divided to get a rate: the time since the oldest window began. As in
-   * Kafka's Rate class, a short span is extended by whole windows, until it covers all configured windows but one. This
-   * keeps the first few values from giving a very high rate.
+   * Returns the time by which to divide `sum()` to get a rate. This is the time since the oldest sample window began.
+   * Soon after the start, that time is so short that a few values would give a very high rate. So, as in Kafka's Rate
+   * class, it is padded with whole windows: with 11 windows of 1 s, for example, the result is at least 10 s.
    */
   paddedSpanMs(nowMs: number): number {
     const elapsedMs = this.#elapsedMs(nowMs)

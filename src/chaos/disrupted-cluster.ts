@@ -70,8 +70,8 @@ export class DisruptedCluster {
   }
 
   /**
-   * Makes all waiting methods of this object throw, so that no further failure is injected into a cluster that is
-   * stopping.
+   * Keeps further failures from being injected into a cluster that is stopping. Every call of `pause`, whether in
+   * progress or made later, then rejects with a ChaosError.
    */
   close(): void {
     this.#isClosed = true
@@ -125,7 +125,10 @@ export class DisruptedCluster {
     await this.until('get all replicas in sync again', () => isHealthy(this.view.image))
   }
 
-  /** Resolves when the followers have copied all records, including those that were acknowledged with acks=1. */
+  /**
+   * Waits until the followers have copied all records, including those that were acknowledged with acks=1. Gives up
+   * without an error after REPLICATION_MS.
+   */
   async replicated(): Promise<void> {
     const isReplicated = (topic: string, index: number) => {
       const log = this.view.findLeader(topic, index)?.partition.log

@@ -43,9 +43,9 @@ export interface FailureContext extends PlannedFailure {
 }
 
 /**
- * A function that injects one failure. It may resolve with text to append to the failure's description. If the
- * application uses nothing that the failure could hit, the function returns without calling `begin`. The caller
- * restarts and reconnects the nodes afterwards.
+ * A function that injects one failure, and announces its start by calling `context.begin`. It skips that call if it
+ * finds no target, for example no consumer group to evict a member from. It may resolve with text to append to the
+ * failure's description. The caller restarts and reconnects the nodes afterwards.
  */
 type Failure = (context: FailureContext) => Promise<string | undefined>
 
@@ -209,9 +209,8 @@ async function killApplication(context: FailureContext): Promise<undefined> {
 function choosePartition({ cluster, recorder, choose }: FailureContext) {
   const inUse = recorder.inUse().partitions.filter((one) => cluster.leaderOf(one.topic, one.partition) !== undefined)
   const written = inUse.filter(({ produced }) => produced > 0)
-  // The candidate partitions are sorted by name, so that the same seed chooses the same partition. Their order by
-  // amount of traffic is not reproducible.
   const candidates = written.length > 0 ? written : inUse
+  // Sort by name, so that the same random seed chooses the same partition in every run.
   const chosen = choose(candidates.toSorted((a, b) => partitionKey(a).localeCompare(partitionKey(b))))
   if (chosen === undefined) return undefined
   const { topic, partition } = chosen

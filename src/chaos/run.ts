@@ -40,8 +40,9 @@ export class ChaosRun {
     this.settings = settings
     this.#hooks = hooks
     const { expect, exactlyOnce, patienceMs } = settings
-    // `finish` gives up after `patienceMs` without progress. The recorder must already count the application as stalled
-    // at that moment, so `stallMs` is one polling interval shorter than `patienceMs`.
+    // The run stops waiting for an application that has made no progress for `patienceMs`. The report should then say
+    // that the application has stalled. To make sure that it does, the threshold for a stall (`stallMs`) is one polling
+    // interval shorter than the wait.
     this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs: patienceMs - CATCH_UP_CHECK_MS })
   }
 
@@ -59,8 +60,8 @@ export class ChaosRun {
   }
 
   /**
-   * Waits until a client has produced, fetched or committed, and resolves with true. Resolves with false if `limitMs`
-   * passes or the run is cancelled first.
+   * Waits until a client has produced or fetched, and resolves with true. Resolves with false if `limitMs` passes or
+   * the run is cancelled first.
    */
   async awaitTraffic(limitMs: number): Promise<boolean> {
     await this.#cluster.holdsWithin(limitMs, () => this.recorder.hasTraffic || this.#isCancelled)
@@ -123,8 +124,8 @@ export class ChaosRun {
       if (leftMs <= 0 || this.#isCancelled) break
       if (!hasRested) await this.#cluster.pause(planned.quietMs)
       if (this.#isCancelled) break
-      // `#cause` injects nothing if the application uses nothing that the planned failure could affect. The pause above
-      // then also serves as the pause before the next failure, and `hasRested` prevents a second pause.
+      // Each failure is preceded by a quiet period. A failure is skipped if it has no target, such as a consumer group
+      // to disturb. The cluster has then stayed quiet, so the next failure needs no quiet period of its own.
       hasRested = !(await this.#cause(planned))
       if (!hasRested) leftMs -= planned.costMs
     }

@@ -23,8 +23,8 @@ export type FailureKind = keyof typeof USUAL_MS
 
 const ALL_KINDS = Object.keys(USUAL_MS) as FailureKind[]
 /**
- * Every chaos run injects these failures first, in a random order, because they reveal the most common mistakes in
- * applications.
+ * A chaos run injects these failures first, in a random order, because they reveal the most common mistakes in
+ * applications. It leaves out `application killed` unless it is allowed to kill the application.
  */
 const FIRST_KINDS: readonly FailureKind[] = ['leader cut off', 'answer lost', 'application killed']
 

@@ -8,8 +8,9 @@ import type { Judgement, Verdict } from './verdicts/verdict.ts'
 const MAX_LOST_RANGES = 100
 
 /**
- * Returns the timeline of a chaos run, which the web console draws. The lost records are taken from `judgement`, the
- * run's final result. Until that result exists, they are taken from `losses`, the losses found so far.
+ * Returns the timeline of a chaos run, which the web console draws. `judgement` is the run's final result, or undefined
+ * until that exists. The lost records are taken from the problems of the kind `lost` in `losses`, so they can be shown
+ * while the run is still going on.
  */
 export function timelineOf(
   history: History,

@@ -10,8 +10,9 @@ import { warn } from './progress.ts'
 const MAX_WARNINGS = 10
 
 /**
- * Converts a record's key and value to JSON if they begin with a schema id. If the record's value cannot be decoded,
- * the value is left unchanged and a warning is printed.
+ * Converts a record's key and value to JSON if they have a schema id, either in their first bytes or in a record
+ * header. If the record's value cannot be decoded, it is left unchanged. The first MAX_WARNINGS such values each print
+ * a warning.
  */
 export class RecordDecoder {
   readonly #client: RegistryClient

@@ -37,7 +37,10 @@ const KINDS: readonly [name: RegExp, dump: Dump][] = [
 
 export const isKnownFile = (file: string): boolean => KINDS.some(([name]) => name.test(basename(file)))
 
-/** Prints a file of a log directory. If kafka-dump-log supports that kind of file, the output has the same format. */
+/**
+ * Prints a file of a log directory. The output is modelled on that of kafka-dump-log, but the fields of some lines,
+ * such as those for records, differ.
+ */
 export function dumpFile(file: string, options: DumpOptions): void {
   const [, dump] = KINDS.find(([name]) => name.test(basename(file)))!
   options.write(`Dumping ${file}\n`)

@@ -9,8 +9,8 @@ import { withClient } from './with-client.ts'
 type GroupsArguments = BootstrapArguments & { groups: string[] }
 
 /**
- * Defines `odradek groups list|describe|reset-offsets|delete`. Its tables have the same columns as those of
- * kafka-consumer-groups.
+ * Defines `odradek groups list|describe|reset-offsets|delete`. The table that `describe` prints has the same columns as
+ * that of `kafka-consumer-groups --describe`.
  */
 export const groupsCommand: CommandModule = {
   command: 'groups',

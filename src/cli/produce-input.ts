@@ -48,8 +48,9 @@ export class TextLines implements LineParser {
   readonly #skipsBlankLines: boolean
   #lineNumber = 0
   /**
-   * The number of the last line that became a record or was skipped. All later lines read so far are empty. These empty
-   * lines become records only when a non-empty line follows, because empty lines at the end of the input are dropped.
+   * The number of the last input line that has been dealt with. It lags behind `#lineNumber` while empty lines are held
+   * back. Those lines become records only if a non-empty line follows, so that empty lines at the end of the input are
+   * dropped.
    */
   #lastRecord = 0
   #withoutKey = 0

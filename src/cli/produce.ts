@@ -21,8 +21,9 @@ import { messageOf, withClient } from './with-client.ts'
  */
 const HELD_TEXT_BYTES = 16 * BATCH_BYTES
 /**
- * Up to this many bytes of JSON input are read and validated before the first record is sent. An error within these
- * bytes therefore leaves the topic unchanged.
+ * With --json or --value-subject, up to this many bytes of records are read and validated before the first is sent. An
+ * invalid line within these bytes then leaves the topic unchanged. If input arrives slowly, records are sent sooner
+ * (see LINGER_MS).
  */
 const HELD_JSON_BYTES = 64 * 1024 * 1024
 /**
@@ -182,9 +183,8 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
   const encoded = recordEncoder(options)
   const topics = new Map<string, TopicMetadata>()
   const lookUp = async (name: string): Promise<TopicMetadata> => {
-    // Check whether the topic is a protected internal topic before requesting its metadata, because the metadata
-    // request could create the topic. Checking here has a second benefit: if the topic is refused, the records that are
-    // buffered for other topics have not been sent yet.
+    // Refuse a protected internal topic before requesting its metadata, because the metadata request could create the
+    // topic. The early refusal also ends the command before it writes the records that are buffered for other topics.
     guardInternalTopics('produce', [name], options)
     const [topic] = await client.topics([name], { create: true })
     if (!topic) throw new CommandError(`Topic ${name} does not exist.`)

@@ -248,12 +248,12 @@ async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArgumen
 }
 
 /**
- * Returns the broker configs for --controls and --metrics. --controls starts an HTTP server through which tests control
- * the broker. That server also serves metrics. If both flags are given, a separate metrics server is therefore
- * configured only if the address of --metrics differs from the address of --controls and is not `0`.
+ * Returns the broker configs for the HTTP servers that --metrics and --controls start. The --controls server lets tests
+ * control the broker, and also serves metrics.
  */
 function httpSettings({ metrics, controls }: StartArguments): Record<string, string> {
   if (controls === undefined) return metrics === undefined ? {} : { 'odradek.admin.listener': metrics }
+  // The --controls server is enough if --metrics asks for the same address, or for any free port (`0`).
   const isSeparate = metrics !== undefined && metrics !== controls && metrics !== '0'
   return {
     'odradek.admin.listener': controls,

@@ -25,9 +25,9 @@ interface FormatArguments {
 }
 
 /**
- * Defines `odradek storage format|info|random-uuid`, which corresponds to kafka-storage. Users need to format the log
- * directories themselves only for a quorum of several controllers that uses controller.quorum.bootstrap.servers. In all
- * other cases `odradek start` formats them.
+ * Defines `odradek storage format|info|random-uuid`, which corresponds to kafka-storage. Usually `odradek start`
+ * formats the log directories by itself. Users must format them by hand for a quorum of several controllers that uses
+ * controller.quorum.bootstrap.servers, and when they add an empty log directory to a node that already has data.
  */
 export const storageCommand: CommandModule = {
   command: 'storage',

@@ -42,7 +42,7 @@ export async function alterTopics(args: unknown): Promise<void> {
       throw new CommandError(`Nothing to change for topic ${name}: add --partitions N or --replication-factor N.`)
   const growing = changes.flatMap(({ name, partitions }) => (partitions === undefined ? [] : name))
   await withClient(bootstrapServer, async (client) => {
-    // All topics are checked before the first one is changed.
+    // Refuse internal topics up front, so that a refusal does not leave some of the topics changed.
     guardInternalTopics('addPartitions', growing, { allowInternal })
     for (const { name: topic, partitions, replicationFactor } of changes) {
       if (partitions !== undefined) {

@@ -43,8 +43,8 @@ export const offsetsOptions = (yargs: Argv) =>
 type Row = Pick<LedPartition, 'topic' | 'partition'> & Readonly<Record<string, number | string | null>>
 
 /**
- * Implements `odradek topics offsets`, which prints both the first and the last offset of each partition.
- * kafka-get-offsets needs two runs for that.
+ * Implements `odradek topics offsets`, which prints both the start offset and the end offset of each partition.
+ * kafka-get-offsets needs two runs for that. With --time, the command prints the offset at that time instead.
  */
 export async function showOffsets(args: unknown): Promise<void> {
   const { bootstrapServer, topics, time, internal, json } = args as OffsetsArguments

@@ -34,8 +34,8 @@ export function usageError(message: string, at: CurrentCommand): CommandError {
   const { text, isSolved = false } = problem(message, path, at)
   const lines = [text]
   if (at.commands.length === 0) lines.push(`Usage: ${at.usage}`)
-  // List the subcommands, unless the error message already names the fix. They are not listed at the top level either,
-  // where the long list would push the error message off the screen.
+  // The list of subcommands is left out in two cases. At the top level, the long list would push the error message off
+  // the screen. After a specific hint such as "Did you mean ...?" (`isSolved`), the list is not needed.
   else if (path.length > 1 && !isSolved) lines.push('Commands:', ...commandLines(path, at.commands))
   lines.push(`See ${path.join(' ')} --help.`)
   return new CommandError(lines.join('\n'))

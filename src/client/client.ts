@@ -95,8 +95,8 @@ export interface TopicMetadata {
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 /**
- * A connection or a client, used for requests that any broker can answer. A client sends these requests to its
- * bootstrap server.
+ * Sends requests that any broker can answer. Both the `Connection` class and the `Client` class fit this type. A
+ * `Client` sends such requests to its bootstrap server.
  */
 export type Sender = Pick<Connection, 'send' | 'timeoutMs'>
 

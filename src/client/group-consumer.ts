@@ -11,8 +11,8 @@ import { assignRanges, encodeSubscription } from './range-assignor.ts'
 
 const PROTOCOL_TYPE = 'consumer'
 /**
- * The assignor names that this member offers. There are several, so that this member has a name in common with any
- * other client (kafkajs knows only `RoundRobinAssigner`). As group leader, this member always uses range assignment,
+ * The assignor names that this member offers. There are several, so that this member has a name in common with most
+ * other clients (kafkajs knows only `RoundRobinAssigner`). As group leader, this member always uses range assignment,
  * whichever name the coordinator chooses. The protocol does not require the leader to use the chosen assignor.
  */
 const ASSIGNORS = ['range', 'roundrobin', 'RoundRobinAssigner']

@@ -113,7 +113,10 @@ export async function deleteGroups(
   return results.map((result) => ({ ...result, about: `Group ${result.groupId}` }))
 }
 
-/** Removes members from a classic group or a consumer group. Errors are ignored: a member may have left already. */
+/**
+ * Removes members from a classic group or a consumer group. Error codes in the response are ignored, since a member may
+ * have left already. Throws PeerError if the connection fails.
+ */
 export async function removeMembers(
   coordinator: Connection,
   groupId: string,
@@ -123,7 +126,7 @@ export async function removeMembers(
   await coordinator.send(API_KEY.LEAVE_GROUP, { groupId, members: memberIds.map((memberId) => ({ memberId, reason })) })
 }
 
-/** Removes a member from a share group. LeaveGroup cannot be used for share groups. Errors are ignored. */
+/** Removes a member from a share group, for which LeaveGroup cannot be used. The response's error code is ignored. */
 export async function removeShareMember(coordinator: Connection, groupId: string, memberId: string): Promise<void> {
   await coordinator.send(API_KEY.SHARE_GROUP_HEARTBEAT, { groupId, memberId, memberEpoch: LEAVE_EPOCH })
 }

@@ -6,13 +6,16 @@ import type { Client } from './client.ts'
  */
 const PART_SIZE = { besideBroker: 50, elsewhere: 2000 }
 /**
- * A client inside a broker's process queues its requests and sends one at a time. If a request is still unanswered
- * after this time, the next request is sent anyway. This limit keeps an unresponsive broker from delaying the requests
- * to other brokers.
+ * When a client inside a broker's process splits a list over several requests, it sends them one at a time. If such a
+ * request is still unanswered after this time, the next one in the client's queue is sent anyway. This limit keeps an
+ * unresponsive broker from delaying the requests to other brokers.
  */
 const MAX_TURN_MS = 20
 
-/** Maps each client to a promise that resolves when its most recently queued request has finished. */
+/**
+ * Maps each client to a promise for its most recently queued request. The promise resolves when that request has
+ * finished, or has taken MAX_TURN_MS.
+ */
 const lastTurns = new WeakMap<Client, Promise<void>>()
 
 export const partSize = (client: Client): number =>
@@ -40,8 +43,9 @@ async function takeTurn(client: Client): Promise<() => void> {
 }
 
 /**
- * Splits a long list into sublists that each fit into one request. Each sublist is yielded when the client may send its
- * next request.
+ * Splits a long list into sublists that each fit into one request. If the client runs inside a broker's process, each
+ * sublist waits until the client's previously queued request has been answered, or has taken MAX_TURN_MS. The broker
+ * can then serve other clients in between. A list that fits into one request does not wait.
  */
 export async function* inParts<Item>(client: Client, items: readonly Item[]): AsyncGenerator<Item[]> {
   const size = partSize(client)

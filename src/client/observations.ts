@@ -65,7 +65,7 @@ export const seenClients = (client: Client) => gather(client, 'clients')
 
 /**
  * Returns what the brokers have recorded about the requests sent with a client id. The result has one item for each
- * combination of broker and client host.
+ * combination of broker, listener and client host.
  */
 export const clientRequests = (client: Client, clientId: string) => gather(client, 'requests', clientId)
 

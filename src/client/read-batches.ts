@@ -12,8 +12,8 @@ const FETCH_VERSION = 11
 export interface ReadBatch {
   readonly batch: BatchView
   /**
-   * The state of the batch's transaction, or null for a batch that is not transactional. `unstable` means that the
-   * batch is at or after the partition's first open transaction.
+   * The state of the batch's transaction. Every batch at or after the partition's first open transaction is `unstable`,
+   * even one that is not transactional. Before that point, a batch that is not transactional has the value null.
    */
   readonly transaction: 'committed' | 'aborted' | 'unstable' | null
 }

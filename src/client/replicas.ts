@@ -35,7 +35,8 @@ export const canElectLeaders = (client: Client): boolean => client.serves(API_KE
 
 /**
  * Elects partition leaders. A partition gets the outcome ELECTION_NOT_NEEDED if its preferred replica already leads it
- * (in a preferred election), or if it already has a leader (in an unclean election).
+ * (in a preferred election), or if it already has a leader (in an unclean election). If `partitions` is null, such
+ * partitions are left out of the result instead.
  *
  * @param partitions the partitions to include, or null for all partitions
  * @throws ClientError if the election fails as a whole

@@ -41,7 +41,8 @@ export class ShareConsumer {
   }
 
   /**
-   * Fetches once from the leader of each assigned partition. Returns true if no leader had any records for this member.
+   * Fetches once from the leader of each assigned partition. Returns true if no records are left for this member.
+   * Returns false if records were fetched, if a partition could not be read, or if the member has no partitions yet.
    *
    * @param wanted returns how many records may be fetched now
    */

@@ -33,7 +33,7 @@ export interface Position {
   /** The next offset to read. */
   offset: number
   /**
-   * The offset at which reading stops if `read` is called with `stopsAtEnd`. The default is the end offset that the
+   * The offset at which reading stops if `read` is called with `stopsAtEnd`. It is usually the end offset that the
    * partition had when reading began.
    */
   readonly end: number
@@ -92,8 +92,8 @@ export class TopicReader {
   }
 
   /**
-   * Fetches from the leaders of the partitions, and waits up to half a second for records. It does not advance the
-   * offsets in `positions`; the caller must do that.
+   * Fetches from the leaders of the partitions, and waits up to half a second for records. The caller must advance the
+   * offsets in `positions` past the returned records. This method changes an offset only to skip deleted records.
    *
    * @param stopsAtEnd if true, partitions that have reached their `end` are not fetched, so that their newer records
    *   do not take up room in the response

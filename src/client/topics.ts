@@ -109,7 +109,7 @@ export async function addPartitions(
 }
 
 export interface Truncation extends LedPartition {
-  /** The first offset to keep, or ALL_RECORDS. */
+  /** The records below this offset are deleted. ALL_RECORDS deletes everything up to the high watermark. */
   readonly offset: number
 }
 

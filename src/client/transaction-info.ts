@@ -41,8 +41,9 @@ export interface TransactionListing {
 export interface TransactionFilters {
   readonly producerIds?: readonly bigint[]
   /**
-   * Leaves out each transactional id whose latest transaction began at most this many milliseconds ago. An id without a
-   * transaction is still listed. A negative value turns this filter off.
+   * Lists only the transactional ids whose latest transaction began more than this many milliseconds ago, even if that
+   * transaction has ended. An id whose producer has not begun any transaction is also listed. A negative value turns
+   * this filter off.
    */
   readonly openForMs?: number | undefined
   readonly idPattern?: string | undefined

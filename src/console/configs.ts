@@ -12,7 +12,10 @@ const COMMON_KEYS = [
   ...['compression.type', 'message.timestamp.type', 'segment.bytes', 'segment.ms', 'unclean.leader.election.enable'],
 ]
 
-/** Returns the configs of a topic or broker: first those that were set for it, then the common keys, then the rest. */
+/**
+ * Returns the configs of a topic or broker in display order. Explicitly set configs come first, then the configs that
+ * users look for most often (COMMON_KEYS), then the rest by name.
+ */
 export async function shownConfigs(client: Client, resource: ConfigResource): Promise<Config[]> {
   const isOwn = (source: number) =>
     resource.resourceType === RESOURCE.TOPIC

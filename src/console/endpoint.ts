@@ -7,7 +7,10 @@ import type { Registry } from './registry.ts'
 
 /** The context object that each route handler of the console receives with a request. */
 export interface Call {
-  /** The Kafka client for this request. It is logged in as the requesting user, so that the user's ACLs apply. */
+  /**
+   * The Kafka client for this request. If users log in with SASL, it is logged in as the requesting user, so that the
+   * user's ACLs apply.
+   */
   readonly client: Client
   /**
    * The topic name from the `{topic}` parameter of the URL path. Group ids and other names are sent in the query string
@@ -25,8 +28,8 @@ export interface RouteOptions {
   readonly onlyReads?: boolean
   /**
    * Marks an expensive route: one that reads all topics or all groups, or decodes records. If the console shares a
-   * process with a broker, such a route runs on a worker thread (thread/main.ts). On that thread, the clock shows the
-   * real time even if a test has set it forward, and the schema registry can only look up schemas.
+   * process with a broker, such a route runs on a worker thread (thread/main.ts). The route can then read schemas from
+   * the registry, but cannot change them. It also sees the real time, even if a test has advanced the broker's clock.
    */
   readonly readsAll?: boolean
 }

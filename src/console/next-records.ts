@@ -13,19 +13,19 @@ import { paceOf, RECORDS_PER_STEP } from './records/pace.ts'
 import { sentence } from './sentence.ts'
 
 /**
- * The maximum number of partitions whose next record is looked up for one HTTP request. Each partition needs a Fetch
- * request of its own.
+ * The console shows the record that a consumer group will read next from each partition. Each partition needs a Fetch
+ * request of its own, so one HTTP request covers at most this many partitions.
  */
 const MAX_PARTITIONS = 24
 /**
- * The maximum number of consecutive batches without a data record, such as transaction markers, that are skipped while
- * searching a partition for its next record.
+ * The maximum number of batches that are read while searching a partition for its next record. Several may be needed,
+ * because some batches, such as transaction markers, hold no data record.
  */
 const MAX_BATCHES = 8
 
 /**
- * For each of the offsets, returns the first record at or after that offset. `led` lists the partitions together with
- * their leaders.
+ * For each of the first MAX_PARTITIONS offsets, returns the first record at or after that offset. `offsets` must be
+ * sorted by lag, with the highest lag first. `led` lists the partitions together with their leaders.
  */
 export async function nextRecords(
   { client, clock }: Call,

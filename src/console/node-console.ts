@@ -21,10 +21,10 @@ const KEY = 'odradek.console.listener'
 /**
  * Opens the web console for the nodes of this process.
  *
- * @param running returns the nodes of this process that are currently running. All nodes must be running when the
- *   console opens. A node keeps its address when it is restarted.
- * @param images returns the cluster's metadata. This parameter is needed only if nodes can be stopped after the
- *   console has opened.
+ * @param running returns the nodes of this process that are up. When the console opens, the result must include every
+ *   node, because the console reads their addresses only once. Later, nodes may stop and restart at the same address.
+ * @param images returns each node's copy of the cluster metadata. The console uses it to check a user's permissions
+ *   while no broker is up to answer. It can be left out if the nodes are never stopped.
  * @throws ConfigError if the console's settings are invalid or unsafe
  * @throws NetworkError if the console cannot listen on its address
  */

@@ -19,8 +19,9 @@ const OTHERS = ''
  */
 export function passwordGuard(realm: string, password: string, clock: Pick<Clock, 'monotonicMs'>): Guard {
   /**
-   * The hashes of the wrong passwords that each client address has tried. Repeating a wrong password does not count as
-   * a new guess, so a browser tab that keeps sending an old password uses up only one guess.
+   * The wrong logins that each client address has tried, each as a hash of the user name and password. Repeating a
+   * wrong login does not count as a new guess, so a browser tab that keeps sending an old password uses up only one
+   * guess.
    */
   const guesses = new Map<string, Set<string>>()
   let endMs = Number.NEGATIVE_INFINITY

@@ -38,9 +38,9 @@ export function pastOf(brokers: readonly Trends[], { topics, groupId }: PastScop
 }
 
 /**
- * Returns the offsets that the brokers recorded at one sampling time, by partition and group. Several brokers may have
- * an entry for the same key, for example for the high watermark of a replicated partition. The highest offset is then
- * used.
+ * Returns the offsets that the brokers recorded at one sampling time. A high watermark is keyed by its partition, and a
+ * committed offset by its partition and group id. Both use the type CommittedOffset. If several brokers recorded the
+ * same key, as the replicas of a partition do, the highest offset wins.
  */
 function offsetsAt(trends: readonly OffsetTrend[], sample: number): Map<string, CommittedOffset> {
   const offsets = new Map<string, CommittedOffset>()

@@ -26,7 +26,10 @@ export interface Target {
   readonly servers: readonly HostPort[]
   /** The TLS and SASL settings. If `mechanisms` is not empty, each user's own login replaces the login given here. */
   readonly security: ClientSecurity
-  /** The SASL mechanisms with which users log in, in the order to try. Empty if all users share one connection. */
+  /**
+   * The SASL mechanisms to try, in order, when the console logs in to the cluster with a user's name and password. If
+   * the list is empty, users have no Kafka logins of their own, and the console connects with `security` for everyone.
+   */
   readonly mechanisms: readonly string[]
   readonly timeoutMs?: number | undefined
   /** Whether a broker shares the process with the console. */
@@ -39,8 +42,8 @@ export const isPasswordMechanism = (mechanism: string): boolean => mechanism ===
 export const isWrongLogin = (error: unknown): boolean => error instanceof HttpError && error.status === 401
 
 /**
- * Returns whether the error is the console's own refusal of a login because of too many requests (status 429). Such an
- * error does not mean that anything is wrong with the brokers.
+ * Returns whether the console itself has refused a login because it already has MAX_SESSIONS Kafka clients (status
+ * 429). Such an error does not mean that anything is wrong with the brokers.
  */
 export const isOverloaded = (error: unknown): boolean => error instanceof HttpError && error.status === 429
 
@@ -70,7 +73,8 @@ export class Sessions {
   /**
    * Returns the Kafka client for a login.
    *
-   * @param version a part of the key under which the client is cached. Passing a new value forces a new login.
+   * @param version identifies the current state of the user's access rights. When the rights change, the caller passes
+   *   a different value, and gets a newly logged-in client instead of the cached one.
    * @throws HttpError if the credentials are wrong, if too many users are logged in, or if no broker answers
    */
   async clientOf(

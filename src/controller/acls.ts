@@ -97,8 +97,8 @@ function problemOf({
 }
 
 /**
- * Validates an ACL's host if it has a slash, which makes it an address range (KIP-1276). As in Apache Kafka, other
- * hosts are not checked.
+ * Validates an ACL's host. A host with a slash must be a valid address range (KIP-1276). Any other host is accepted
+ * unless it is empty.
  */
 function problemOfHost({ features }: MetadataImage, { host }: Creation): Refusal | undefined {
   if (host === '') return invalid('the host is empty')
@@ -171,8 +171,9 @@ function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEnt
 }
 
 /**
- * Returns the candidate ACLs for an exact filter, which is a filter with a resource, a principal and a host. Tools send
- * such a filter to delete one ACL. Returns undefined for other filters.
+ * Narrows down the ACLs that must be compared with a filter, by looking up the filter's resource name, principal and
+ * host in an index. Several ACLs may share these three values, for example one for READ and one for WRITE. Returns
+ * undefined if the filter leaves one of the three values open, or has the pattern type MATCH.
  */
 function exactCandidates({ security }: MetadataImage, filter: AclFilter): readonly AclEntry[] | undefined {
   const { resourceName, principal, host, patternType } = filter

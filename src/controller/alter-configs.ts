@@ -26,8 +26,8 @@ interface Resource {
 
 /**
  * Handles IncrementalAlterConfigs, which changes individual config keys (KIP-339). Each resource is changed completely
- * or not at all. A broker rejects a request that names a key twice, and does not forward that request. If such a
- * request reaches the controller anyway, the last change to the key counts.
+ * or not at all. If a resource lists a key twice, a broker rejects that resource and forwards only the others. If such
+ * a resource reaches the controller anyway, the last change to the key counts.
  */
 export function incrementalAlterConfigs(
   image: MetadataImage,

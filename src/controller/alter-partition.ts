@@ -91,9 +91,9 @@ function problemOf(
   if (recovering && (ids.length > 1 || partition.leaderRecoveryState === LEADER_RECOVERY.RECOVERED))
     return ErrorCode.INVALID_REQUEST
   if (!isr.every((member) => isEligible(image, member))) return ErrorCode.INELIGIBLE_REPLICA
-  // A replica on a new disk may join the ISR only after the metadata assigns the replica to a log directory on that
-  // disk. Without that assignment, the controller could not distinguish the replica's log from an outdated copy. So if
-  // the replica later became the only ISR member, the controller could not elect it as leader.
+  // A replica may join the ISR only if the metadata assigns it to a log directory that is online. After a disk is
+  // replaced, the replica must therefore wait until its broker has reported the new directory. Otherwise the ISR could
+  // contain a replica that the controller considers offline and cannot elect as leader.
   const joining = ids.filter((id) => !partition.isr.includes(id))
   return joining.every((id) => isAcceptable(image, partition, id)) ? ErrorCode.NONE : ErrorCode.INELIGIBLE_REPLICA
 }

@@ -62,23 +62,24 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
 }
 
 /**
- * Returns whether the `directory` that a broker reports holds an outdated copy of the partition's log. The result can
- * be true only if the partition has no leader and this broker is a candidate to become its leader. For example, disk A
- * is removed, the broker replicates the partition to disk B, and then A returns in place of B. The log on A lacks
- * committed records, so the partition must wait for B or for an unclean election. The broker keeps reporting the
- * directory on A, and the controller accepts that report once another replica is the leader.
+ * Returns whether the controller must refuse a broker's report that a replica is in `directory`, because the log there
+ * may lack committed records. This keeps the broker from becoming leader with that log. For example, a replica moves
+ * from disk A to disk B and receives more records. The broker then restarts with only disk A, while the partition has
+ * no leader. The partition must wait for disk B or for an unclean election.
  */
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition
   const assigned = directories[replicas.indexOf(broker.id)]!
+  // The broker repeats a refused report. Once the partition has a leader to catch up from, the report is accepted.
   if (leader !== NO_LEADER || assigned === directory || isOnlineDirectory(broker, assigned)) return false
   return assigned !== DIRECTORY.LOST && [...isr, ...elr, ...lastKnownElr].includes(broker.id)
 }
 
 /**
  * Returns the log directory of each replica of a partition, with lost directories replaced. A directory is lost if its
- * broker is live but the directory is no longer online. The replacement is another directory of the same broker, in
- * which the replica starts empty. Returns undefined if no directory is lost.
+ * broker is active but the directory is no longer online. The replacement is the directory that a new replica on that
+ * broker would get, which is UNASSIGNED if the broker has several to choose from. The replica starts empty there.
+ * Returns undefined if no directory is lost.
  */
 export function withoutLostDirectories(image: MetadataImage, partition: PartitionImage): string[] | undefined {
   const { replicas, directories } = partition

@@ -13,7 +13,7 @@ import { replayed } from './replayed.ts'
 type Response = typeof BrokerHeartbeatResponse.Input
 
 /**
- * The state of a broker. These transitions are possible:
+ * The state of a broker. A heartbeat can cause these transitions:
  * - from FENCED to UNFENCED or SHUT_DOWN
  * - from UNFENCED to FENCED, CONTROLLED_SHUTDOWN or SHUT_DOWN
  * - from CONTROLLED_SHUTDOWN to SHUT_DOWN

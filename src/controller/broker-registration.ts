@@ -25,8 +25,9 @@ const PREVIOUS_EPOCH_SINCE = 3
 
 /**
  * Registers a broker. The broker stays fenced until its heartbeats show that it has caught up with the metadata log.
- * Its broker epoch is the offset of its registration record. If the same broker process registers again, it keeps its
- * epoch and state.
+ * Its broker epoch is the offset of the first record that this operation writes. That record is the registration
+ * record, unless leader and ISR changes precede it. If the same broker process registers again, it keeps its epoch and
+ * state.
  */
 export function registerBroker(
   image: MetadataImage,

@@ -33,7 +33,8 @@ export class BrokerSessions {
 
   /**
    * Called when this node becomes the active controller. Starts a session for each unfenced broker, so that the broker
-   * has one session timeout in which to contact this controller.
+   * has one session timeout in which to contact this controller. The broker with the id `exceptBroker` gets no session,
+   * because its registered process is known to have ended.
    */
   activate(image: MetadataImage, nowMs: number, exceptBroker: number | undefined): void {
     for (const broker of image.cluster.brokers.values()) {
@@ -135,9 +136,11 @@ export class BrokerSessions {
   }
 
   /**
-   * Remembers the offset that other brokers must reach before a broker can shut down.
-   * @param moved true if the latest heartbeat moved the leadership of more partitions away from the broker. In that
-   *   case `offset` replaces any offset that was remembered before.
+   * Remembers the metadata log offset that the other brokers must reach before a broker can finish its controlled
+   * shutdown. At that offset, they know the new leaders of the broker's partitions.
+   *
+   * @param moved whether the controller has just written records for the shutdown, such as leader changes. If not, an
+   *   offset that was remembered earlier is kept.
    */
   setShutdownOffset(brokerId: number, offset: Offset, moved: boolean): void {
     const session = this.#sessions.get(brokerId)

@@ -134,7 +134,7 @@ export interface TopicOnDemand {
  * of each operation is in its own file, and decision-log.ts writes the resulting records to the metadata log.
  */
 export class Controller {
-  /** The operations on features, quotas, SCRAM credentials and ACLs. */
+  /** The operations on features, quotas, SCRAM credentials, delegation tokens and ACLs. */
   readonly settings: ClusterSettings
   readonly counters: ControllerCounters
   readonly #options: ControllerOptions
@@ -223,10 +223,7 @@ export class Controller {
     }
   }
 
-  /**
-   * Handles CreateTopics. `access` holds the client's permissions. The default permits everything, for topics that the
-   * broker creates itself.
-   */
+  /** Handles CreateTopics. `access` holds the client's permissions. The default permits everything. */
   createTopics(request: CreateTopicsRequest, access = FULL_ACCESS): Promise<Input<typeof CreateTopicsResponse>> {
     return this.#decisions.withTimeout(
       request.timeoutMs,
@@ -238,7 +235,7 @@ export class Controller {
     )
   }
 
-  /** Creates one topic on a broker's own behalf: an auto-created topic, or the internal topic of a coordinator. */
+  /** Creates one topic without checking permissions and without a timeout. Only tests call this method. */
   async createTopic(topic: TopicOnDemand): Promise<{ errorCode: ErrorCode; errorMessage: string | null }> {
     const wanted = { ...topic, configs: [...topic.configs], assignments: [] }
     const { topics } = await this.#decisions.run((context) =>

@@ -101,8 +101,8 @@ export class DecisionLog {
   }
 
   /**
-   * Calls `decide`, which computes the records and the response of an operation. If it throws an unexpected error, this
-   * controller resigns, because its state may be wrong.
+   * Calls `decide`, which computes the records and the response of an operation. A ProtocolError or an AssertionFailure
+   * is only rethrown. Any other error also makes this controller resign, because its state may be wrong.
    */
   #decide<Response>(decide: (context: DecisionContext) => Decision<Response>, access: Access): Decision<Response> {
     const { log, rules, ignoresCase, config, system, logger, onUnexpectedError } = this.#options

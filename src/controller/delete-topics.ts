@@ -53,15 +53,16 @@ function deletionDisabled(version: number, { config }: DecisionContext): Refusal
 }
 
 /**
- * Removes duplicates from the topics in the request. A topic that is listed twice, or by both its name and its id, is
- * marked as refused. Refusing a name and an id as duplicates tells the client that the id belongs to that name. So a
- * name is matched with an id only if the client may describe and delete the topic.
+ * Returns one entry for each topic in a DeleteTopics request. If the request lists a topic more than once, by name or
+ * by id, the topic's entry carries an INVALID_REQUEST error.
  */
 function distinct(
   image: MetadataImage,
   named: readonly Named[],
   { access }: DecisionContext,
 ): { topic: Named; problem: Refusal | undefined }[] {
+  // Look up a name's topic id only if the client may describe and delete the topic. Otherwise the error for duplicates
+  // would reveal to an unauthorized client that a name and an id belong to the same topic.
   const idOf = (name: string) =>
     access.mayDescribe(name) && access.mayDelete(name) ? image.topics.byName.get(name)?.id : undefined
   const seen = new Map<string, { topic: Named; problem: Refusal | undefined }>()

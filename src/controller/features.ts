@@ -21,7 +21,8 @@ const FRESH_LEVELS = new Map<string, number>([
 
 /**
  * Returns the records of a new bootstrap.checkpoint: metadata.version first, then the other features.
- * @param release limits the levels to those of a new cluster of this release of Apache Kafka
+ * @param release the Apache Kafka release to imitate, if any. No feature gets a higher level than that release gives to
+ *   a new cluster.
  */
 export const freshFeatureRecords = (release: KafkaRelease | null = null): MetadataRecord[] =>
   [...FRESH_LEVELS].flatMap(([name, level]) => {

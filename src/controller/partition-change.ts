@@ -173,9 +173,8 @@ class TargetState {
       // all committed records, so they stay eligible.
       this.elr = this.elr.filter((id) => id !== leader)
     }
-    // The election may have reduced the ISR to the new leader alone. A reassignment can then complete only if the new
-    // leader is the only replica that the partition keeps. In that case no other replica is left to be eligible, so the
-    // list of eligible leader replicas is cleared.
+    // Electing a leader from outside the ISR can complete a reassignment, but only one that keeps no replica except the
+    // new leader. The partition then has no other replicas, so its list of eligible leader replicas must be empty.
     if (this.#maybeCompleteReassignment()) this.elr = []
   }
 

@@ -38,7 +38,7 @@ export interface ConfigRules {
   isList(resourceType: number, key: string): boolean
   /** Returns the built-in default of a config as text. Returns null if the key is unknown or has no default. */
   defaultOf(resourceType: number, key: string): string | null
-  /** Returns all public configs of a topic, in any order. */
+  /** Returns a topic's configs as DescribeConfigs shows them, in any order. Internal configs are left out. */
   describeTopic(image: MetadataImage, topic: string): readonly ShownConfig[]
 }
 
@@ -58,8 +58,8 @@ export const FULL_ACCESS: Access = {
 }
 
 /**
- * The static configuration of the controller's node. Each value here applies only if the cluster metadata has no value
- * for the same key.
+ * The static configuration of the controller's node. For min.insync.replicas and unclean.leader.election.enable, a
+ * topic config or a cluster-wide default in the metadata takes precedence over the value here.
  */
 export type DecisionConfig = ControllerConfig & { readonly 'min.insync.replicas': number }
 

@@ -6,9 +6,10 @@ import { partitionChanges } from './leadership.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
 
 /**
- * Removes the registration of a broker. The broker is also removed from all ISRs and all lists of eligible leader
- * replicas, since the broker's replicas may lack records if the broker comes back. The broker stays in the replica list
- * of each of its partitions until that partition is reassigned.
+ * Removes the registration of a broker. The broker is also removed from the ISRs and the lists of eligible leader
+ * replicas (ELR), since its replicas may lack records if it comes back. If ELR is disabled, however, the last member of
+ * an ISR stays in that ISR. The broker stays in the replica list of each of its partitions until that partition is
+ * reassigned.
  */
 export function unregisterBroker(
   image: MetadataImage,

@@ -141,7 +141,10 @@ function problemOfKRaftVersion(
     : problemOfDirection(level, current, type)
 }
 
-/** Returns the levels of a feature that this software supports, limited to those of `asRelease` if that is given. */
+/**
+ * Returns the range of levels that this node supports for a feature, or undefined if the feature is unknown. If the
+ * node imitates an Apache Kafka release (`asRelease`), the range ends no higher than in that release.
+ */
 function supportedRange(feature: string, asRelease: UpdateFeaturesContext['asRelease']): VersionRange | undefined {
   const own = SUPPORTED_FEATURES.get(feature)
   if (own === undefined || !asRelease) return own
@@ -216,9 +219,8 @@ function recordsOf(
   context: UpdateFeaturesContext,
 ): MetadataRecord[] {
   if (feature === FEATURE.KRAFT_VERSION) {
-    // If kraft.version is raised, the Raft quorum has already appended the control records for the new level. The no-op
-    // record follows the control records in the log. So once the no-op record is committed, the control records are
-    // committed too.
+    // The response must wait until a raised kraft.version is committed. The Raft quorum has already appended the new
+    // level in control records. So write a no-op record after them: once it is committed, they are committed too.
     return level > context.kraftVersion ? [record('NoOpRecord', 0, {})] : []
   }
   const change = record('FeatureLevelRecord', 0, { name: feature, featureLevel: level })

@@ -10,12 +10,12 @@ import { INDEX_ASSET, type ProgramIndex, unpack } from './unpack.ts'
 const ENTRY = join('bin', 'odradek.js')
 
 /**
- * Returns the path of the unpacked entry script. If this process was started with `fork`, it also removes that path
- * from `process.argv`.
+ * Unpacks the npm package embedded in this executable to disk if necessary, and returns the path of its entry script.
  */
 function entryScript(): string {
-  // In a child process started with `fork`, the first argument is the path of the entry script. The parent has already
-  // unpacked the files, so that path can be used directly.
+  // `child_process.fork(script)` starts this executable again, with the script's path as the first argument. The parent
+  // process has already unpacked the npm package that contains the script, so use that path. Remove it from
+  // `process.argv`, so that it is not parsed as a command-line argument.
   const first = process.argv[2]
   if (process.send !== undefined && first !== undefined && isAbsolute(first) && first.endsWith(ENTRY))
     return process.argv.splice(2, 1)[0]!

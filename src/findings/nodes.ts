@@ -143,8 +143,9 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
   const seemsLost = !knowsLeader(via) && 2 * voters.filter((id) => unreachable.includes(id)).length >= voters.length
   const runningElsewhere = new Set<number>()
   if (voters.length > 0 && seemsLost) return { quorum: new NoAnswer(0), runningElsewhere }
-  // A broker that has just died may still have a fetch in flight. Pause so that the quorum's leader processes that
-  // fetch before the first DescribeQuorum request. Otherwise the fetch could make the broker look alive.
+  // The loop below considers a broker alive if its last fetch time advances between DescribeQuorum responses. A broker
+  // that has just died may still have a fetch in flight. Pause first, so that this fetch arrives before the loop
+  // starts.
   if (unreachable.length > 0) await client.pause(ASK_AGAIN_MS)
   let first: QuorumInfo | undefined
   let last: QuorumInfo | Error | undefined
@@ -172,17 +173,17 @@ const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
 /**
- * Compares two DescribeQuorum responses. Returns true if they show, for every node whose state is in doubt, whether
- * that node still fetches the metadata log.
+ * Returns true if polling DescribeQuorum can stop. The polling is meant to tell which unreachable brokers and which
+ * voters are still running. It stops when that is known, or when more responses would not help.
  */
 function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
   if (!hasFetchTimes(last)) return true
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
-  // A newly elected quorum leader may not have seen a fetch from every voter yet. Without a fetch, it is unknown
-  // whether the voter is running. A voter that is also a broker is an exception, because `isClear` already judges every
-  // broker.
+  // A newly elected quorum leader may not have received a fetch from every voter yet. Until a voter has fetched, it is
+  // unknown whether the voter is running. Voters that are also brokers need no fetch here, because the broker check
+  // above covers them.
   const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
   return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
 }

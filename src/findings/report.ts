@@ -10,8 +10,7 @@ const MAX_OF_A_KIND = 20
 
 export interface Report {
   /**
-   * The detected problems. Errors come before warnings. Within each severity, problems of the cluster come before
-   * problems of its clients.
+   * The detected problems. Errors come before warnings. Problems of equal severity are in the order of FINDING_KINDS.
    */
   readonly findings: readonly Finding[]
   /** Sentences for the user that say which checks could not run, and why. */

@@ -2,7 +2,7 @@ import { nearestName } from '../base/nearest-name.ts'
 
 /**
  * The minimum length of a word in which a one-letter difference counts as a typo. Shorter words that differ in one
- * letter are usually different words, such as `eu` and `us`.
+ * letter are usually different words, such as `cart` and `part`.
  */
 const MIN_WORD_LENGTH = 5
 

@@ -52,7 +52,10 @@ export class Survey {
   readonly groups = new Map<string, Group>()
   /** What the brokers have observed of their clients. A client has one entry for each broker that has seen it. */
   readonly clients: ClientEvidence[] = []
-  /** The history that each partition's leader has recorded for the partition. The key is the partitionKey. */
+  /**
+   * What each partition's leader has recently observed, such as fetches of deleted offsets or overdue compaction. The
+   * key is the partitionKey.
+   */
   readonly partitionHistory = new Map<string, PartitionEvidence>()
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
   /**
@@ -184,8 +187,8 @@ export class Survey {
     this.#coordinators.set(nodeId, { connection, groupIds })
     const led = partitions.filter(({ leaderId }) => leaderId === nodeId)
     await this.attempt(`The offsets of broker ${nodeId}`, () => this.#addSpans(led))
-    // The request for this broker's history of clients and groups must come after the requests above. The history then
-    // includes every change that the responses to those requests show.
+    // An Odradek broker keeps a history of what its clients and groups have done, such as rebalances. Request the
+    // history last, so that it is at least as recent as the groups and offsets fetched above.
     await this.attempt('The history of clients and groups', async () =>
       this.#addHistory(nodeId, await observationsOf(this.client, nodeId, 'evidence'), new Set(groupIds)),
     )
@@ -214,8 +217,8 @@ export class Survey {
 
   #addHistory(nodeId: number, evidence: Evidence, coordinated: Set<string>): void {
     const { nowMs, clients, groups, partitions, autoCreated, truncations, acksOne } = evidence
-    // An older release of Odradek records less about its clients than the checks need. Treat such a broker like any
-    // other Kafka broker, which records nothing about them.
+    // Older releases of Odradek report too little about client activity for the checks. Treat such a broker like an
+    // Apache Kafka broker, which reports no client activity at all.
     if (autoCreated === undefined) throw new NotOffered(`Broker ${nodeId} runs an older release of Odradek.`)
     for (const created of autoCreated) this.autoCreated.set(created.topic, created)
     for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })
@@ -223,8 +226,8 @@ export class Survey {
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)
     for (const partition of partitions) this.partitionHistory.set(partitionKey(partition), partition)
-    // Use a broker's history only for the groups that it coordinates now. It also remembers groups that were deleted or
-    // have moved to another coordinator.
+    // Keep only the groups that this broker coordinates now, because the broker's history may still list groups that
+    // were deleted or have moved to another coordinator.
     for (const group of groups) if (coordinated.has(group.groupId)) this.groupHistory.set(group.groupId, group)
   }
 }

@@ -49,7 +49,10 @@ export class TimeLimit {
     })
   }
 
-  /** Runs a query within the limit. If the cluster refuses the query or does not answer, returns the error. */
+  /**
+   * Runs a query and returns its result. If the cluster refuses the query, or this time limit expires first, the error
+   * is returned instead of thrown.
+   */
   async attempt<Answer>(query: () => Promise<Answer>): Promise<Answer | Error> {
     try {
       return await this.within(query())

@@ -10,8 +10,8 @@ export const httpUrl = (address: HttpAddress): string =>
   `${address.isHttps ? 'https' : 'http'}://${formatHostPort(address)}`
 
 /**
- * Parses either `host:port` or a port alone. In the second case the host is 127.0.0.1. Returns undefined for any other
- * text.
+ * Parses `host:port` or a port alone, optionally preceded by `http://` or `https://`. Without a host, the loopback
+ * address is used. Returns undefined for any other text.
  */
 export function parseHttpAddress(text: string): HttpAddress | undefined {
   const match = /^(?:https?:\/\/)?(?:(?:\[([^\]]+)\]|([^:[\]/]+)):)?(\d{1,5})\/?$/.exec(text.trim())

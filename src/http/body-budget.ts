@@ -12,8 +12,8 @@ const LIMITS = {
   values: { unit: 'JSON values', most: 1_000_000, reserve: 250_000 },
 } as const
 /**
- * Bodies up to this size may also use a reserved share of the budget, so that large uploads do not lock out ordinary
- * requests.
+ * The size up to which a request body counts as small. The `reserve` in LIMITS is extra memory that only small bodies
+ * may use, so that large uploads cannot lock out ordinary requests.
  */
 const SMALL_BODY_BYTES = 64 * 1024
 

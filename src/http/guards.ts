@@ -8,7 +8,11 @@ export const allOf =
     for (const guard of guards) await guard(request)
   }
 
-/** Refuses every request that a web page makes, since a browser would let any site reach a server on this machine. */
+/**
+ * Refuses every request that has an Origin header, since a browser would let any site reach a server on this machine.
+ * Browsers add that header to all requests of a web page that use a method other than GET or HEAD, and to those whose
+ * response a page of another origin wants to read.
+ */
 export const noWebPages =
   (message: string): Guard =>
   ({ headers }) => {

@@ -60,9 +60,9 @@ export class JsonOutline {
   }
 
   /**
-   * The largest number of JSON values that a single parser call must handle. Long arrays can be split between their
-   * items, so this is the larger of two counts: the values in the largest item of a long array, and all values outside
-   * the long arrays.
+   * The number of JSON values in the largest part of the text that must be parsed in one go. The arrays in `longLists`
+   * can be parsed piece by piece, but a single item cannot be split. All the text outside those arrays is parsed as one
+   * part.
    */
   get indivisibleValues(): number {
     return Math.max(this.#mostValuesInItem, this.values - this.#valuesInLongLists)

@@ -8,7 +8,7 @@ export interface HttpRequest {
   readonly query: URLSearchParams
   readonly headers: IncomingHttpHeaders
   readonly remote: HostPort
-  /** Aborted when the client has gone or the server closes. */
+  /** Aborted when the client has gone, the server closes, or the reply has been sent completely. */
   readonly signal: AbortSignal
   /**
    * Reads the body as a JSON object, which is empty if there is no body. It may be called only once for a request.

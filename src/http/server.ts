@@ -24,8 +24,8 @@ export interface HttpServerOptions {
   readonly key: string
   readonly tables: readonly RouteTable[]
   /**
-   * If set, the server uses HTTPS. `secureHttp` sets up TLS on the server, and returns a function that closes the
-   * connections whose TLS handshake is incomplete.
+   * Required if `at.isHttps` is true, and ignored otherwise. `secureHttp` sets up TLS on the server, and returns a
+   * function that closes the connections whose TLS handshake is incomplete.
    */
   readonly tls?: { secureHttp(server: Server): () => void } | undefined
 }
@@ -39,10 +39,10 @@ export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions
   const server = createServer(async (incoming, response) => {
     const lease = new BodyLease()
     const request = requestOf(incoming, response, lease)
-    // `answer` needs no catch, because the router turns errors into replies. The lease is released only after the route
-    // has finished. Until then the request body counts against the shared memory budget, even if the client has
-    // disconnected.
+    // `answer` needs no catch, because the router turns errors into replies.
     const reply = await answer(request)
+    // All request bodies share one memory budget. Give back this request's part only now, even if the client has
+    // disconnected earlier, because the route may use the body until it has finished.
     lease.release()
     // If a streamed reply fails halfway, closing the connection is the only way to tell the client that the reply is
     // incomplete.

@@ -67,8 +67,9 @@ export class ActivityLog {
 const producerKey = (producer: SeenProducer): string => JSON.stringify(producer)
 
 /**
- * Returns a key for a transaction. The key must stay the same when a test calls `reset()`. It therefore omits the
- * transaction's state: `reset()` aborts open transactions, and such an abort may still change the state afterwards.
+ * Returns a key that identifies a transaction. When a test resets the broker, the keys of the existing transactions are
+ * saved, so that `transactions()` can hide those transactions from then on. The key omits the transaction's state,
+ * because an abort started by the reset may finish after the key was saved.
  */
 const transactionKey = ({ transactionalId, producerId, producerEpoch, startMs }: TransactionDescription): string =>
   JSON.stringify([transactionalId, producerId, producerEpoch, startMs])

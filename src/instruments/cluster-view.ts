@@ -84,9 +84,8 @@ export class ClusterView {
   }
 
   /**
-   * Returns the current leader of a partition, ignoring a replica that still acts as leader in an outdated epoch. A
-   * newly elected leader is normally returned only once it knows its high watermark. But if too few replicas are in
-   * sync, the leader cannot learn the high watermark, so the leader is returned without that condition.
+   * Returns the leader of a partition in the current leader epoch. Returns undefined if there is no leader, or if a
+   * newly elected leader is still catching up its high watermark.
    */
   findLeader(topic: string, index: number): Leader | undefined {
     const known = this.findTopic(topic)
@@ -94,6 +93,7 @@ export class ClusterView {
       const partition = broker.replicas.partition(topic, index)
       if (partition?.check(-1, true) !== ErrorCode.NONE || partition.log.topicId !== known?.id) continue
       const isCurrent = partition.leaderEpoch === known.partitions.get(index)?.leaderEpoch
+      // With too few in-sync replicas the high watermark cannot advance, so do not wait for it to be up to date.
       if (isCurrent && (partition.knowsLatest || !partition.hasEnoughInSync)) return { broker, partition }
     }
     return undefined

@@ -4,7 +4,7 @@ import type { GroupEvent } from '../coordinator/group/ports.ts'
 import type { Finding, FindingKind } from '../findings/finding.ts'
 
 // This file declares the types of the API through which a user's test controls the broker. These types are published
-// with the package, so the file must not import other parts of the broker.
+// with the package, and so are the types that they import. So the file must not import the broker's implementation.
 
 export type { RequestFilter, SeenRequest }
 
@@ -89,7 +89,7 @@ export interface WaitOptions {
 }
 
 export interface MessageWaitOptions extends WaitOptions {
-  /** The number of records that must match the predicate. The default is 1. */
+  /** When `waitForMessages` is called with a predicate, it waits until this many records match. The default is 1. */
   readonly count?: number
 }
 
@@ -257,8 +257,8 @@ export interface TestControls {
    */
   snapshot(name?: string): Promise<void>
   /**
-   * Replaces all topics and groups by those of a snapshot. Each record has the offset and the age that it had when the
-   * snapshot was taken.
+   * Replaces all topics and groups by those of a snapshot. Each record keeps its offset and its timestamp. The broker's
+   * clock is set as far ahead of the real time as it was when the snapshot was taken.
    */
   restore(name?: string): Promise<void>
 }

@@ -16,7 +16,10 @@ export class FillError extends Error {}
 export interface StoredBatches {
   readonly topic: string
   readonly partition: number
-  /** The log start offset. The first batch may begin before or after this offset. */
+  /**
+   * The log start offset of the saved partition. It need not be the base offset of the first batch in `chunks`:
+   * DeleteRecords can move the log start into the middle of a batch, and compaction can remove the oldest batches.
+   */
   readonly startOffset: number
   /**
    * The batches to restore, in offset order. The log takes ownership of their buffers, so the caller must not reuse

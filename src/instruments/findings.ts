@@ -21,7 +21,7 @@ const RETRY_MS = 100
  * Runs the diagnostic checks on the brokers of this process, and returns the problems found. `isWholeCluster` is true
  * if the cluster has no nodes in other processes.
  *
- * @throws TypeError for an option or a kind that does not exist
+ * @throws TypeError if an option is unknown, or if `options.ignore` names an unknown kind of finding
  */
 export async function findingsOf(
   view: ClusterView,

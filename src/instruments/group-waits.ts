@@ -106,8 +106,9 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
 }
 
 /**
- * Returns whether a committed record exists at or after an offset. Transaction markers and aborted records do not count
- * as lag, since some clients never commit an offset beyond the last record that they have received.
+ * Returns whether a read_committed consumer at offset `from` still has records to read. Transaction markers and aborted
+ * records are ignored. Some clients never commit an offset past them, so their group would otherwise seem to lag
+ * forever.
  */
 async function hasRecordsFrom(partition: Partition, from: number): Promise<boolean> {
   for await (const batch of committedBatches(partition, { from, readBytes: PEEK_BYTES }))

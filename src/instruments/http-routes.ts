@@ -16,7 +16,7 @@ import { DEFAULT_TIMEOUT_MS } from './waits.ts'
 /** The broker or cluster that a test controls through the HTTP routes in this file. */
 export interface Controlled {
   readonly controls: TestControls
-  /** Returns the nodes of a cluster in this process. */
+  /** Returns the nodes that a test can stop and start. It is defined only if the whole cluster runs in this process. */
   readonly members: (() => readonly RunningNode[]) | undefined
   /**
    * Returns the timeline of the most recent chaos run (a test that injects failures), which may still be in progress.

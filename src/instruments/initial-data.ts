@@ -12,9 +12,8 @@ import { Waits } from './waits.ts'
  */
 export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'dump'> {
   /**
-   * The broker's data directory. A marker file there records that a dump (the output of `odradek dump`) has been
-   * imported, so that a restart does not import the dump again. `reset()` leaves this field undefined, and so always
-   * imports the dump.
+   * The broker's data directory. A marker file there records that the output of `odradek dump` has been imported, so
+   * that a restart does not import it again. If no directory is given, the import always runs.
    */
   readonly dataDir?: string | undefined
 }

@@ -24,8 +24,8 @@ const DEFAULT_SNAPSHOT = 'default'
 
 export interface InstrumentsOptions {
   /**
-   * Receives the warnings about injected faults that matched no request, and about a test's waits that are still
-   * pending.
+   * The logger for warnings to the author of a test: that an injected fault matched no request, or that a call such as
+   * `waitForMessages` is still waiting after several seconds or when the broker is reset or stopped.
    */
   readonly logger: Logger
   /**

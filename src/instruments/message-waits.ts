@@ -94,7 +94,7 @@ function refusedProduce(requests: RequestLog): string | undefined {
 const noProduce = (requests: RequestLog): string | undefined =>
   requests.list({ api: 'Produce' }).length === 0 ? 'no client has sent a Produce request' : undefined
 
-/** Polls a topic, and rereads its logs only when they have changed. */
+/** Reads a topic's committed records repeatedly. It rereads the logs only if they have changed since the last call. */
 class TopicReader {
   /** A text that explains why the last read may have missed records that clients have sent, if a reason is known. */
   obstacle: string | undefined

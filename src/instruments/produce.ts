@@ -31,8 +31,8 @@ const MAX_UNENCODED = 10_000
 const writesByTopic = new WeakMap<ClusterView, OrderedTasks<string>>()
 
 /**
- * Runs the writes to a topic in the order of the calls. A long write yields to the event loop, so later writes must
- * queue behind it. A short write starts at once if no write is queued.
+ * Runs the writes to a topic in the order of the calls. A write is long (`isLong`) if it has so many records that it
+ * yields to the event loop, so later writes must queue behind it. Any other write starts at once if no write is queued.
  */
 function inOrder<T>(view: ClusterView, topic: string, isLong: boolean, write: () => Promise<T>): Promise<T> {
   if (!writesByTopic.has(view)) writesByTopic.set(view, new OrderedTasks())
@@ -54,8 +54,9 @@ export async function produce(
   brokerMs: number,
 ): Promise<ProducedRecord[]> {
   const records = [...listOfRecords(given, 'produce')]
-  // Convert the first records to bytes synchronously, as many as fit into one step. A short list fits into that step
-  // completely, so its caller may reuse the record objects without awaiting the result.
+  // Records are serialized in chunks, so that a long list does not block the event loop. The first chunk is serialized
+  // right now. If all records fit into that chunk, the caller can safely modify its record objects before the returned
+  // promise resolves.
   const [first = []] = inSteps(checkedRecords(records, 'produce'))
   const steps = function* () {
     yield first

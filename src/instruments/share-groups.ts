@@ -89,7 +89,10 @@ export async function shareGroupDelay(view: ClusterView, groupId: string): Promi
   return undefined
 }
 
-/** Returns a share group's first unprocessed offset for each partition in which the group has a start offset. */
+/**
+ * Returns a share group's first unprocessed offset in each partition. This is the share-partition start offset,
+ * advanced past any processed records that directly follow it. Partitions that have no start offset yet are left out.
+ */
 export async function shareOffsets(view: ClusterView, groupId: string): Promise<CommittedOffset[]> {
   return (await shareProgress(view, groupId)).flatMap(({ topic, partition, startOffset, stateBatches }) => {
     let offset = startOffset

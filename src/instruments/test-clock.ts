@@ -55,8 +55,8 @@ const hasExpiringTransaction = (view: ClusterView, nowMs: number): boolean =>
 
 /**
  * Returns whether the partition leaders know their high watermarks. A new leader first has to learn the high watermark
- * from its followers. `advance` waits for this condition, because retention and compaction process only records below
- * the high watermark.
+ * from its followers. `advance` waits for this, because retention and compaction process only records below the high
+ * watermark. Partitions with too few in-sync replicas are ignored, since their high watermark cannot advance.
  */
 const isReplicated = (view: ClusterView): boolean =>
   view.brokers.every(({ replicas }) =>

@@ -15,8 +15,9 @@ export function checkOptionNames(options: object, known: readonly string[]): voi
 
 export const DEFAULT_TIMEOUT_MS = 10_000
 /**
- * A warning is logged when a call such as `waitForMessages` has been waiting this long. The value is below the 5-second
- * default test timeout of Vitest and Jest, so the warning appears before the test is ended.
+ * A warning is logged when a call such as `waitForMessages` has been waiting this long, unless the call sets its own
+ * `timeoutMs`. The value is below the 5-second default test timeout of Vitest and Jest, so the warning appears before
+ * the test is ended.
  */
 const REPORT_AFTER_MS = 4000
 const LOOK_AGAIN_MS = 5
@@ -43,7 +44,10 @@ export class Waits {
   readonly #report: (text: string) => void
   readonly #pending = new Set<PendingWait>()
 
-  /** Creates the tracker. `report` receives the warning about a pending wait, at most once for each wait. */
+  /**
+   * The `report` callback logs a warning that a call such as `waitForMessages` is taking long, or is still waiting when
+   * the broker is reset or stopped. Each call is reported at most once.
+   */
   constructor(timers: Timers, report: (text: string) => void) {
     this.#timers = timers
     this.#report = report

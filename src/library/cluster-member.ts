@@ -52,8 +52,9 @@ export class ClusterMember {
   #lastImage: Image | undefined
   #stopping: Promise<unknown> | undefined
   /**
-   * The node's admin HTTP server. If this server offers the API through which tests control the cluster, the server
-   * keeps running while the node is down. A test can then start the node again over HTTP.
+   * The node's admin HTTP server, if the cluster's test controls are enabled. This server keeps running while the node
+   * is down, so that a test can start the node again over HTTP. Without test controls, the node opens and closes its
+   * own server, and this field stays undefined.
    */
   #admin: OpenAdmin | undefined
   #status: AdminOptions['status'] = () => 'stopping'
@@ -143,7 +144,7 @@ export class ClusterMember {
     return this.#admin && Object.assign(Object.create(this.#admin), { close: async () => {} })
   }
 
-  /** Closes the admin HTTP server. `stop` and `kill` leave that server running if tests use it to control the node. */
+  /** Closes the admin HTTP server, which `stop` and `kill` leave running if the test controls are enabled. */
   async closeAdmin(): Promise<void> {
     const admin = this.#admin
     this.#admin = undefined

@@ -48,7 +48,7 @@ export interface ClusterSetup {
   readonly dataDir: string
   readonly clusterId?: string | undefined
   /**
-   * The client port of node 1; the other nodes use the following ports. If it is 0, the operating system chooses a port
+   * The client port of node 1. Node 2 uses `port + 1`, and so on. If `port` is 0, the operating system chooses a port
    * for each node.
    */
   readonly port: number

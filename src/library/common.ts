@@ -60,7 +60,10 @@ export interface CommonOptions {
    * property of the started broker or cluster.
    */
   tls?: boolean | TlsOptions
-  /** The level of the log, which goes to standard error. Default: error. */
+  /**
+   * The level of the log, which goes to standard error. By default only errors are logged, plus warnings about the
+   * configuration and the test itself, such as an injected fault that no request hit.
+   */
   logLevel?: LogLevel
 }
 

@@ -75,16 +75,19 @@ export interface SchemaRegistryOptions {
 
 /** Options of a topic that the broker creates at its start. */
 export interface TopicOptions {
-  /** The number of partitions. The default is the broker's num.partitions, which is 1 unless it is set. */
+  /**
+   * The number of partitions. The default is the broker's num.partitions, which is 1 unless it is set. If records in
+   * `seed` name a partition above 0, the default is instead the highest such partition number plus 1.
+   */
   partitions?: number
   /** The number of replicas of each partition. The default is the broker's default.replication.factor. */
   replicationFactor?: number
   /** Topic configs, with the same keys as in Apache Kafka, such as `{ 'cleanup.policy': 'compact' }`. */
   config?: Config
   /**
-   * The records that the topic has at the start and after each `reset`. A string is the path of a file in the format of
-   * `odradek consume --json`. At the start, these records are not written if the topic already exists in `dataDir` and
-   * has ever had records.
+   * Records to write to the topic when the broker starts, and again after each `reset`. A string is the path of a file
+   * in the format of `odradek consume --json`. Only a topic that has never had records is seeded, so a restart with the
+   * same `dataDir` does not write duplicates.
    */
   seed?: string | readonly RecordToProduce[]
 }

@@ -57,9 +57,9 @@ export function noteEpochs(epochs: LeaderEpochs, batches: readonly BatchView[]):
   for (const batch of batches) {
     bytes += batch.sizeInBytes
     if (batch.magic < 2) epochs.clear()
-    // If the batch's epoch is lower than the latest cached leader epoch, the batch's epoch replaces that cache entry.
-    // The cache can hold the higher epoch if a leader began that epoch, but no record of that epoch reached this
-    // replica.
+    // `assign` also removes any higher epochs from the leader epoch cache. For example, the cache ends with epoch 5,
+    // but no record of epoch 5 reached this replica. If a batch of epoch 4 arrives next, the cache then ends with epoch
+    // 4.
     else if (batch.partitionLeaderEpoch >= 0) epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset)
   }
   return bytes

@@ -80,10 +80,11 @@ export class Checkpoints {
   }
 
   /**
-   * Synchronously rewrites the checkpoint files that still have offsets of a deleted log with this name. Call it before
-   * a log is created, so that those offsets are not applied to the new log. Throws a DiskError if a write fails.
+   * Call this before creating a log. The checkpoint files may still hold offsets of a deleted log with the same topic
+   * name and partition number. This method rewrites such files synchronously, so that the old offsets are not applied
+   * to the new log.
    *
-   * @throws DiskError
+   * @throws DiskError if a write fails
    */
   ensureNotListed(log: LogPlace): void {
     for (const [checkpoint] of LIMITS) this.#lower(checkpoint, log, 0)

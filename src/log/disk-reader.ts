@@ -38,12 +38,12 @@ export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<
 }
 
 /**
- * Executes a generator of read requests asynchronously. The bytes are read into pooled buffers, which return to the
- * pool when the generator has finished. If the generator's result refers to a pooled buffer, the generator must retain
- * that buffer so that the pool does not reuse it (see base/slabs.ts).
+ * Reads from a file asynchronously into pooled buffers. The generator `reading` yields each byte range that it needs,
+ * and receives the bytes. When the generator finishes, the buffers return to the pool. To keep a buffer for longer, the
+ * generator must call `hold` on it (see base/slabs.ts).
  *
- * @param readAhead returns the requested bytes in a pooled buffer if it can supply them, for example because their read
- *   was started earlier
+ * @param readAhead asked before each read from the file. It returns the bytes in a pooled buffer, for example if they
+ *   were prefetched. If it returns undefined, the file is read.
  */
 export async function runLending<T>(
   file: DiskFile,
@@ -70,15 +70,16 @@ export async function runLending<T>(
 }
 
 /**
- * A search for a batch reads bytes that are in the page cache synchronously, but at most this many times. Later reads
- * use the thread pool, so that a long scan does not block the event loop. A search that can rely on the index needs
- * only two reads.
+ * The maximum number of synchronous reads from the page cache during one search for a batch in a segment file. Further
+ * reads use the thread pool, so that a long scan does not block the event loop. With the help of the offset index, a
+ * search needs only two reads.
  */
 const MAX_CACHED_READS = 4
 
 /**
- * Executes the reads that a search makes while it scans batch headers, using pooled buffers. Headers that are in the
- * page cache are read synchronously, which costs much less than passing the read to the thread pool.
+ * Reads the byte ranges that the generator `reading` asks for into pooled buffers. It is meant for a few small reads,
+ * such as batch headers. Bytes that are in the page cache are read synchronously, which costs much less than using the
+ * thread pool.
  */
 export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs: SlabPool): Promise<T> {
   let reads = 0

@@ -23,7 +23,10 @@ export interface LogEnvironment {
   readonly logger: Logger
   readonly files: OpenFiles
   readonly tails: TailMemory
-  /** Pooled buffers for Produce requests. A log's cache of recent batches refers to them instead of copying. */
+  /**
+   * Pooled buffers for incoming requests, for the responses that a follower fetches, and for disk reads. A log's cache
+   * of recent batches refers to these buffers instead of copying them.
+   */
   readonly slabs: SlabPool
   readonly readAhead: ReadAhead
   readonly flushes: DurationHistogram

@@ -4,8 +4,9 @@ import type { LogState } from './log-state.ts'
 import type { Segment } from './segment.ts'
 
 /**
- * Syncs a log to disk and maintains its recovery point: all records below that offset survive a power failure, and
- * recovery does not read them. One flush runs at a time. All calls made meanwhile are served by the next flush.
+ * Syncs a log to disk and maintains its recovery point. All records below that offset survive a power failure, so
+ * recovery can skip the segments that end below it. One flush runs at a time. All calls made meanwhile are served by
+ * the next flush.
  */
 export class Flusher {
   readonly #log: LogState
@@ -47,9 +48,9 @@ export class Flusher {
   }
 
   /**
-   * The recovery point to write to the checkpoint file. This offset always lies below the end of the first segment with
-   * unflushed indexes, because recovery rebuilds indexes only for the segment that contains the recovery point and for
-   * later segments.
+   * The recovery point to write to the checkpoint file. After a crash, recovery rebuilds indexes starting with the
+   * segment that contains this offset. So if an earlier segment still has unflushed indexes, the offset is lowered to
+   * point into that segment.
    */
   get checkpointOffset(): number {
     const { segments, logEndOffset } = this.#log
@@ -66,14 +67,15 @@ export class Flusher {
   }
 
   /**
-   * Schedules a flush of the segment indexes that recovery has rebuilt. The indexes must reach the disk, because the
-   * broker may trust them after its next restart. If any of the given segments is closed, the flush starts at once in
-   * the background, because compaction cannot process a segment until the segment is flushed.
+   * Notes that recovery has rebuilt the indexes of these segments, so that the next flush syncs those indexes. They
+   * must reach the disk, because the broker may use them unchecked after its next restart.
    */
   recovered(segments: readonly Segment[]): void {
     if (segments.length === 0) return
     for (const segment of segments) this.#ended.add(segment)
     this.#dirUnsynced = true
+    // If a segment older than the active one was recovered, start a flush now. Compaction cannot process that segment
+    // until it is flushed.
     const firstUntrusted = this.#log.segments.holding(this.#recoveryPoint)?.baseOffset ?? 0
     const closedEnd = this.#log.segments.active.baseOffset
     if (segments[0]!.baseOffset >= firstUntrusted && this.#recoveryPoint >= closedEnd) return

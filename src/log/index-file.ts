@@ -1,7 +1,10 @@
 import type { Disk } from '../base/disk.ts'
 import { IndexMemory, type Releasable } from './index-memory.ts'
 
-/** The memory limit for the indexes of all closed segments. It is enough to index about 100 GiB of records. */
+/**
+ * The memory limit for the indexes of all closed segments. An offset index entry and a time index entry take 20 bytes
+ * together. So with batches of 16 KiB, the limit is enough to index about 100 GiB of records.
+ */
 const memory = new IndexMemory(128 * 1024 * 1024)
 /** Number of entries that are read from a file at once. */
 const BLOCK_ENTRIES = 4096
@@ -9,10 +12,13 @@ const BLOCK_ENTRIES = 4096
 /**
  * The base class that reads and writes an index file. Entries have a fixed size, and are added and removed only at the
  * end. The subclass keeps the entries in memory. The memory for a closed segment's entries may be freed, and the
- * entries are then read again on demand. Apache Kafka maps the file into memory, but this class writes the entries when
- * the segment is closed. A crash while the segment is active does no harm, because recovery rebuilds that segment's
- * indexes anyway. As in Apache Kafka, the active segment's index is a sparse file of full size, and is trimmed when the
- * segment is closed. Invariant: the first `#persisted` entries are the same in the file and in memory.
+ * entries are then read again on demand.
+ *
+ * As in Apache Kafka, the active segment's index is a sparse file of full size, and is trimmed when the segment is
+ * closed. Apache Kafka maps that file into memory, but this class writes the entries only when the segment is closed. A
+ * crash before then does no harm, because recovery rebuilds the active segment's indexes anyway.
+ *
+ * Invariant: the first `#persisted` entries are the same in the file and in memory.
  */
 export abstract class IndexFile implements Releasable {
   path: string
@@ -166,7 +172,10 @@ export abstract class IndexFile implements Releasable {
     this.#persisted = count
   }
 
-  /** Returns the bytes of the last slot of the file, without reading the others; undefined if the file is empty. */
+  /**
+   * Reads only the last entry of the index file, or returns undefined if the file is empty. Use it only for a closed
+   * segment, because the active segment's index file ends in unused, preallocated space.
+   */
   protected readLastSlot(): Buffer | undefined {
     const file = this.disk.open(this.path, { readOnly: true })
     try {

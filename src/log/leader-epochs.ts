@@ -182,8 +182,8 @@ export class LeaderEpochs {
     const entries = this.#entries.filter(({ startOffset }) => startOffset < endOffset)
     const text = entries.length === 0 ? '' : encodeLeaderEpochCheckpoint(entries)
     if (text !== this.#saved) return text
-    // An epoch that has no records yet is left out of the file, so the file counts as outdated until that epoch gets
-    // records or is removed.
+    // leader-epoch-checkpoint is up to date for the epochs that begin below `endOffset`. If there are later epochs in
+    // memory, keep `#changed` set, so that a call with a higher `endOffset` still saves them.
     this.#changed = entries.length < this.#entries.length
     return undefined
   }

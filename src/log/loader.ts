@@ -32,7 +32,7 @@ export interface LoadOptions {
   environment: LogEnvironment
   dir: string
   config: TopicConfig
-  /** True after a clean shutdown, in which case the files are not checked. */
+  /** True after a clean shutdown. A segment is then recovered only if one of its indexes is missing or damaged. */
   clean: boolean
   /** The recovery point from the log directory's checkpoint file, or 0 if the file has no entry for the partition. */
   recoveryPoint: number
@@ -164,9 +164,9 @@ class Loader {
     for (const name of names) if (name.endsWith(DELETED_SUFFIX)) this.#remove(name)
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX))
     const firstCleaned = Math.min(...cleaned.map((name) => offsetOfFile(name) ?? 0))
-    // Put the .log.swap files first, so that they are renamed before their indexes. If a broker restarts after a crash
-    // and finds a .log.swap file, the broker removes that segment's indexes without the .swap suffix as outdated. So a
-    // new index would be lost if it had been renamed before its log file.
+    // Sort the .log.swap files first, so that they lose the .swap suffix before their indexes do. In the opposite
+    // order, a crash could leave 0.log.swap beside the new 0.index. The restarted broker would mistake 0.index for the
+    // old segment's index, and delete it.
     const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX))
     swaps.sort((one, other) => Number(isSwapLog(other)) - Number(isSwapLog(one)))
     for (const name of swaps) if ((offsetOfFile(name) ?? 0) >= firstCleaned) this.#remove(name)
@@ -204,8 +204,8 @@ class Loader {
       this.#environment.logger.warn('a compacted segment is damaged; keeping the segments that it was to replace', {
         file: fileIn(this.#dir, damaged),
       })
-      // Remove the .log.swap files last. If a crash left only the .swap files of indexes, the restarted broker would
-      // use them as the indexes of the old segments.
+      // Remove the .log.swap files last. Otherwise a crash could leave, say, 0.index.swap without 0.log.swap. The
+      // restarted broker would rename that file to 0.index, which would give the old segment a wrong index.
       for (const name of swaps.toReversed()) this.#remove(name)
       return false
     }
@@ -270,9 +270,10 @@ class Loader {
     const gaps = new SegmentGaps(disk, this.#dir)
     const hasList = this.#names.has(SEGMENT_GAP_FILE)
     if (hasList) gaps.load()
-    // A clean shutdown leaves a segment-gap-checkpoint file for every compacted log. If that file is missing, this log
-    // was compacted by Apache Kafka or by an earlier release of Odradek, so the offset gaps in the compacted range do
-    // not indicate lost records.
+    // Compaction can leave offset gaps between segments. Odradek lists those gaps in the file segment-gap-checkpoint,
+    // to tell them from lost records. If a cleanly closed log lacks the file, any compaction was done by Apache Kafka
+    // or an earlier Odradek release, which keep no list. In that case, assume that compaction made all gaps in the
+    // compacted range.
     const trustedTo = this.#options.clean && !hasList ? this.#options.compactedTo : 0
     gaps.truncateEnd(endOffset)
     for (const segment of this.#segments.from(logStartOffset).slice(0, -1)) {
@@ -286,8 +287,9 @@ class Loader {
     const [first] = gaps.holes
     if (first === undefined) return gaps
     const fields = { dir: this.#dir, ...first, gaps: gaps.holes.length }
-    // Without a segment-gap-checkpoint file, gaps in the compacted range are probably harmless: Apache Kafka and
-    // earlier releases of this broker do not record the gaps that their compactions leave.
+    // Do not warn if compaction probably caused the offset gaps between the segments. Odradek lists such gaps in
+    // segment-gap-checkpoint, but Apache Kafka and earlier Odradek releases do not. So if that file is missing,
+    // unlisted gaps are to be expected in the compacted range.
     if (!hasList && gaps.holes.every(({ to }) => to <= this.#options.compactedTo))
       logger.info(
         'a compacted log has an unlisted gap between two segments; a follower fetches from there again',

@@ -102,7 +102,8 @@ export class LogDir {
   }
 
   /**
-   * True if the file system ignores the case of names. The result is valid only after meta.properties has been written.
+   * True if the file system ignores the case of names. The check looks for the file meta.properties under its
+   * upper-case name, so it works only once that file exists.
    */
   get ignoresCase(): boolean {
     return this.#disk.exists(fileIn(this.path, META_FILE.toUpperCase()))
@@ -224,7 +225,10 @@ export class LogDir {
     this.#stored.set(checkpoint, offsetsOf(entries))
   }
 
-  /** Returns the highest offset that a checkpoint file could hold for a partition if the broker crashed now. */
+  /**
+   * Returns a partition's offset in a checkpoint file, or 0 if it has none. While the file is being rewritten, a crash
+   * could leave either the old or the new version on disk. The higher of the two offsets is then returned.
+   */
   highestStored(checkpoint: Checkpoint, partition: TopicPartition): number {
     const name = partitionDirName(partition)
     const inFlight = this.#inFlight?.checkpoint === checkpoint ? this.#inFlight.offsets.get(name) : undefined

@@ -75,7 +75,7 @@ interface UnopenedDir {
   readonly lastBrokerEpoch?: undefined
 }
 
-/** A callback for a directory whose disk fails during one of the background fsyncs that startup begins. */
+/** At startup, the log directories are synced in the background. This callback is called if such an fsync fails. */
 type Failed = (dir: LogDir, error: DiskError) => void
 
 function watch(dir: LogDir, sync: Promise<void>, failed: Failed): void {
@@ -231,7 +231,7 @@ export class LogDirs {
     return known
   }
 
-  // Disk usage of the log directories, and the choice of a directory for a new log.
+  // The following methods report disk usage and choose the log directory for a new log.
 
   usage(logs: Iterable<Log>): DirUsage[] {
     const all = [...logs]

@@ -359,8 +359,8 @@ export class LogManager {
   #delete(from: Map<string, Log>, name: string): void {
     const log = from.get(name)
     from.delete(name)
-    // A log cannot be deleted while its log directory is offline. When the log directory is online again, the
-    // partition's directory is renamed with the suffix `-stray`.
+    // If the log's disk has failed, its files cannot be deleted now. When the broker later starts with that disk, it
+    // finds a log that is no longer assigned to it. `retainOnly` then sets that log aside.
     if (log === undefined || log.failure !== undefined) return
     this.#retire(log, 'delete')
   }

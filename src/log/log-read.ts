@@ -108,7 +108,8 @@ function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number):
   let next = -1
   while (at < limit) {
     const batch = headerAt(bytes, at)
-    // Damaged bytes are returned unchanged; the client detects them by the checksum.
+    // If there are enough bytes for a batch header but they do not parse, the segment is damaged here. Stop without
+    // lowering `limit`, so that the Fetch response includes the damaged bytes and the client detects the corruption.
     if (batch === undefined && bytes.length - at >= BATCH_OVERHEAD) break
     if (batch === undefined || batch.lastOffset >= upTo) {
       limit = at
@@ -169,9 +170,9 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   if (first === undefined) return undefined
   let latest = first
   if (typeof first.batch.exactMaxTimestamp === 'bigint') {
-    // The segment tracks its largest timestamp as a JavaScript number, so different timestamps above 2^53 can round to
-    // the same value. A later batch may therefore have a larger exact timestamp than `first`. Scan the remaining
-    // batches to find the largest one.
+    // `first` is the first batch that contains the segment's largest timestamp, judged by JavaScript numbers. Above
+    // 2^53 those numbers are rounded, so a later batch may have a slightly larger timestamp. Compare the exact
+    // timestamps of the remaining batches.
     yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
       if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
       return false

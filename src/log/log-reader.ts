@@ -132,7 +132,10 @@ export class LogReader {
     })
   }
 
-  /** Runs a read, and returns undefined if the segment was removed meanwhile. */
+  /**
+   * Runs a read of a segment. Returns undefined if the read fails with a disk error and the segment was removed
+   * meanwhile. If the segment is still part of the log, a disk error takes the log offline.
+   */
   async #unlessRemoved<T>(segment: Segment, read: () => Promise<T>): Promise<T | undefined> {
     // Throw if the log is closed. Otherwise the read would open the segment file again, and nothing would close that
     // file.
@@ -217,9 +220,9 @@ export class LogReader {
     for (const segment of this.#log.segments.from(from)) {
       if (segment.largestTimestampMs < Number(timestamp)) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
-      // The search ends with this segment, unless nothing was found for a timestamp above 2^53 (a bigint). The check
-      // above rounds such timestamps, so it can select a segment whose records are all too early. The next segment is
-      // then searched.
+      // Normally only one segment is searched: the first whose largest timestamp is high enough. But a timestamp above
+      // 2^53 (a bigint) is rounded for that comparison, so the segment may hold only earlier records. In that case, go
+      // on to the next segment.
       if (found !== undefined || typeof timestamp === 'number') return found
     }
     return undefined

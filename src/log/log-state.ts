@@ -165,8 +165,9 @@ export class LogState {
   }
 
   /**
-   * Returns the error to throw for a failed read. If `error` is a DiskError and the log was closed during the read, the
-   * result is the error that reports a closed log. In all other cases `error` is passed to `fail`.
+   * Handles a failed read, and returns the error to throw. A DiskError normally takes the log offline. But if the log
+   * was already closed, the DiskError is replaced with NOT_LEADER_OR_FOLLOWER, or with KAFKA_STORAGE_ERROR if the log
+   * had failed earlier. Other errors are returned unchanged.
    */
   failRead(error: unknown): unknown {
     return this.#isClosed && error instanceof DiskError ? this.#closedError(error) : this.fail(error)

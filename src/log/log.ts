@@ -72,8 +72,9 @@ export interface LogOptions {
    */
   onTruncation?: (log: Log) => void
   /**
-   * Called before a new segment is rolled. The callback must lower any checkpointed offsets that are too high because
-   * the log was truncated. It may throw a DiskError.
+   * Called before a new segment is rolled. After a truncation, the checkpoint files may still hold offsets that are too
+   * high, such as the old recovery point. The callback must lower them, or else the new segment could count as flushed
+   * or compacted after a crash. It may throw a DiskError.
    */
   beforeRoll?: (log: Log) => void
   /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
@@ -206,14 +207,17 @@ export class Log {
     return this.#state.gaps.holes
   }
 
-  /** The offset at which the first range of lost records begins, or undefined if no records are lost. */
+  /**
+   * The offset at which the log's first hole begins, or undefined if there is none. A hole is a range of records that
+   * were lost because a segment file was removed or cut short. Gaps left by compaction are not holes.
+   */
   get holeOffset(): number | undefined {
     return this.#state.gaps.holeOffset
   }
 
   /**
-   * Accepts that the records missing between this log's segments are lost for good, because no other replica has them.
-   * The broker does not report them again when it restarts.
+   * Accepts that the records missing between this log's segments are lost for good. This is called when the replica is
+   * the leader, since a leader cannot fetch the records again. The broker does not report them again when it restarts.
    */
   acceptHoles(): void {
     if (this.holeOffset === undefined) return
@@ -272,8 +276,8 @@ export class Log {
   }
 
   /**
-   * Compaction may have removed tombstones and transaction markers below the offset `purge.to`. That offset is not
-   * saved to disk, so after a restart it is set to the log end offset.
+   * Returns an object with the offset below which compaction may have removed tombstones and transaction markers. That
+   * offset is not saved to disk, so after a restart the log end offset is assumed.
    */
   get purge(): Purge {
     return this.#state.purge
@@ -383,9 +387,8 @@ export class Log {
    * ignored. Batches larger than the segment size are accepted, because compaction can enlarge batches and
    * `segment.bytes` may have been larger before.
    *
-   * @param isFilling true if a leader is restoring stored batches into a new log. Normally, an offset gap in the
-   *   batches counts as a possible removal of tombstones (see `Purge`), which forces followers to copy the log again.
-   *   With `isFilling`, gaps are ignored, because the followers never had the missing records (ADR 14).
+   * @param isFilling true if the batches come from a saved copy of a partition instead. A leader loads such a copy into
+   *   a new log with this method, because the records must keep their offsets.
    * @throws ProtocolError if a batch is invalid, for example CORRUPT_MESSAGE if its checksum is wrong
    */
   appendAsFollower(
@@ -398,6 +401,10 @@ export class Log {
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
+      // Offsets that the fetched batches skip may have held tombstones that compaction has removed. Raise `purge.to`
+      // past these batches. If this replica later becomes the leader, it uses that offset to detect followers that
+      // missed the tombstones and still hold the deleted records (ADR 14). When a new log is filled from a saved copy,
+      // no follower can hold such records.
       if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
@@ -509,8 +516,9 @@ export class Log {
   }
 
   /**
-   * Reads all batches, starting at the offset `from`. The reads are synchronous, so use this only at start-up. Each
-   * buffer holds one whole batch, and may share memory with other buffers.
+   * Reads all batches, starting at the offset `from`. The reads are synchronous and block the event loop, so this
+   * method is meant for the cluster metadata log, not for client requests. Each buffer holds one whole batch, and may
+   * share memory with other buffers.
    */
   batches(from = this.#state.logStartOffset): Generator<Buffer, void, undefined> {
     this.#state.ensureOnline()
@@ -587,8 +595,8 @@ export class Log {
   }
 
   /**
-   * A promise that resolves when the offset from the most recent call to `advanceLogStart` is stored on disk. It never
-   * rejects.
+   * A promise that resolves when the checkpoint write for the latest change by `advanceLogStart` has ended. It never
+   * rejects: it also resolves if the offset could not be stored, for example because the disk is full.
    */
   get logStartSaved(): Promise<void> | undefined {
     return this.#logStartSaved
@@ -641,9 +649,9 @@ export class Log {
   }
 
   /**
-   * Finishes a move between log directories, in which this log replaces `other`. Copies from `other` the state that the
-   * records do not contain: leader epochs without records, the log start offset, `compactedTo`, the high watermark and
-   * the pending transaction verifications.
+   * Prepares this log to replace `other` at the end of a move between log directories. Copies from `other` the state
+   * that the records do not contain: leader epochs without records, the log start offset, `compactedTo`, the high
+   * watermark and the pending transaction verifications.
    */
   inherit(other: Log): void {
     const state = this.#state
@@ -676,7 +684,7 @@ export class Log {
   #finish(): void {
     this.#state.writeQueued()
     const { active } = this.#state.segments
-    // The indexes of an empty log need no flush, because a missing index file is treated like an empty one.
+    // If the active segment is empty, its indexes have no entries to lose, so they need no flush.
     if (active.close() && active.sizeBytes > 0) this.#flusher.ended(active)
     const { producers } = this.#state
     const newest = producers.snapshots.latest()

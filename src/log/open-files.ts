@@ -110,8 +110,8 @@ export class OpenFiles {
   }
 
   /**
-   * Ends one use of the file, and closes the file if it has been dropped and this was its last use. An error from
-   * closing is ignored: the descriptor is freed anyway, and there is no caller to report the error to.
+   * Ends one use of the file. The last user closes the file if it has been removed from the cache of open files. An
+   * error from closing is ignored: the descriptor is freed anyway, and there is no caller to report the error to.
    */
   #leaveQuietly(open: OpenFile): void {
     try {

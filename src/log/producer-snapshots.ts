@@ -52,8 +52,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Writes a snapshot file without syncing it. The file is synced later, when the records below its offset are flushed.
-   * A checksum reveals a partly written file.
+   * Writes a snapshot file without syncing it. A later flush of the log syncs only the newest snapshot at or below the
+   * start of the active segment. A checksum reveals a partly written file.
    */
   write(offset: number, bytes: Buffer): void {
     writeInPlace(this.#disk, this.path(offset), bytes)

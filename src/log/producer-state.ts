@@ -154,7 +154,8 @@ export class ProducerState {
 
   /**
    * Throws if a transaction marker comes from a coordinator that has been replaced. In transaction version 2, also
-   * throws if the marker does not increase the producer epoch.
+   * throws if the marker would end an open transaction without increasing the producer epoch, unless that epoch is
+   * already at its maximum.
    */
   checkMarker(batch: BatchView, coordinatorEpoch: number, transactionVersion: number): void {
     const entry = this.#producers.get(batch.producerId)

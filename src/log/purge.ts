@@ -1,9 +1,10 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 
 /**
- * Says that compaction may have removed tombstones and transaction markers below the offset `to`. The log replaces its
- * `Purge` object after every such removal. A leader remembers which object the log had when a follower began to copy
- * the log. If the log now has a different object, a removal has happened in the meantime (ADR 14).
+ * Holds the offset below which compaction may have removed tombstones and transaction markers from a log. A follower
+ * that has missed those records would keep deleted or aborted data, so it must copy the log again (ADR 14). The log
+ * creates a new `Purge` object for each removal. A leader can therefore compare objects to see whether anything was
+ * removed since a follower began its copy.
  */
 export interface Purge {
   readonly to: number

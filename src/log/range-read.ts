@@ -38,9 +38,10 @@ export function* findExtent(segment: Segment, options: ReadOptions): Reading<Ext
 }
 
 /**
- * Returns whether all batches that begin before the file position `end` are known to be below both `upTo` and the high
- * watermark. Only such batches are sent with sendfile, because a truncation may remove uncommitted batches. If a socket
- * were still sending the removed bytes from the file, the truncation would have to copy the segment.
+ * Returns whether the batches before the file position `end` are known to be committed, and to lie below `upTo`, the
+ * offset at which the fetch must stop. Only such batches are sent with sendfile. Uncommitted batches may be truncated
+ * while a socket is still sending them. To keep their bytes intact, the truncation would have to work on a copy of the
+ * segment file.
  */
 export function isCommitted(log: LogState, segment: Segment, end: number, upTo: number): boolean {
   const bound = Math.min(upTo, log.highWatermark)

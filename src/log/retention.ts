@@ -19,11 +19,11 @@ const CLOCK_SKEW_MS = 60_000
 type IsOld = (segment: Segment, next: Segment | undefined) => boolean
 
 /**
- * Removes the oldest segments of a log. Segments below the log start offset are always removed. With
- * cleanup.policy=delete, segments beyond retention.bytes or retention.ms are removed too. Segments with records above
- * the high watermark stay. A future log is the copy that is made while a log moves between log directories (KIP-113).
- * From a future log, only the segments below the log start offset are removed. A future log takes its log start offset
- * from the log that is being moved.
+ * Removes the oldest segments of a log. Segments below the log start offset are removed under any cleanup policy. With
+ * cleanup.policy=delete, segments beyond retention.bytes or retention.ms are removed too. Segments with records at or
+ * above the high watermark stay. A future log (the copy that is made while a log moves between log directories,
+ * KIP-113) ignores retention.bytes and retention.ms. It only follows the log start offset of the log that is being
+ * moved.
  */
 export class Retention {
   readonly #log: LogState
@@ -91,8 +91,9 @@ export class Retention {
 
   #remove(maxSegments: number, isOld: IsOld): number {
     const { segments, highWatermark, logEndOffset, gaps } = this.#log
-    // Do not remove segments beyond `holeOffset`, where the first range of lost records begins. The lost records may
-    // still be within the retention period, so the log start offset must not move past them.
+    // If a segment file was removed or cut short, the log has a hole that begins at `holeOffset`. Another replica may
+    // still have the missing records, and they may not have expired yet. So retention must not move the log start
+    // offset past the hole.
     const limit = Math.min(highWatermark, gaps.holeOffset ?? highWatermark)
     const { all } = segments
     let count = 0

@@ -154,8 +154,8 @@ export class RetiredLogs {
   }
 
   /**
-   * Runs an action on a directory. If the action fails because the directory is in use, this method returns the error
-   * instead of throwing it.
+   * Runs an action on a directory. Returns the error if the directory is in use, so that the caller can retry. Any
+   * other DiskError is passed to `onFailure`, and the result is then undefined, as it is after a success.
    */
   #attempt(dir: string, action: () => void): DiskError | undefined {
     try {

@@ -49,8 +49,10 @@ export function mustRoll(active: Segment, batches: readonly BatchView[], config:
 }
 
 /**
- * Returns whether a segment is older than segment.ms. The age is the time from the timestamp of the segment's first
- * batch to `maxTimestamp`. If the first batch has no timestamp, the age is the time from `createdMs` to `nowMs`.
+ * Returns whether a segment is old enough to be rolled. The age limit is segment.ms, or max.compaction.lag.ms if the
+ * topic is compacted and that value is lower. The segment's random jitter is subtracted from the limit. The age is the
+ * time from the timestamp of the segment's first batch to `maxTimestamp`. If the first batch has no timestamp, the age
+ * is the time from `createdMs` to `nowMs`.
  */
 function isOld(active: Segment, maxTimestamp: number, config: TopicConfig, nowMs: number): boolean {
   const compaction = isCompacted(config) ? config['max.compaction.lag.ms'] : Number.POSITIVE_INFINITY

@@ -36,8 +36,8 @@ export class SegmentGaps {
   }
 
   /**
-   * Loads the offset gaps listed in the file `segment-gap-checkpoint`. The file must exist. A damaged file is treated
-   * as an empty list.
+   * Loads the list of offset gaps that compaction has left between segments. Odradek keeps this list in its own file,
+   * `segment-gap-checkpoint`, which must exist. A damaged file is treated as an empty list.
    */
   load(): void {
     this.#hasFile = true
@@ -88,9 +88,9 @@ export class SegmentGaps {
   }
 
   /**
-   * Forgets all offset gaps above the new end offset of the log. If `segment-gap-checkpoint` lists any of them, that
-   * file is rewritten and synced. This is needed because the leader may send records for those offsets, and a later
-   * loss of those records must be detected.
+   * After a truncation, forgets the offset gaps above the new log end offset, and synchronously removes them from
+   * `segment-gap-checkpoint`. The leader may now send records for those offsets. If those records were lost later, a
+   * gap that was still listed would make the loss look like the result of compaction.
    */
   truncateEnd(endOffset: number): void {
     const isKept = ({ to }: SegmentGap) => to <= endOffset

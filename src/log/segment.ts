@@ -277,9 +277,11 @@ export class Segment {
   }
 
   /**
-   * Closes the segment for appends. It adds the final time index entry, and cuts the unused space off the index files.
+   * Completes the index files: adds the final time index entry, and cuts off the unused space. This happens, for
+   * example, when the segment is rolled or recovered. The active segment can still be appended to afterwards, and must
+   * then be closed again.
    *
-   * @returns false if nothing was appended since the last call
+   * @returns false if the index files were already complete
    */
   close(): boolean {
     if (this.#preallocated) this.#files.use(this.path, (file) => file.truncate(this.sizeBytes))
@@ -344,8 +346,9 @@ export class Segment {
   }
 
   /**
-   * Whether an append would overwrite bytes that were handed to a socket as a file range. This happens if the segment
-   * had to be truncated in place because the disk had no room for a copy.
+   * Whether an append would overwrite bytes that a socket may still be sending with sendfile. Normally, a truncation
+   * protects such bytes by switching to a copy of the segment file. If the disk has no room for a copy, the original
+   * file is truncated, and this getter returns true.
    */
   get endsInSentRange(): boolean {
     return this.sizeBytes < this.#sharedBytes
@@ -407,9 +410,9 @@ export class Segment {
 
   /**
    * True if the last index entries match the segment file, and the file holds only complete batches from the last
-   * indexed position to its end. After a clean shutdown, a segment gets no other check. The first condition matters
-   * because a wrong last index entry would give a wrong log end offset. The second matters because records appended
-   * after invalid bytes could not be found again.
+   * indexed position to its end. The first condition matters because a wrong last index entry would give a wrong log
+   * end offset. The second matters because records appended after invalid bytes could not be found again. After a clean
+   * shutdown, the broker runs this quick check on the active segment, and recovers the segment if it fails.
    */
   get indexesFit(): boolean {
     if (this.writtenBytes === 0) return true

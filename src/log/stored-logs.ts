@@ -17,7 +17,7 @@ const STILL_LOADING_MS = 1000
 
 export interface StoredLogsOptions {
   readonly environment: LogEnvironment
-  /** The setting `num.recovery.threads.per.data.dir`, which limits how many logs are loaded at the same time. */
+  /** How many logs are loaded at the same time in each log directory (`num.recovery.threads.per.data.dir`). */
   readonly logsAtATime: number
   /**
    * Returns the options for opening a log. The result leaves out the topic, the partition and the topic id, because the
@@ -78,7 +78,7 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
   if (refusal !== undefined) throw refusal.error
 }
 
-/** Returns the options with which the logs in a directory are opened. */
+/** Finds the partition logs in a log directory. Returns, for each log, the options needed to open it. */
 function findLogs(dir: LogDir, { environment, optionsOf, onMissing, onDeleted }: StoredLogsOptions): LogOptions[] {
   const recoveryPoints = dir.readCheckpoint('recoveryPoint')
   const logStarts = dir.readCheckpoint('logStart')

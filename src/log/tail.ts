@@ -13,8 +13,9 @@ export const MAX_TAIL_BYTES = 64 * 1024 * 1024
  */
 const SHORT_TAIL_BYTES = 256 * 1024
 /**
- * The total memory for cached batches that is shared by all logs without a lagging reader. With a higher limit, buffers
- * would stay cached long enough to reach the garbage collector's old generation, where memory is freed late.
+ * Logs whose readers keep up need only a small cache of recent batches. All such caches together are limited to this
+ * size. With a higher limit, buffers would live long enough to reach the garbage collector's old generation, where
+ * memory is freed late.
  */
 const ALL_SHORT_TAILS_BYTES = 4 * 1024 * 1024
 /**
@@ -23,12 +24,15 @@ const ALL_SHORT_TAILS_BYTES = 4 * 1024 * 1024
  */
 export const TAIL_IDLE_MS = 10_000
 
-/** Each cached chunk of batches has a last-used time, which is updated at most once in this interval. */
+/** A read of cached batches updates their last-used time only if that time is at least this old. */
 const TOUCH_INTERVAL_MS = 1000
 
 /** Batches up to this size are copied into a shared buffer, so that adjacent batches are written and sent together. */
 const ALWAYS_COPY_BYTES = 4 * 1024
-/** Batches of at least this size are never copied. Full batches of the Java client are just below 16 KiB. */
+/**
+ * A batch of at least this size is cached in the buffer in which it arrived, without being copied. The value is chosen
+ * so that this includes the Java producer's full batches, which are just below 16 KiB.
+ */
 const NEVER_COPY_BYTES = 12 * 1024
 /**
  * A batch whose size lies between ALWAYS_COPY_BYTES and NEVER_COPY_BYTES is copied if the pooled buffer that holds it
@@ -51,8 +55,9 @@ export interface Chunk {
   /** Number of bytes of `buffer` that hold batches. */
   used: number
   readonly firstOffset: number
-  /** The position in `buffer` at which each batch starts, and the last offset of each batch. */
+  /** The position in `buffer` at which each batch starts. */
   readonly starts: number[]
+  /** The last offset of each batch. */
   readonly lasts: number[]
   touchedMs: number
   older: Chunk | undefined
@@ -149,8 +154,8 @@ export class Tail {
   readonly #memory: TailMemory
   readonly #limit: number
   /**
-   * The chunks (buffers of cached batches), oldest first. An evicted chunk is removed from this array at once.
-   * Otherwise the chunk's buffer would stay allocated until a full garbage collection.
+   * The chunks (buffers of cached batches), oldest first. An evicted chunk is removed at once, so that this array does
+   * not keep the chunk's buffer from being garbage collected early.
    */
   readonly #chunks: Chunk[] = []
   #bytes = 0
@@ -247,8 +252,8 @@ export class Tail {
    */
   #touchFrom(index: number): void {
     const nowMs = this.#memory.nowMs()
-    // If this chunk was marked as used recently, so were all later chunks, and nothing needs updating. This is the
-    // usual case.
+    // Usually this chunk's last-used time is still recent, so the update can be skipped. The times of the later chunks
+    // are at least as recent, because each update covers all later chunks too.
     if (this.#chunks[index]!.touchedMs > nowMs - TOUCH_INTERVAL_MS) return
     for (let at = index; at < this.#chunks.length; at++) {
       const chunk = this.#chunks[at]!

@@ -9,9 +9,9 @@ import { type CheckedRecords, checkPlainBatch, checkRecords } from './record-che
 import type { TopicConfig } from './topic-config.ts'
 
 /**
- * A callback that runs record validation. Validation can be slow for compressed records, so the callback may throw to
- * postpone the append. Validation then continues in the background, and its result is stored. When the append is
- * retried, the callback returns that result.
+ * A callback that runs the validation of a batch's records and returns the result. Validating compressed records can be
+ * slow, so the callback may abort the append by throwing an UnfinishedCheck. The Produce code catches that error and
+ * validates the records in the background. It then retries the append with a callback that just returns the result.
  */
 export type CheckRunner = (start: () => Steps<CheckedRecords>) => CheckedRecords
 

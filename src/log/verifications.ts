@@ -26,7 +26,10 @@ export class Verifications {
     return this.#pending.get(producerId)
   }
 
-  /** Starts a verification, or joins the one in progress for the same producer. */
+  /**
+   * Notes that the transaction coordinator is being asked whether this partition belongs to a producer's transaction
+   * (KIP-890). If such a verification is already pending for the producer, updates and returns the pending one.
+   */
   start(wanted: Verification): Verification {
     const pending = this.#pending.get(wanted.producerId)
     if (pending === undefined) {

@@ -14,7 +14,7 @@ interface Queued {
 
 /**
  * Queues the appended bytes of a log until they are written to the segment files. The bytes are contiguous and in
- * order. The queue holds references to the caller's buffers instead of copies.
+ * order. The queue does not copy them: it refers to the buffers in which `Tail` caches the log's newest batches.
  */
 export class WriteQueue {
   #queued: Queued[] = []

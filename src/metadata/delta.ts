@@ -64,8 +64,8 @@ export class MetadataDelta {
   }
 
   setFeature(name: string, level: number): void {
-    // Release candidates of Kafka 3.9 wrote a feature record for kraft.version. Ignore such a record, because only the
-    // quorum's control records set the level of that feature.
+    // Some versions of Apache Kafka wrote a feature record for kraft.version (KAFKA-18979). Ignore such a record,
+    // because only the quorum's control records set the level of that feature.
     if (name === FEATURE.KRAFT_VERSION) return
     const problem = problemOfLevel(name, level)
     assert(problem === undefined, problem ?? '')

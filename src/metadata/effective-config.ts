@@ -227,7 +227,9 @@ export class EffectiveConfig {
     })
   }
 
-  /** Describes a client metrics subscription (KIP-714), which need not exist. */
+  /**
+   * Returns the configs of a client metrics subscription (KIP-714). An unknown subscription gets the default values.
+   */
   describeClientMetrics(image: MetadataImage, subscription: string): ConfigEntry[] {
     const own = image.configs.of(RESOURCE.CLIENT_METRICS, subscription)
     return shown(clientMetricsKeys).map(([name, key]) => {
@@ -250,9 +252,12 @@ export class EffectiveConfig {
   }
 
   /**
-   * Returns the synonyms that DescribeConfigs reports for a config. The synonyms are the values of the broker configs
-   * named in `keys`, highest precedence first. The list starts at the first synonym whose name equals `primary`, and is
-   * empty if no synonym has that name.
+   * Returns the synonyms that DescribeConfigs reports for a config, highest precedence first. Each synonym is a broker
+   * setting that could supply the config's value, and consists of a name, a value and a source.
+   *
+   * @param primary the main broker config name, such as `log.retention.ms`. The list begins with the first synonym of
+   *   this name, and is empty if there is none.
+   * @param keys all broker config names to look up, such as `log.retention.ms` and `log.retention.hours`
    */
   #synonyms(image: MetadataImage, primary: string, keys: readonly string[]): ConfigSynonym[] {
     const keysByName = this.#allKeys()

@@ -18,7 +18,10 @@ const KINDS = ['consumer', 'share', 'streams']
 /** Marks a config that is accepted and stored, but has no effect. */
 const STORED_ONLY = { update: 'cluster-wide', inert: true } as const
 
-/** The config keys that can be set for a single group. Each defaults to the broker key with the same meaning. */
+/**
+ * The config keys that can be set for a single group. A key with `synonyms` takes its default from the broker config
+ * that is named there.
+ */
 export const groupKeys = configTable({
   'consumer.assignment.interval.ms': int({
     update: 'cluster-wide',

@@ -50,7 +50,10 @@ export interface BrokerImage {
   /** Supported feature levels by name. */
   readonly features: ReadonlyMap<string, VersionRange>
   readonly rack: string | null
-  /** True if the broker is offline for clients: it leads no partition and is in no ISR. */
+  /**
+   * True if the broker is offline for clients. A fenced broker leads no partition and is removed from each ISR.
+   * However, the last member of an ISR stays in it unless eligible leader replicas (KIP-966) are enabled.
+   */
   readonly fenced: boolean
   readonly inControlledShutdown: boolean
   /** The ids of the broker's online log directories. The list is empty if metadata.version is below level 17. */
@@ -115,7 +118,10 @@ export interface PartitionImage {
   readonly removing: readonly number[]
   /** The broker id of the leader, or NO_LEADER. */
   readonly leader: number
-  /** Each election increments the leader epoch, even if it elects no leader or the same leader again. */
+  /**
+   * Incremented when the leader changes, also to or from NO_LEADER. Some changes increment it although the leader stays
+   * the same, such as the removal of a replica.
+   */
   readonly leaderEpoch: LeaderEpoch
   /** Incremented by each change of the partition. */
   readonly partitionEpoch: PartitionEpoch
@@ -208,8 +214,7 @@ export const EMPTY_IMAGE: MetadataImage = {
 }
 
 /**
- * Returns whether the broker may lead, join an ISR and get new replicas: it is registered, unfenced and not shutting
- * down.
+ * Returns whether the broker may lead a partition and join an ISR: it is registered, unfenced and not shutting down.
  */
 export const isActive = (image: MetadataImage, brokerId: number): boolean => {
   const broker = image.cluster.brokers.get(brokerId)

@@ -24,9 +24,7 @@ export class MetadataLoader {
   #inTransaction = false
   readonly #publishers: MetadataPublisher[] = []
 
-  /**
-   * Starts from `image`, which holds the records that the Raft quorum already replayed while opening the metadata log.
-   */
+  /** Creates a loader that replays records on top of `image`. */
   constructor(image: MetadataImage = EMPTY_IMAGE) {
     this.#published = image
     this.#delta = new MetadataDelta(image)

@@ -3,7 +3,7 @@ import type { Timer, Timers } from '../base/time.ts'
 
 /**
  * The limits for the rate of new connections (KIP-612). Each call of a method also counts one new connection toward the
- * rate that the method checks.
+ * rate that the method checks. A connection that `refusalMs` refuses is not counted.
  */
 export interface AcceptRates {
   /**
@@ -24,8 +24,9 @@ export interface AcceptThrottleOptions {
 }
 
 /**
- * The size limit for two groups of delayed connections: those that wait to be accepted on one listener, and those that
- * were refused and wait to be closed. A connection whose group is full is closed at once.
+ * Limits two kinds of waiting connections. On each listener, at most this many wait to be accepted. On all listeners
+ * together, at most this many refused connections wait to be closed, which slows down their clients. Any further
+ * connection is closed at once.
  */
 const MAX_HELD = 1000
 

@@ -25,10 +25,11 @@ export interface BudgetWaiter {
 
 /**
  * Limits the memory for the requests of all connections (queued.max.request.bytes, KIP-72). As in Apache Kafka, a
- * request is admitted if any memory is left, so the total can exceed the limit by one request. Unlike in Apache Kafka,
- * a partly received request is charged only for the memory allocated so far. That charge can make other partly received
- * requests wait, but never a complete request. So a client that sends the size of a request and nothing more delays no
- * other client. A client that stalls in the middle of a request is disconnected when other clients need the memory.
+ * request is admitted if any memory is left, so the total can exceed the limit. It can exceed it by more than one
+ * request, because `take` admits a complete request without counting the partly received ones. Unlike in Apache Kafka,
+ * a partly received request is charged only for the memory allocated so far. So a client that sends the size of a
+ * request and nothing more delays no other client. A client that stalls in the middle of a request is disconnected when
+ * other clients need the memory.
  */
 export class RequestBudget {
   readonly #limitBytes: number
@@ -39,8 +40,8 @@ export class RequestBudget {
   #wholeBytes = 0
   readonly #timers: Timers
   /**
-   * For each connection with a partly received request, the minimum value of `arrivedBytes` at the next check for
-   * stalled clients. A connection below its minimum counts as stalled.
+   * For each connection with a partly received request, how many bytes of the request must have arrived by the next
+   * progress check. A connection that falls short counts as stalled.
    */
   readonly #due = new Map<BudgetWaiter, number>()
   #progressTimer: Timer | undefined
@@ -57,6 +58,7 @@ export class RequestBudget {
    */
   take(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0
+    // Count only the memory of complete requests, so that a slow sender cannot delay a request that has fully arrived.
     if (reserved < bytes && this.#wholeBytes >= this.#limitBytes) return this.#wait(waiter)
     this.#wholeBytes += bytes
     this.#dropReservation(waiter)

@@ -366,8 +366,8 @@ export class Connection implements ClientConnection {
   }
 
   /**
-   * Waits for the remaining bytes of an incomplete frame. Once the received bytes reach the read-ahead limit, memory
-   * for the frame is reserved from the request budget.
+   * Waits for the rest of a partly received request. The first MAX_BYTES_READ_AHEAD bytes are always read. To read
+   * more, the connection must reserve memory from the budget that all connections share (queued.max.request.bytes).
    */
   #awaitRest(size: number): Step {
     const arrived = this.#frames.bufferedBytes
@@ -450,9 +450,9 @@ export class Connection implements ClientConnection {
   #readOrPause(step: Step): void {
     if (this.#state === 'closed') return
     const isFull = step === 'blocked' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
-    // Reading also pauses while the connection is throttled. If reading continued, the connection could notice that the
-    // client has closed the socket. The connection would then close and drop the acks=0 requests that it has not
-    // handled yet.
+    // Do not read while the connection is throttled (muted), because its received requests are still waiting to be
+    // handled. An acks=0 producer may already have closed its socket. Reading would detect that and close the
+    // connection, and the waiting requests would be lost.
     const pause = this.#state !== 'open' || isFull || this.isMuted
     if (pause === this.#paused) return
     this.#paused = pause

@@ -4,8 +4,8 @@ import { hold, release, type SlabPool } from '../base/slabs.ts'
 export const SIZE_BYTES = 4
 
 /**
- * The maximum ratio of the size of a frame's new buffer to the bytes of that frame received so far. With a ratio of 4,
- * the buffer is allocated only when a quarter of the frame has arrived.
+ * A buffer for a whole frame is allocated only after 1 / MAX_ALLOCATION_FACTOR of the frame has arrived. Otherwise a
+ * peer could use up memory merely by announcing large frames.
  */
 export const MAX_ALLOCATION_FACTOR = 4
 /**
@@ -49,7 +49,10 @@ export class FrameReader {
   #size = -1
   #frame: Buffer | undefined
   #filled = 0
-  /** True if the next frame got a free pooled buffer early, before a quarter of the frame had arrived. */
+  /**
+   * True if the buffer for the incoming frame was borrowed with `SlabPool.takeAhead`, before most of the frame had
+   * arrived. The pool limits such loans, so it must be told when the frame is complete or abandoned.
+   */
   #isAhead = false
 
   /**
@@ -208,7 +211,8 @@ export class FrameReader {
 
   #allocateFrame(): void {
     const size = this.#size
-    // A complete frame needs no buffer here, because `take` returns a view or a copy of the received chunks.
+    // If the whole frame has already arrived, there is no need to allocate a buffer for the socket to read the rest
+    // into.
     if (this.#waitingBytes >= size) return
     const frame = this.#place(size, this.#waitingBytes)
     if (frame === undefined) return

@@ -77,8 +77,8 @@ export class Outbox {
 
   /** Releases the buffers and files of all unsent responses. Call it only after the socket has closed. */
   clear(): void {
-    // Release only the file ranges of an unfinished write. The buffers of that write must not be reused, because the
-    // operating system may still read them.
+    // An unfinished socket write can consist of both buffers and references to open files. Release the files, but do
+    // not return the buffers to the pool: the operating system may still be reading the buffers.
     for (const chunks of this.#writesWithFiles) giveBack(chunks.filter(isFileRange))
     this.#writesWithFiles.clear()
     giveBack(this.#chunks)

@@ -4,7 +4,7 @@ import { ErrorCode, errorName } from '../../protocol/errors.ts'
 /** The maximum number of tokens that the client sends in one SASL exchange. SCRAM needs only two. */
 const MAX_TOKENS = 10
 
-/** Credentials of this client for SASL. */
+/** The client side of one SASL mechanism. Each call of `begin` starts a new login with this client's credentials. */
 export interface SaslClientAuthenticator {
   readonly mechanism: string
   begin(): SaslClientExchange

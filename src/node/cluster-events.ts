@@ -19,7 +19,10 @@ export interface ClusterEventsOptions {
   readonly nodeId: number
   readonly system: Pick<System, 'clock' | 'timers'>
   readonly logger: Logger
-  /** Returns whether this node is the active controller, which is the only node that logs the events of the cluster. */
+  /**
+   * Returns whether this node is the active controller. Only that node logs changes of brokers and partitions. Every
+   * node logs changes of the active controller.
+   */
   isActive(): boolean
 }
 
@@ -90,8 +93,9 @@ export class ClusterEvents {
   }
 
   /**
-   * Collects the events to log from a metadata change. Call it with every committed change after this node has caught
-   * up.
+   * Examines a metadata change for events that an operator should know about, such as a broker leaving an ISR. The
+   * events are reported through the logger shortly afterwards. Call this method for every committed change once this
+   * node has caught up with the metadata.
    */
   apply(delta: MetadataDelta, image: MetadataImage): void {
     if (this.#isClosed) return
@@ -105,7 +109,10 @@ export class ClusterEvents {
     if (delta.cluster.brokers.size > 0) this.#gather()
   }
 
-  /** Returns whether the change belongs to the start of this node's own broker: its registration or first unfencing. */
+  /**
+   * Returns whether this metadata change is caused by the local broker starting up, that is, by its registration or its
+   * first unfencing.
+   */
   #isOwnStart(delta: MetadataDelta, image: MetadataImage): boolean {
     const { nodeId } = this.#options
     if (this.#hasStarted || !delta.cluster.brokers.has(nodeId)) return false

@@ -8,8 +8,8 @@ import { PeerError } from '../net/peer.ts'
 import { PeerPool } from '../net/peer-pool.ts'
 
 /**
- * How long to wait before a request is sent again, and between checks while no controller is known. Apache Kafka waits
- * for the same time.
+ * How long to wait before a request is sent again, and between checks while no controller is known. It equals the
+ * reconnect backoff of Apache Kafka's connections to the controller.
  */
 const RETRY_MS = 50
 /**
@@ -34,8 +34,8 @@ export interface ChannelOptions {
 
 /**
  * Sends requests to whichever node is currently the active controller. A request is retried until it is answered or
- * times out, so a controller may handle it twice. Requests must therefore be idempotent, as all requests between
- * brokers and controllers are.
+ * times out, so a controller may handle it twice. The caller must tolerate that. For example, a repeated CreateTopics
+ * can fail with TOPIC_ALREADY_EXISTS because the first attempt created the topic.
  */
 export class ControllerChannel {
   readonly #options: ChannelOptions

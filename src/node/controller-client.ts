@@ -74,8 +74,8 @@ export class ControllerClient {
   }
 
   /**
-   * Creates a topic. Resolves when the topic appears in this node's metadata image. If the controller refuses the
-   * topic, the result holds its error.
+   * Creates a topic, and then waits at most TOPIC_APPEARS_MS for the topic to appear in this node's metadata image. If
+   * the controller refuses the topic, the result holds its error.
    */
   async createTopic(topic: TopicOnDemand, timeoutMs = TOPIC_CREATION_MS): Promise<TopicOutcome> {
     const wanted = { ...topic, configs: [...topic.configs], assignments: [] }

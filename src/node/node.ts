@@ -85,8 +85,8 @@ export class Node {
   /**
    * Creates the node without starting it.
    *
-   * @param onFatal called if the node must stop because an assertion has failed or its disks have failed. In the second
-   *   case the error is a DiskError.
+   * @param onFatal called if the node must stop, for example because an assertion has failed or the metadata log is
+   *   damaged. If the node's disks have failed, the error is a DiskError.
    */
   constructor(system: System, setup: NodeSetup, logger: Logger, onFatal: (error: Error) => void) {
     this.#system = system
@@ -113,7 +113,10 @@ export class Node {
     return this.#controllerServer?.listeners[0]?.advertised
   }
 
-  /** Whether there are other nodes, to which this one can hand over leadership when it stops. */
+  /**
+   * Whether the configuration implies other nodes, to which this one can hand over leadership when it stops. Voters
+   * that are passed to `start` are not considered.
+   */
   get hasOtherNodes(): boolean {
     const { values } = this.#setup.config
     const isMember =
@@ -325,11 +328,11 @@ export class Node {
     }
     await this.#controllerServer?.close()
     await this.#quorum?.close()
-    // Closing the log directories releases their locks, which keep other processes from opening the partition logs and
-    // the metadata log. The directories are therefore closed only after the quorum. Closing also stores the broker
-    // epoch in the clean shutdown marker. A broker that has not registered since it started has no epoch, so the marker
-    // gets its previous epoch again.
+    // The clean shutdown marker stores the broker epoch. If the broker has not registered since it started, it has no
+    // epoch, and the epoch of its previous run is stored again.
     const epoch = components?.broker?.lifecycle.epoch ?? -1n
+    // This releases the locks on the log directories, which also keep other processes away from the metadata log. So it
+    // must happen after the quorum has closed the metadata log.
     await this.#logs?.shutdown(epoch < 0n ? this.#logs.lastBrokerEpoch : epoch)
     this.#separateDir?.release()
     await this.closeAdmin()

@@ -37,7 +37,10 @@ import type { NodeSetup } from './config/options.ts'
 export interface NodeSasl {
   /** SASL settings by listener name. Listeners without SASL are left out. */
   readonly listeners: ReadonlyMap<string, SaslSettings>
-  /** Credentials for the inter-broker listener; undefined if it does not use SASL. */
+  /**
+   * The credentials for the inter-broker listener. They are undefined if that listener does not use SASL, or if a
+   * single node needs none and has no valid ones.
+   */
   readonly toBrokers: OwnCredentials | undefined
   readonly toControllers: OwnCredentials | undefined
   /** Maps user names to passwords, for SCRAM users that are not stored in the cluster's metadata. */

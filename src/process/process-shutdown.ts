@@ -27,7 +27,8 @@ export class ProcessShutdown {
   /**
    * Installs the signal handlers. Create this object before anything that needs to be cleaned up.
    *
-   * @param owned true if another program owns this process. The process then also stops when its standard input ends.
+   * @param owned true if a parent program runs this process with `--owned`. The process then also stops when its
+   *   standard input closes, so that it does not outlive the parent.
    */
   constructor({ owned = false }: { readonly owned?: boolean } = {}) {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal())

@@ -35,7 +35,10 @@ export interface ProcessOptions extends StartOptions {
   readonly clientDir?: string
 }
 
-/** The time limit for the clean shutdown of a single-node cluster. When it expires, the process exits anyway. */
+/**
+ * The time limit for the clean shutdown of a single-node cluster. When it expires, the process exits, unless the node
+ * has begun to flush its logs.
+ */
 const STOP_WITHIN_MS = 2000
 
 /** Time limit for the clean stop of a node that hands over leadership. */
@@ -73,10 +76,10 @@ interface RunningNode {
 }
 
 /**
- * Starts a node and resolves when it is ready. The node is registered with `end`, which stops it when the process shuts
- * down. If the node fails, the process exits.
+ * Starts a node and resolves when it is ready. If the node fails, the process exits.
  *
- * @param secondPort in the Docker image, an extra port on which the default listener also accepts connections
+ * @param end the handler of the process's shutdown, which is given the task of stopping the node
+ * @param secondPort an advertised port on which the broker listens in addition to 9092. Only the Docker image uses it.
  */
 export async function runNode(
   setup: NodeSetup,

@@ -36,9 +36,9 @@ interface MetadataLogOptions {
 }
 
 /**
- * The metadata log and its snapshots. The Raft state machine only reads it; all changes are made by `RaftDriver`.
- * Records before the log's start offset are always covered by a snapshot. Appended batches are written to the file at
- * once, but only the records below `syncedOffset` are known to be on disk.
+ * The metadata log and its snapshots. The Raft state machine only reads the log; `RaftDriver` and other classes in this
+ * directory change it. Records before the log's start offset are always covered by a snapshot. Appended batches are
+ * written to the file at once, but only the records below `syncedOffset` are known to be on disk.
  */
 export class MetadataLog implements LogView {
   readonly log: Log

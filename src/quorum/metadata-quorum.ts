@@ -100,8 +100,8 @@ export class MetadataQuorum {
   #failure: unknown
 
   /**
-   * Loads the metadata log and its snapshots, synchronously. An empty directory is formatted first if the voters are
-   * configured, or if this node is the whole quorum. Other nodes are contacted only after `start`.
+   * Loads the metadata log and its snapshots, synchronously. If this node is a controller and its directory is empty,
+   * the directory is formatted first. Other nodes are contacted only after `start`.
    *
    * @throws QuorumError if the metadata is damaged or does not fit the configured quorum
    * @throws DiskError if a disk operation fails
@@ -213,8 +213,9 @@ export class MetadataQuorum {
   }
 
   /**
-   * True if this voter refuses to vote for any candidate whose log has records. A voter refuses when it may have lost
-   * its own log, because the candidate might lack the lost records too.
+   * True if this voter refuses to vote for other nodes because it may have lost its log. Its vote could otherwise elect
+   * a leader that lacks committed records. The voter still votes for a candidate with an empty log, so that a new
+   * cluster can elect its first leader.
    */
   get withholdsVote(): boolean {
     return this.#driver.raft?.mayHaveLostLog ?? false

@@ -27,7 +27,9 @@ export class QuorumStateStore {
   }
 
   /**
-   * Reads the stored state, or returns undefined if there is no file. @throws DecodeError for an invalid or empty file
+   * Reads the stored state, or returns undefined if there is no file.
+   *
+   * @throws DecodeError if the file is invalid or empty
    */
   read(): ElectionState | undefined {
     if (!this.#disk.exists(this.path)) return undefined

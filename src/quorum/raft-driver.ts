@@ -39,7 +39,7 @@ export interface DriverOptions {
   readonly onFailure: (cause: unknown) => void
 }
 
-/** The maximum number of nodes about which this node logs the warning that they reject its requests. */
+/** A warning is logged once for each peer that rejects this node's requests, but for no more than this many peers. */
 const MAX_REJECTED_BY = 1000
 /**
  * The error codes with which another node will keep rejecting this node's requests until the configuration is changed,
@@ -226,8 +226,8 @@ export class RaftDriver {
     if (electionState) {
       const voters = log.voterSet?.voters ?? raft.staticVoters
       const quorum = { kraftVersion: log.kraftVersion, voterIds: voters.map(({ id }) => id) }
-      // If this node is the only voter, no other node depends on its vote. Writing and syncing the election state can
-      // then be deferred, and both happen before the first commit.
+      // If this node is the only voter and has no controller listener, no other node depends on its vote. Writing and
+      // syncing the election state can then be deferred, and both happen before the first commit.
       const isAlone = raft.endpoints.length === 0 && voters.length === 1 && voters[0]!.id === raft.local.id
       stateStore.write(electionState, quorum, !isAlone)
     }
@@ -247,8 +247,8 @@ export class RaftDriver {
   }
 
   /**
-   * Carries out one step of downloading a snapshot from the leader. If the step installs the snapshot, returns its id.
-   * Returns 'damaged' if the downloaded snapshot is corrupt, and undefined otherwise.
+   * Carries out the steps of a snapshot download that Raft has requested. If a step installs the snapshot, returns the
+   * snapshot's id. Returns 'damaged' if the downloaded snapshot is corrupt, and undefined otherwise.
    */
   #download({ snapshot }: Ready): SnapshotId | 'damaged' | undefined {
     const { log, onInstalled } = this.#options

@@ -40,7 +40,11 @@ interface Formatted {
   readonly mayHaveLostLog: boolean
 }
 
-/** Formats a controller's empty directory if the voters are configured, or if this node is the whole quorum. */
+/**
+ * Formats a controller's directory if its metadata log is empty. It writes bootstrap.checkpoint, unless the directory
+ * already has bootstrap records. If no voters are known and no bootstrap server is another node, it also records this
+ * node as the only voter.
+ */
 export function formatIfEmpty(
   log: MetadataLog,
   options: QuorumOptions,

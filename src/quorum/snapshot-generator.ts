@@ -35,8 +35,8 @@ export class SnapshotGenerator {
   }
 
   /**
-   * Resets the byte count and the elapsed time that determine when the next snapshot is due. It is called after a
-   * snapshot from the leader was installed.
+   * Resets the byte count and the elapsed time that determine when the next snapshot is due. It is called when this
+   * node starts to write a snapshot, and after a snapshot from the leader was installed.
    */
   restart(): void {
     this.#bytesBefore = this.#options.committed.bytes

@@ -133,7 +133,10 @@ export class RequestUsage {
     return this.#workBeganMs === undefined ? 0 : this.#clock.monotonicMs() - this.#workBeganMs
   }
 
-  /** Charges the duration of work that was done for the request after `waits` had stopped the measurement. */
+  /**
+   * Adds `durationMs` to the request's processing time, which counts towards the client's request quota. Use it for
+   * work that is timed elsewhere, such as a deferred append for a Produce request.
+   */
   readonly worked = (durationMs: number): void => {
     this.#workedMs += durationMs
   }
@@ -164,8 +167,9 @@ export class RequestUsage {
   }
 
   /**
-   * Charges the time for encoding the response, and the bytes of the response that are not records. The response is
-   * finished by then, so these charges throttle only later requests.
+   * Updates the client's quotas after a response has been encoded. The encoding time counts towards the request quota.
+   * For a Fetch response, the protocol overhead around the records counts towards the fetch quota. The response's
+   * throttle time is already fixed, so these amounts can throttle only later requests.
    */
   encoded(chunks: readonly Chunk[]): void {
     const { consumer_byte_rate: fetch, request_percentage: request } = this.#limits

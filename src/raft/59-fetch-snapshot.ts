@@ -14,10 +14,7 @@ import type { Peer, RaftReply, RaftRequestOf, SnapshotId, SnapshotRead } from '.
 type Call = RaftRequestOf<typeof API_KEY.FETCH_SNAPSHOT>
 type Partition = FetchSnapshotRequest['topics'][number]['partitions'][number]
 
-/**
- * The maximum number of snapshot bytes in one response, even if the request allows more. Apache Kafka has the same
- * limit.
- */
+/** The maximum number of snapshot bytes in one response, even if the request allows more. */
 const MAX_READ_BYTES = 8 * 1024 * 1024
 
 export function handleFetchSnapshotRequest(quorum: QuorumState, call: Call): RaftReply {

@@ -14,8 +14,8 @@ export class Follower implements RoleState {
   readonly votedKey: ReplicaKey | undefined
   highWatermark: Offset
   /**
-   * The time at which the fetch timeout expires. A voter then starts an election, and an observer begins to fetch from
-   * other nodes too.
+   * The time at which the fetch timeout expires. A voter then starts an election. An observer keeps fetching, and
+   * `Raft.isLeaderSilent` is true until the leader answers again.
    */
   fetchAtMs: number
   /** True after a successful fetch in this epoch. The node then grants no pre-votes (KIP-996). */

@@ -59,8 +59,9 @@ export function observeLeader(quorum: QuorumState, info: LeaderInfo): void {
 
 /**
  * Handles the leader information and the error code of a response. Call it before using the rest of the response.
- * Returns `moved` if this node has changed its role, `failed` if the request has to be repeated later, and `current` if
- * the rest of the response can be used.
+ * Returns `current` if the rest of the response can be used, and `failed` if the request has to be repeated later.
+ * Returns `moved` if the response is obsolete and has changed this node's role, because it reports a higher epoch or
+ * redirects this node to the leader.
  */
 export function observeResponse(
   quorum: QuorumState,

@@ -73,8 +73,8 @@ export class Leader implements RoleState {
   }
 
   /**
-   * Appends the first batch of the epoch. The batch has a LeaderChange record. It also has the voter set, unless the
-   * log already has an up-to-date one.
+   * Appends the first batch of the epoch. The batch has a LeaderChange record. Under kraft.version 1 it also has the
+   * voter set, unless the log already has an up-to-date one.
    */
   begin(quorum: QuorumState): void {
     const voter = (voterId: number) => ({ voterId, voterDirectoryId: ZERO_UUID })
@@ -159,7 +159,10 @@ export class Leader implements RoleState {
     if (this.#contacted.size >= this.#requiredVoters(quorum)) this.#restartCheck(quorum)
   }
 
-  /** Records that a replica has synced everything below `endOffset`, the offset from which it fetches. */
+  /**
+   * Records that a replica has all records below `endOffset`, the offset from which it fetches. A voter syncs those
+   * records to disk before it fetches, so they count towards the high watermark.
+   */
   acknowledge(key: ReplicaKey, endOffset: Offset, quorum: QuorumState): void {
     if (key.id < 0 || key.id === quorum.local.id) return
     const voter = this.replicas.voter(key)
@@ -189,8 +192,8 @@ export class Leader implements RoleState {
 
   /**
    * Advances the high watermark to the offset that a majority of the voters has reached. For the leader itself, only
-   * records that are synced to disk count toward that majority. Apache Kafka counts the leader's unsynced records too,
-   * and so can lose a committed record if the leader and one more voter lose power.
+   * records that are synced to disk count toward that majority (ADR 7). Otherwise, a power failure of the leader could
+   * leave a committed record on less than a majority of the voters, and the next leader might lack it.
    */
   advance(quorum: QuorumState): void {
     const endOffsets = this.replicas.voters.map(({ endOffset }) => endOffset)

@@ -36,8 +36,9 @@ function report(quorum: QuorumState, role: Follower, leader: Peer): boolean {
 }
 
 /**
- * Asks the leader to add this controller to the voters. After a disk replacement, the voter set still has an entry with
- * this controller's old directory id. The controller then first asks the leader to remove that entry.
+ * Asks the leader to add this controller to the voters, if controller.quorum.auto.join.enable is set and kraft.version
+ * is 1. After a disk replacement, the voter set still has an entry with this controller's old directory id. The
+ * controller then first asks the leader to remove that entry.
  */
 function join(quorum: QuorumState, leader: Peer): boolean {
   const { clusterId, config } = quorum.options
@@ -63,9 +64,9 @@ function join(quorum: QuorumState, leader: Peer): boolean {
 }
 
 /**
- * Handles an AddRaftVoter response. Returns true if the request succeeded, if it timed out, or if this node was already
- * a voter. True means that no backoff is needed. If this node is still not a voter afterwards, it repeats the request
- * at the usual interval.
+ * Handles an AddRaftVoter response. Returns false if further requests to the leader must wait for the retry backoff. No
+ * backoff is needed after a success, or if this node was already a voter. A timeout needs none either: a node that is
+ * still not a voter repeats the request anyway, once per fetch timeout.
  */
 export const handleAddRaftVoterResponse = (_: QuorumState, { errorCode }: AddRaftVoterResponse): boolean =>
   isTemporary(errorCode) || errorCode === ErrorCode.DUPLICATE_VOTER

@@ -29,24 +29,20 @@ export type Role = Unattached | Prospective | Candidate | Leader | Follower | Re
 const SHUTDOWN_MS = 5000
 
 /**
- * The role of this node, the transitions between roles, and what all handlers share.
+ * The Raft state of this node, which the handlers of all Raft requests and responses work on. It holds the node's
+ * current role, and changes the role as follows.
  *
- *   from          to            when
- *   any           unattached    a higher epoch; its leader or the leader's endpoints are unknown
- *   any           follower      a higher epoch with a known leader
- *   unattached    prospective   the election timeout has passed (voters)
- *   follower      prospective   the fetch timeout has passed, or the leader is unreachable (voters)
- *   prospective   candidate     a majority granted the pre-vote, or a voter does not support pre-votes
- *   prospective   follower      no majority, and the leader of the epoch is known
- *   prospective   unattached    no majority
- *   candidate     leader        a majority granted the vote
- *   candidate     prospective   no majority within the election timeout
- *   candidate, unattached, prospective, resigned
- *                 follower      the leader of the same epoch is found
- *   leader        resigned      no contact with a majority, shutdown, or a call of `resign`
- *   resigned      unattached    no new leader within the election timeout; moves to the next epoch
- *   unattached, follower, resigned
- *                 prospective   at startup, if this node is the only voter
+ * - A node that learns of a higher epoch becomes a follower if it knows the leader's endpoints, or else unattached.
+ * - A node that discovers the leader of its current epoch becomes a follower.
+ * - An unattached voter becomes prospective when its election timeout expires.
+ * - A voter that is a follower becomes prospective when its fetch timeout expires or the leader is unreachable.
+ * - A prospective node becomes a candidate if it wins the pre-vote, or if a voter does not support pre-votes.
+ * - A prospective node that loses the pre-vote becomes a follower if it knows the leader, or else unattached.
+ * - A candidate becomes the leader if it wins the vote, or prospective again when its election timeout expires.
+ * - A leader resigns when it loses contact with a majority, when it shuts down, or when `resign` is called.
+ * - A leader also resigns when its own removal from the voters is committed.
+ * - A resigned node becomes unattached in the next epoch if no new leader appears within the election timeout.
+ * - The only voter of a quorum becomes prospective at startup, unless it is already a candidate.
  *
  * Each transition, except those to prospective and resigned, is on disk before a message or client can depend on it.
  */
@@ -59,12 +55,9 @@ export class QuorumState {
   /** True while the Raft state machine has requested a change of the log that `RaftDriver` has not carried out yet. */
   isLogPending = false
   /**
-   * True while this voter's log may lack records that the voter acknowledged before it lost its disk. While the flag is
-   * true, this voter refuses to vote for any candidate whose log has records, because the candidate and its other
-   * supporters may lack the lost records too. A new cluster can still elect its first leader, because that candidate's
-   * log is empty. With an even number of voters the flag is always false, for two reasons. First, every majority then
-   * includes another voter that has acknowledged each committed record. Second, a quorum of two could never elect a
-   * leader if this voter refused to vote.
+   * True while this voter may be missing records that it acknowledged before its disk was replaced. The voter then
+   * refuses to vote, because its vote could elect a leader that lacks committed records. It makes an exception for a
+   * candidate with an empty log, so that a new cluster can elect its first leader.
    */
   mayHaveLostLog: boolean
   /** The election state that the quorum-state file will contain once all requested writes have been carried out. */
@@ -73,6 +66,9 @@ export class QuorumState {
 
   constructor(options: RaftOptions) {
     this.options = options
+    // A voter that lost its log may safely vote if the number of voters is even. Any two majorities then share at least
+    // two voters (3 of 4 and 3 of 4, for example), so another voter in the election still has each committed record.
+    // Besides, a quorum of two could never elect a leader if one voter refused to vote.
     this.mayHaveLostLog = options.mayHaveLostLog === true && options.staticVoters.length % 2 === 1
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })
@@ -176,9 +172,9 @@ export class QuorumState {
   }
 
   /**
-   * Picks a random deadline for an election that is held because the leader is unreachable. A follower starts the
-   * election at this deadline. A node that is already in such an election uses the deadline to shorten its election
-   * timeout.
+   * Picks a random time for this node's next attempt to get elected while the leader is unreachable. The possible delay
+   * doubles with the number of failed `attempts`. Callers use this time only if it is earlier than their regular fetch
+   * timeout or election timeout.
    */
   drawAttemptAtMs(attempts: number): number {
     return this.nowMs + this.options.random.below(attemptSpreadMs(attempts))

@@ -6,7 +6,7 @@ import type { QuorumState } from './quorum-state.ts'
 export const isOfOtherCluster = (quorum: QuorumState, clusterId: string | null): boolean =>
   clusterId !== null && clusterId !== quorum.options.clusterId
 
-/** Returns the current leader id and leader epoch, which every response includes for the metadata partition. */
+/** Returns the current leader id and leader epoch, under the field names that responses use. */
 export const leaderOf = ({ role }: QuorumState): { leaderId: number; leaderEpoch: number } => ({
   leaderId: role.leaderId,
   leaderEpoch: role.epoch,

@@ -21,7 +21,7 @@ import type { Clock } from '../base/time.ts'
  * `tick` at `nextDeadlineMs`, and `logChanged` after an append, truncation or sync. The other inputs are
  * `snapshotInstalled`, `resign`, `shutdown` and `upgradeKRaftVersion`. If data from the leader is damaged, the driver
  * calls `appendFailed` instead of `logChanged`, and `snapshotFailed` instead of `snapshotInstalled`. After each input,
- * the driver calls `ready()` and carries out the returned actions in the order of the fields of `Ready`. Only then does
+ * the driver calls `ready()` and carries out the returned actions in the order that `Ready` describes. Only then does
  * the driver give the next input.
  */
 
@@ -81,8 +81,8 @@ export interface ElectionState {
 }
 
 /**
- * A read-only view of the metadata log. The Raft state machine reads it while handling an input, and `RaftDriver` makes
- * all changes to the log.
+ * A read-only view of the metadata log. The Raft state machine reads it while handling an input. To change the log, the
+ * state machine returns actions (`Ready`) that `RaftDriver` carries out.
  */
 export interface LogView {
   readonly startOffset: Offset
@@ -116,7 +116,10 @@ export interface LogView {
    * bootstrap checkpoint. The same object is returned until the set changes.
    */
   readonly voterSet: { readonly voters: VoterSet; readonly offset: Offset } | undefined
-  /** The voter set before the newest set; undefined if neither the log nor the bootstrap checkpoint has it. */
+  /**
+   * The voter set before the newest set. It is undefined if there is none, or if that set was replaced before the end
+   * of the snapshot that this node has loaded.
+   */
   readonly previousVoters?: VoterSet | undefined
   readonly kraftVersion: 0 | 1
 }
@@ -308,9 +311,10 @@ export interface Leadership {
 }
 
 /**
- * The I/O actions that the Raft state machine asks its caller to carry out, in the order of these fields. An undefined
- * field or an empty list needs no action. The caller must call `logChanged` after each action that changes the log
- * (truncateTo, beginEpoch, append, controls), after each append of its own, and after each sync.
+ * The I/O actions that the Raft state machine asks its caller to carry out. They are carried out in the order of these
+ * fields, except that `highWatermark` comes after `snapshot`, when the log has all its changes. An undefined field or
+ * an empty list needs no action. The caller must call `logChanged` after each action that changes the log (truncateTo,
+ * beginEpoch, append, controls), after each append of its own, and after each sync.
  */
 export interface Ready {
   /** The new content of the quorum-state file. It must be written and synced before any other action. */

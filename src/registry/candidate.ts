@@ -38,8 +38,8 @@ export class JobResults {
 type Form = 'asGiven' | 'normalized' | 'loose'
 
 /**
- * Caches each version's fingerprint for each printed form. The fingerprint is empty if this registry cannot parse the
- * schema.
+ * Caches the fingerprints (content hashes) of stored schema versions. There is one cache for each way of formatting the
+ * schema text before it is hashed. The fingerprint is empty if this registry cannot parse the schema.
  */
 const fingerprints: Record<Form, WeakMap<Version, string>> = {
   asGiven: new WeakMap(),
@@ -60,7 +60,10 @@ interface CandidateOptions {
 
 /** A request's validated schema, with methods that compare it with the existing versions of one subject. */
 export class Candidate {
-  /** What a new version would store for this request: the schema with its type, references, metadata and rules. */
+  /**
+   * What is stored if the schema is registered as a new version of the subject. The schema text is in the registry's
+   * own formatting. The metadata and rules include the defaults and overrides from the subject's config.
+   */
   readonly content: Content
   readonly #options: CandidateOptions
 
@@ -111,8 +114,8 @@ export class Candidate {
   }
 
   /**
-   * Returns an existing version, from any subject, that has the same content as the request. If there is such a
-   * version, registering the request reuses that version's schema id.
+   * Returns an existing version that has the same content as the request. It may belong to any subject in the same
+   * schema context. If there is such a version, registering the request reuses that version's schema id.
    */
   sameContent(): Version | undefined {
     const { state, subject, printed } = this.#options
@@ -132,7 +135,11 @@ export class Candidate {
     if (objection !== undefined && this.sameContent() === undefined) throw invalidSchema(objection)
   }
 
-  /** Returns the newest version with this schema. Metadata and rules are compared only if the request has them. */
+  /**
+   * Returns a version of the subject that has this schema. If several do, the newest is chosen, except that without
+   * `normalize` an exact match of the stored text comes first. Metadata and rules are compared only if the request has
+   * them.
+   */
   async findVersion(withDeleted = false): Promise<Version | undefined> {
     const { state, subject, normalize, printed, jobs, schema } = this.#options
     const { schemaType, references } = this.content
@@ -148,9 +155,10 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // An older version may have been stored with its numbers rounded to doubles, so compare the stored text with the
-      // rounded text of the request. Do this before the stored text is parsed and printed again below. For an Avro
-      // schema, that step would reorder numeric keys such as "404", and the texts would no longer match.
+      // A stored schema without `keepsSpelling` may have passed through JSON.parse and JSON.stringify, which rounds
+      // numbers and reorders numeric keys such as "404". `rounded` is the fingerprint of the client's schema after the
+      // same treatment. Compare it with the stored fingerprint first: the reformatting below can change the order of
+      // the keys in an Avro schema, and the match would be missed.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')

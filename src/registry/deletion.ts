@@ -53,8 +53,9 @@ const SOFT_DELETED = 'was soft deleted. Set permanent=true to delete it permanen
 const NOT_SOFT_DELETED = 'was not deleted first before being permanently deleted.'
 
 /**
- * Throws if a schema that is not being deleted refers to one of `versions`. A reference from a soft-deleted schema
- * prevents only a permanent deletion. It does so because clients can still fetch the soft-deleted schema by its id.
+ * Throws if the `versions` to be deleted are still referenced by another schema. A soft deletion ignores references
+ * from soft-deleted schemas. A permanent deletion does not, because clients can still fetch a soft-deleted schema by id
+ * and then need the schemas that it references.
  */
 function checkUnreferenced(state: RegistryState, versions: readonly Version[], isPermanent: boolean): void {
   const deleted = new Set(versions)

@@ -90,9 +90,10 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // Only Odradek uses the fingerprint of a schema's content as the schema's GUID, so a version with any other GUID
-  // comes from another registry implementation. Such a version is stored without the field `odradekFormat`, as if that
-  // implementation had written the `_schemas` record.
+  // Odradek uses the fingerprint as a schema's GUID, so any other GUID comes from another registry implementation. That
+  // registry may have rewritten the number literals in the schema, for example `1.0` as `1`. The second argument
+  // therefore marks the schema text as exact only if the GUID is Odradek's.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
+  // The imported version keeps its original GUID.
   return { key, value: { ...value, guid, deleted } }
 }

@@ -1,6 +1,8 @@
-// A Protobuf record identifies its message type by indexes into the schema. Some clients count the hidden entry types
-// of map fields in these indexes, and others do not. A record does not say how its producer counted. This file
-// therefore stores, for each schema, how the clients of that schema count.
+// A Kafka record in Confluent's Protobuf format names its message type by "message indexes": [0, 1] means the second
+// type nested in the schema's first message. Protobuf also generates a nested type for each `map` field, the "map entry
+// type". Some serializers include these generated types in the numbering and others skip them, so the same indexes can
+// mean different types. A record does not say which numbering it uses. The registry therefore notes the numbering of
+// each client that registers or looks up a schema.
 import { isSerialized } from './formats/protobuf/files.ts'
 import type { IndexCounting } from './formats/schema.ts'
 import type { RegistryState, Version } from './state.ts'
@@ -9,30 +11,34 @@ import { changedVersionRecord, type TopicRecord } from './topic-records.ts'
 export type ClientCounting = IndexCounting | 'unknown'
 
 /**
- * Returns whether the client that sends a Protobuf schema counts map entry types in the message indexes of its records.
+ * Works out how a client numbers the nested message types of the Protobuf schema that it has sent. Records name their
+ * message type by these numbers. Some clients also number the type that Protobuf generates for each `map` field
+ * (`withMapEntries`), and others skip that type (`withoutMapEntries`).
  *
- * @param client the value of the HTTP header Confluent-Client-Version, such as `python/2.16.2`, or else of User-Agent
+ * @param client the HTTP header Confluent-Client-Version, such as `python/2.16.2`. If that is missing, User-Agent.
  */
 export function countingOf(schema: string, client = ''): ClientCounting {
-  // Confluent's serializers for Python and JavaScript send the same descriptor, but only Python's counts map entry
-  // types in its message indexes.
+  // Confluent's serializers for Python and JavaScript both send the schema as a FileDescriptorProto in Base64, so only
+  // the client's name tells them apart. When numbering nested types, the Python serializer includes the types generated
+  // for `map` fields, and the JavaScript serializer skips them.
   if (isSerialized(schema))
     return client.startsWith('python/')
       ? 'withMapEntries'
       : client.startsWith('javascript/')
         ? 'withoutMapEntries'
         : 'unknown'
-  // The way of counting is unknown for Confluent's Go serializer. That serializer computes message indexes from its own
-  // descriptor, and the schema text that it sends does not reveal the order of the messages in the descriptor.
+  // Confluent's Go serializer numbers the message types by their order in its compiled descriptor. The `.proto` text
+  // that it sends does not reveal that order, so the registry cannot tell which number stands for which type.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // Other clients number the messages that their schema text declares. These clients therefore count map entry types
-  // only if the text declares the entry types explicitly.
+  // Any client that sends `.proto` text, except the Go client, numbers only the message types that the text declares.
+  // The entry type of a `map` field thus gets a number only if the text spells that type out, with `option map_entry`.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 
 /**
- * Returns the `_schemas` record that stores, for a schema version, how a client numbers nested Protobuf messages.
- * Returns an empty list if that is already stored, or if the version is deleted or read-only.
+ * Returns the `_schemas` record that adds `counting` to a stored schema version. `counting` says whether a client
+ * includes the types generated for `map` fields when it numbers Protobuf message types. The registry needs that to
+ * decode the client's records. The list is empty if there is nothing to add, or if the version is deleted or read-only.
  */
 export function countingRecords(
   state: RegistryState,

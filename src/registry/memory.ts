@@ -1,8 +1,8 @@
 // This file estimates the heap memory of values, so that the registry can limit how much data it holds.
 
 /**
- * The heap memory that an empty object and the pointer to it take together. A number or the header of a string takes
- * less.
+ * An upper estimate of the heap bytes that one JSON value takes, apart from its contents. It is the size of an empty
+ * object plus the pointer to that object.
  */
 const BYTES_PER_VALUE = 64
 

@@ -35,9 +35,9 @@ export interface SchemasTopic {
    */
   checkMissing(): Promise<void>
   /**
-   * Returns the offset after the last committed record, or undefined if a newly elected leader does not know that
-   * offset yet. Rejects if a newer leader may have acknowledged records before this call, since the offset could then
-   * be outdated.
+   * Asks the partition's leader for the offset after the last committed record. Returns undefined if the leader is
+   * newly elected and does not know that offset yet. Rejects if the broker that answered cannot be confirmed to still
+   * be the leader, because a replaced leader may report an outdated offset.
    */
   end(): Promise<number | undefined>
   /**

@@ -94,9 +94,9 @@ export class Registry {
 }
 
 function lookupIn(store: Store): SchemaLookup {
-  // Looks a schema up in the store, and resolves with undefined if the schema does not exist. A miss is first raised as
-  // a 404 error, so that the store notices the miss. If the store's copy of the `_schemas` topic may be outdated, the
-  // store replaces the 404 with an error saying that the topic cannot be read. Otherwise the 404 is caught here.
+  // Resolves with what `find` finds, or with undefined if the item does not exist. A miss is passed through
+  // `store.read` as a 404 error. If this node's copy of `_schemas` may be outdated, `store.read` turns a 404 into a
+  // "cannot be read" error. So a 404 that reaches the `catch` means that the item really does not exist.
   const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
     store
       .read((state) => find(state) ?? Promise.reject(schemaNotFound('')))

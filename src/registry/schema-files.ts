@@ -52,8 +52,9 @@ export interface EarlierSchema extends StartSchema {
 }
 
 /**
- * Returns the request that registers a schema during startup. If a name in the schema's text matches several schemas in
- * `earlier`, the request refers to the last matching schema.
+ * Returns the request that registers a schema during startup. Unless the schema lists its references, they are derived
+ * from its text: each Avro type name, Protobuf import or `$ref` is looked up among the `earlier` schemas. If several of
+ * those schemas match, the last one wins.
  */
 export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]): SchemaRequest {
   const { text, file = '', schemaType = typeOfSchemaFile(file, text) } = schema
@@ -67,8 +68,8 @@ export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]
 }
 
 /**
- * Returns a list with the full name of the Avro type that `other` defines, if `text` uses that type without defining
- * it. Otherwise the list is empty.
+ * Checks whether the Avro schema `text` needs a reference to the schema `other`. It does if it uses the top-level type
+ * of `other` without defining that type itself. Returns `[fullName]` of the type in that case, and otherwise `[]`.
  */
 function avroNames(text: string, other: EarlierSchema): string[] {
   const top = jsonOf(other.text)

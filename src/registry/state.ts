@@ -27,14 +27,15 @@ export interface Version extends Content {
    */
   readonly keepsSpelling: boolean
   /**
-   * Clients differ in how they number the nested messages of a Protobuf schema in message indexes. This field lists the
-   * numberings of the clients that have sent this schema. A numbering is recorded only if the choice of numbering
-   * affects this schema's message indexes.
+   * A Protobuf record names its message type by the type's position in the schema. Some clients include the types
+   * generated for `map` fields in these positions, and others skip them. This field lists the conventions of the
+   * clients that have sent this version. It is empty if both conventions give the same positions.
    */
   readonly countings: readonly ClientCounting[]
   /**
-   * The numbering that producers use for this Protobuf schema's nested messages in message indexes. This field is set
-   * only if all clients that have sent a schema with this id use the same numbering.
+   * Whether producers include or skip the types generated for `map` fields when they number this Protobuf schema's
+   * message types. A record names its type by such numbers. The field is set only if the `countings` of all versions
+   * with this schema id agree.
    */
   messageIndexes?: IndexCounting | undefined
   /** True if this version has been soft-deleted. */
@@ -130,8 +131,9 @@ export class RegistryState {
   readonly configs = new Map<string | null, Settings>()
   readonly modes = new Map<string | null, Mode>()
   /**
-   * Maps a record key, as this registry writes it, to the other spellings of that key in `_schemas`. Compaction
-   * compares bytes, so each spelling needs its own tombstone.
+   * The keys in `_schemas` are JSON, and another registry may have serialized the same key differently, for example
+   * with the fields in another order. This map leads from a key as Odradek serializes it to those variants. Compaction
+   * compares bytes, so deleting a key takes one tombstone for each variant.
    */
   readonly keySpellings = new Map<string, readonly string[]>()
   /**

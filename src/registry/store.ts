@@ -10,8 +10,8 @@ import { TopicCopy, type TopicCopyOptions } from './topic-copy.ts'
 import { encodeRecords, type TopicRecord } from './topic-records.ts'
 
 /**
- * How long a change to the registry is retried. This is longer than the controller takes to replace a broker that no
- * longer answers.
+ * How long a change to the registry is retried. A read waits as long if this node has no copy of `_schemas` to fall
+ * back on. This time is longer than the controller takes to replace a broker that no longer answers.
  */
 const GIVE_UP_MS = 15_000
 /**
@@ -23,7 +23,7 @@ const RETRY_MS = 20
 const WRITES_BETWEEN_PAUSES = 16
 /**
  * When a node pauses to let other nodes write, the pause lasts this many times as long as the node's most recent write
- * took.
+ * took. A write counts as at most 100 ms.
  */
 const PAUSE_IN_WRITES = 3
 
@@ -44,7 +44,10 @@ interface Write<T> {
    * value is the result to return if the batch is later found in `_schemas`.
    */
   readonly unanswered: Map<string, T>
-  /** The result of the change. It is set when a batch that got no response turns out to be in the log. */
+  /**
+   * An append to `_schemas` can succeed although its response is lost. If this node later reads the appended batch from
+   * the topic, this field gets the result for the caller, and the batch is not written again.
+   */
   found?: { readonly result: T }
   /** The reason why the last attempt to write the change failed. */
   problem: string
@@ -105,15 +108,15 @@ export class Store {
 
   /**
    * Changes the registry: calls `decide` to compute the records of the change, writes the records to `_schemas`, and
-   * resolves when they are committed. `decide` normally runs once in advance and again for each attempt to write, so it
-   * should cache expensive work. The advance run is concurrent with other changes. During the later runs, the other
-   * changes on this node must wait.
+   * resolves when they are committed. `decide` may be called several times, so it should cache expensive work.
    *
    * @throws RegistryError if `decide` refuses the change, or if the records cannot be written
    */
   async write<T>(decide: Decide<T>): Promise<T> {
     const { clock } = this.#system
     let deadlineMs = clock.monotonicMs() + GIVE_UP_MS
+    // This node writes one change at a time. Call `decide` once before joining that queue, so that its expensive work
+    // does not hold up other changes. A change that has nothing to write skips the queue.
     if (this.#copy.isCurrent || (await this.#updateWithin(STALE_AFTER_MS)) === undefined) {
       const { records, result } = await decide(this.#copy.last.state)
       if (records.length === 0) return result
@@ -204,8 +207,8 @@ export class Store {
       await pause(timers, 1)
     }
     if (!isAppended) return undefined
-    // This node learns of a new schema id only by reading `_schemas`. Read the appended records at once, so that the
-    // node remembers the id even if the topic is deleted before the next request.
+    // Read the appended records back at once, since only reading updates this node's highest schema id. If someone then
+    // deletes `_schemas`, the node still knows that the id is taken, and does not give it to another schema.
     this.#copy.update().catch(() => {})
     // Pause now and then to let other nodes write. Otherwise the node that leads `_schemas` would win every race to
     // append, since its writes need no network round trip.

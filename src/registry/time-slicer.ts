@@ -30,9 +30,8 @@ export class TimeSlicer {
   }
 
   /**
-   * Pauses the registry's work. The length of the pause equals the time by which the work exceeded its time slice, up
-   * to `LONGEST_PAUSE_MS`. Kafka clients thus get half of the event loop's time even while the registry processes large
-   * schemas.
+   * Pauses the registry's work, so that the event loop can serve Kafka clients. The longer the work ran, the longer the
+   * pause: it lasts as long as the work overran `SLICE_MS`, but at most `LONGEST_PAUSE_MS`.
    */
   #pause(): void {
     const ms = Math.min(Math.ceil(this.#usedMs - SLICE_MS), LONGEST_PAUSE_MS)

@@ -17,14 +17,16 @@ export interface TopicRecord {
 }
 
 /**
- * The registry writes a NOOP record under this subject name to remember the highest schema id when the schema with that
- * id is deleted. Other registries ignore NOOP records.
+ * Whenever versions are deleted permanently, the registry writes the highest schema id so far to a NOOP record under
+ * this subject name. That id is thus remembered even if no version has it any more. Other registries ignore NOOP
+ * records.
  */
 const HIGHEST_ID = 'odradek.highest.id'
 
 /**
- * The value of the field `odradekFormat`. It marks records whose schema keeps its numbers and its key order exactly as
- * they were sent.
+ * The value of the field `odradekFormat` in a `_schemas` record. The field says that the schema text has not passed
+ * through JSON.parse and JSON.stringify (see `roundedText`). Without the field, `1.0` may have been stored as `1`, and
+ * numeric keys such as "404" may have moved to the front of their object.
  */
 const FORMAT = 2
 

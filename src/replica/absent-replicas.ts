@@ -3,7 +3,7 @@ import type { Timer, Timers } from '../base/time.ts'
 
 /** Missing replicas that are found within this time are reported in one log message. */
 const GATHER_MS = 1000
-/** The most partitions that one log line names. */
+/** The maximum number of partitions that are listed in one log message. */
 const MAX_NAMED = 10
 
 /** Tracks the replicas that are assigned to this broker but have no log on it, and logs why they are missing. */

@@ -17,8 +17,9 @@ export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
   /**
-   * The first cluster metadata that this broker applied after start-up, or an empty image if all log directories were
-   * online then. A replica that this metadata assigns to the broker may have had a log here before the broker started.
+   * The cluster metadata at start-up, kept only if a log directory was offline then (otherwise an empty image). The
+   * replicas that it assigns to this broker may have their logs in the offline directory, so the broker must not take
+   * them for new replicas and create empty logs.
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
@@ -71,8 +72,8 @@ export class HostedPartitions {
   }
 
   /**
-   * Truncates each log that has lost a range of records, so that its replica fetches those records from the leader
-   * again.
+   * Handles the logs that have lost a range of records. A follower outside the ISR truncates its log, so that it
+   * fetches those records from the leader again. A leader accepts the loss. Other replicas wait for a later call.
    *
    * @param image a metadata image that already includes this broker's current registration
    * @returns the replicas that must be fetched again
@@ -88,9 +89,9 @@ export class HostedPartitions {
 
   /** Applies metadata changes. Returns the replicas that have a new leader epoch or were deleted. */
   apply(changes: LocalChanges, changedConfigs: ReadonlySet<string>, image: MetadataImage): Partition[] {
-    // If a log directory is offline at start-up, any replica that the first metadata assigns to this broker may have
-    // its log in that directory. The broker remembers that metadata to recognize such replicas. If all directories are
-    // online, the metadata is not needed.
+    // On the first call after start-up, remember the metadata if a log directory is offline. The replicas that are
+    // already assigned to this broker may have their logs in that directory, and must not be created anew with empty
+    // logs.
     if (this.#atStart === undefined) this.#atStart = this.#logs.dirs.every(isOnline) ? EMPTY_IMAGE : image
     const restarted: Partition[] = []
     // This set collects the changed partitions. Requests that are waiting on these partitions are checked only after
@@ -131,8 +132,8 @@ export class HostedPartitions {
       return isNewEpoch ? partition : undefined
     } catch (error) {
       if (!isStorageFailure(error)) throw error
-      // A replica that this broker already hosts is not recorded as absent. Such a replica has merely gone offline
-      // together with its log directory.
+      // `#absent` tracks only the replicas that have no log on this broker. If the replica exists, it does have a log,
+      // and the storage error means that its log directory has failed.
       if (this.get(topic, index) !== undefined) return undefined
       this.#absent.add(topic, index, error.message)
       if (error instanceof DiskError && error.code === 'EEXIST')

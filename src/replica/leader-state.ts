@@ -57,20 +57,24 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether compaction may remove tombstones and transaction markers below `end`. The removal is allowed if
-   * every follower that has fetched recently has reached two offsets: `end`, and the offset up to which earlier
-   * compactions removed such records. ADR 14 explains why.
+   * Returns whether compaction may remove tombstones and transaction markers below `end`. The removal waits for
+   * followers that are behind but still fetching, because they would otherwise have to copy the whole log again (ADR
+   * 14).
    */
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
     const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
+    // Earlier compactions may have removed tombstones up to `log.purge.to`, which can lie beyond `end`. Any new removal
+    // can force a follower below that offset to start over, so wait for such followers too.
     const needed = Math.max(end, log.purge.to)
     return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
   }
 
   /**
-   * Clears `copyBeganAt` of every follower. That field describes a copy of the log that was fetched entirely from this
-   * leader, but the followers may have fetched a part of their copies from another leader.
+   * Makes the check for missed tombstones apply to all followers again. A follower that began to fetch with an empty
+   * log is normally exempt from that check (see `copyBeganAt`). This method is called when the metadata has skipped a
+   * leader epoch. Another broker may have been the leader in between, so this leader can no longer be sure that such a
+   * follower has seen every tombstone.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined

@@ -29,8 +29,9 @@ export class LogWriter {
   }
 
   /**
-   * Writes all scheduled logs now. It does not wait for fsync. If a partition needs an fsync, the requests that wait
-   * for its write are notified later.
+   * Writes the logs of all partitions that were passed to `add`, and tells the waiting requests that their records are
+   * written. If a log also needs an fsync, its requests are told when the fsync has finished. This method does not wait
+   * for that.
    */
   flush(): void {
     const dirty = this.#dirty
@@ -46,8 +47,8 @@ export class LogWriter {
     const waiters = partition.takeWriteWaiters()
     const { truncations } = partition
     const written = () => {
-      // Advance the partition's written end to `end`, unless the log was truncated during the fsync. After a truncation
-      // `end` is outdated, and the truncation has already corrected the written end.
+      // Tell the partition that its records below the offset `end` are now in the file. Skip this if the log was
+      // truncated during the fsync, because `end` is then outdated.
       const moved = partition.truncations === truncations && partition.written(end)
       for (const waiter of waiters) waiter.written(partition)
       this.#onWritten(partition, moved)

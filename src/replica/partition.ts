@@ -48,7 +48,10 @@ export interface FutureCopy {
   readonly logStartOffset: Offset
   /** Called when the log that is being copied has been truncated to `offset`. */
   truncated(offset: Offset): void
-  /** Called when the log that is being copied, or the partition's metadata, has changed. */
+  /**
+   * Tells the move to another log directory to continue, because the source log or the partition's metadata has
+   * changed.
+   */
   wake(): void
 }
 

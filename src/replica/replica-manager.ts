@@ -76,8 +76,8 @@ export interface ReplicaManagerOptions {
    */
   maxProducers?: () => number
   /**
-   * Returns the object that reports the log directories of replicas to the controller. It is called each time that
-   * object is needed. By default nothing is reported.
+   * Returns the object that tells the controller which log directory holds each replica. Without this option, the
+   * controller is not told.
    */
   directoryReports?: () => DirectoryReports
   /** Connections to other brokers. Default: none, which supports only a replication factor of 1. */
@@ -105,7 +105,7 @@ export class ReplicaManager {
   readonly clock: Clock
   readonly timers: Timers
   readonly writer: LogWriter
-  /** Appends with acks=-1 that wait for the high watermark. */
+  /** The Produce requests with acks=-1 that are waiting for the high watermark to pass their records. */
   readonly produces: Purgatory<Partition>
   /** Fetches that wait for records. */
   readonly fetches: Purgatory<Partition>
@@ -131,8 +131,8 @@ export class ReplicaManager {
   readonly #logs: LogManager
   readonly #brokerId: number
   /**
-   * Returns the epoch of this broker's registration, or undefined if the replica manager has no connections to other
-   * brokers.
+   * Returns this broker's current broker epoch. The value comes from the option `replication`, and is undefined if that
+   * option was omitted.
    */
   readonly #ownEpoch: () => number | undefined
   readonly #hosted: HostedPartitions
@@ -244,7 +244,7 @@ export class ReplicaManager {
     this.fetchers?.resize(this.#hosted.all())
   }
 
-  /** Resumes moves that were interrupted by a restart or a failure. */
+  /** Resumes the moves of replicas between log directories that a restart or a failure has interrupted. */
   #resumeMoves({ leaders, followers }: LocalChanges): void {
     for (const { topic, partition } of [...leaders, ...followers]) {
       const future = this.#logs.future(topic, partition.index)

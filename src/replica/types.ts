@@ -143,8 +143,8 @@ export interface FetchPartitionResult extends PartitionName {
   lastStableOffset: number
   logStartOffset: number
   /**
-   * The aborted transactions among the returned records. It is null if the isolation level is read_uncommitted, if
-   * there was an error, or if no whole batch was read.
+   * The aborted transactions among the returned records. It is null unless a consumer reads with read_committed. It is
+   * also null after an error, or if the first batch exceeds the size limit and is therefore left out.
    */
   abortedTransactions: readonly AbortedTransaction[] | null
   /** The replica that the consumer should read from instead, or -1 for none. */

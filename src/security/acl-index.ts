@@ -6,9 +6,8 @@ import type { MapIndex } from '../metadata/map-follower.ts'
 const { PATTERN_TYPE, OPERATION, PERMISSION, WILDCARD } = ACL_CODES
 
 /**
- * An ACL that allows one of the operations in a set also allows the operation that is the set's key. For example, an
- * ACL that allows READ also allows DESCRIBE. An ACL that denies an operation denies no other operation (KIP-11,
- * KIP-133).
+ * Maps an operation to the other operations that imply it (KIP-11, KIP-133). For example, an ACL that allows READ also
+ * allows DESCRIBE. This does not apply to denials: an ACL that denies READ does not deny DESCRIBE.
  */
 const ALLOWED_BY: ReadonlyMap<number, ReadonlySet<number>> = new Map([
   [OPERATION.DESCRIBE, new Set<number>([OPERATION.READ, OPERATION.WRITE, OPERATION.DELETE, OPERATION.ALTER])],

@@ -30,12 +30,10 @@ export interface SaslServerAuthenticatorOptions {
 }
 
 /**
- * Authenticates the client of one connection. States:
- *
- *   initial -> handshake (after ApiVersions, which is optional) -> authenticate -> complete
- *
- * From `complete` the client can authenticate again (KIP-368). Any error closes the connection after a delay; requests
- * that the client has already sent are dropped.
+ * Authenticates the client of one connection with SASL. The client may first send ApiVersions. It then sends
+ * SaslHandshake, followed by its SASL tokens. If its session has an expiry time, the client can later authenticate
+ * again (KIP-368). Any error during authentication closes the connection after a delay, and requests that the client
+ * has already sent are dropped.
  */
 export class SaslServerAuthenticator implements Authenticator {
   readonly #options: SaslServerAuthenticatorOptions
@@ -54,7 +52,10 @@ export class SaslServerAuthenticator implements Authenticator {
   #wrongMechanism: string | undefined
   /** The principal that the client had before it began to re-authenticate. */
   #previous: Principal | undefined
-  /** The reason why a token was refused. It is kept until the client acknowledges the refusal, and is then logged. */
+  /**
+   * The reason why an OAUTHBEARER token was refused. It is logged when the client acknowledges the refusal, or when the
+   * connection closes without that acknowledgement.
+   */
   refusal: string | undefined
   /**
    * The session lifetime that is reported to the client. It is 0 if the session does not expire, or has already

@@ -12,8 +12,9 @@ import { isSameSecret } from './secrets.ts'
 /** The iteration count that is sent for an unknown user. It equals the default that Kafka's tools give real users. */
 const UNKNOWN_ITERATIONS = SCRAM_ITERATIONS.min
 
-// These patterns match the subset of SCRAM messages (RFC 5802) that Apache Kafka accepts. Channel binding is not
-// supported, and extensions are ignored.
+// These patterns match the subset of SCRAM messages (RFC 5802) that Apache Kafka accepts, except that names may also
+// contain non-ASCII characters. Channel binding is not supported. All extensions are ignored except `tokenauth=true`,
+// which marks a login with a delegation token.
 const VALUE = '[\\x01-\\x2b\\x2d-\\x7f]+'
 const NAME = '(?:[\\x01-\\x2b\\x2d-\\x3c\\x3e-\\x7f\\u0080-\\uffff]|=2C|=3D)+'
 const PRINTABLE = '[\\x21-\\x2b\\x2d-\\x7e]+'

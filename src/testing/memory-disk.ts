@@ -8,7 +8,7 @@ import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } fro
 export interface DiskOperation {
   kind: 'create' | 'write' | 'truncate' | 'sync' | 'rename' | 'remove' | 'makeDir' | 'syncDir' | 'lock'
   path: string
-  /** The number of bytes to write, if the operation is a write. */
+  /** The number of bytes to write, or the new file size for a truncation. It is 0 for other operations. */
   bytes: number
 }
 
@@ -34,12 +34,12 @@ type Below = (limit: number) => number
 
 /** An entry of the simulated file system journal: the names of all files at one moment. */
 interface JournalEntry {
-  /** The sequence number of the first disk change that was made after this journal entry was recorded. */
+  /** The value of the counter `MemoryDisk.changes` when this snapshot was taken. */
   readonly change: number
   readonly entries: Map<string, Node>
   /**
-   * True if the disk change with the sequence number `change` leaves all file names as they are. The next journal entry
-   * then reuses the map `entries` instead of making a new copy.
+   * True if the disk operation that follows this snapshot of the directory tree is a truncation. A truncation changes
+   * no path, so the next snapshot can share this snapshot's map instead of copying the tree.
    */
   readonly keepsNames?: boolean
 }
@@ -84,11 +84,12 @@ export class MemoryDisk implements Disk {
   #locks = new Map<string, string>()
   #now: () => number
   /**
-   * Snapshots of the file names, one for each disk change since the last sync. A simulated power failure restores one
-   * of them at random. Syncing any file commits the whole file system journal, and so empties this list.
+   * The simulated file system journal. A snapshot of the directory tree is added before each creation, rename, removal
+   * or truncation. `losePower` may roll the tree back to any of these snapshots. Syncing any file or directory makes
+   * the whole journal durable, and so empties this list.
    */
   readonly #journal: JournalEntry[] | undefined
-  /** Counts the changes of file names and file sizes that have been made on this disk. */
+  /** Counts the creations, renames, removals, truncations and syncs. It stays 0 on a disk without a journal. */
   #changes = 0
   /**
    * The number of simulated crashes so far. Each crash begins a new life of the disk, and file handles from an earlier
@@ -130,8 +131,9 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Simulates a power failure on a journaling file system. The file names are reset to what they were at a random
-   * moment since the last sync. Each file keeps the content of its last sync, and some of the bytes written since.
+   * Simulates a power failure on a journaling file system. A random moment is chosen, no earlier than the last sync of
+   * any file or directory. Creations, renames and removals after that moment are undone. Each file may also lose the
+   * writes and truncations made since its own last sync.
    */
   losePower(below: Below): void {
     assert(this.#journal !== undefined, 'the disk has no journal')
@@ -311,7 +313,7 @@ export class MemoryDisk implements Disk {
     for (const [entry, node] of this.#entries) {
       if (parentOf(entry) === name) this.#durable.set(entry, node)
     }
-    // ext4 and XFS commit the parent directories too when they sync a new entry.
+    // On ext4 and XFS, syncing a new directory also makes the directories above it survive a power failure.
     for (let dir = name; dir !== ''; dir = parentOf(dir)) this.#durable.set(dir, DIRECTORY)
   }
 
@@ -367,7 +369,10 @@ export class MemoryDisk implements Disk {
     this.#changes++
   }
 
-  /** The number of changes of file names and file sizes that have been made on this disk so far. */
+  /**
+   * The number of creations, renames, removals, truncations and syncs so far. `losePower` uses this counter to tell
+   * whether a truncation came after the moment to which it rolls back. It stays 0 on a disk without a journal.
+   */
   get changes(): number {
     return this.#changes
   }
@@ -431,7 +436,10 @@ class FileNode {
   #journaledSize = 0
   /** The lowest size to which the file has been truncated since its last sync. */
   #cutAt = Number.POSITIVE_INFINITY
-  /** The sequence number, among all changes of the disk, of this file's first truncation since its last sync. */
+  /**
+   * When this file was first truncated after its last sync, given as the value of the counter `MemoryDisk.changes`. It
+   * is infinite if there was no such truncation.
+   */
   #cutChange = Number.POSITIVE_INFINITY
   /** The bytes from `#dirtyFrom` up to `#dirtyTo` have changed since the last sync. */
   #dirtyFrom = 0
@@ -511,8 +519,12 @@ class FileNode {
   }
 
   /**
-   * Simulates a power failure for this file. `lastChange` is the sequence number of the last disk change that reached
-   * the file system's journal; later truncations are lost.
+   * Simulates a power failure for this file. Unsynced overwrites are lost. Of the unsynced bytes that were appended, a
+   * prefix of random length may survive.
+   *
+   * @param lastChange The value of the counter `MemoryDisk.changes` to which the disk is rolled back. If the file's
+   * first unsynced truncation came later, the file returns exactly to its synced content.
+   * @param below The source of random numbers.
    */
   losePower(lastChange: number, below: Below): void {
     const isLaterCut = this.#cutChange !== Number.POSITIVE_INFINITY && this.#cutChange > lastChange

@@ -13,7 +13,7 @@ import { QueuedWrite } from './queued-write.ts'
 
 /** The maximum number of bytes that may be in transit or waiting for the peer to read them, like a TCP window. */
 const WINDOW_BYTES = 65536
-/** A socket's `write` returns false when more than this many bytes are queued, as in Node. */
+/** A socket's `write` returns false when at least this many bytes are queued, as in Node. */
 const QUEUED_BYTES_MARK = 16384
 const STALE = 0xdb
 const FIRST_FREE_PORT = 49152
@@ -29,8 +29,8 @@ export interface MemoryNetworkOptions {
    */
   chunkBytes?: (available: number) => number
   /**
-   * Decides, from a size in bytes, whether a socket accepts data as a range of a file (as with sendfile) instead of as
-   * a buffer. By default no file range is accepted.
+   * Decides whether the broker may send records with a simulated sendfile(2), instead of reading them into buffers
+   * first. The argument is the size of the records in bytes. By default sendfile is never used.
    */
   acceptsRange?: AcceptsRange
 }
@@ -47,7 +47,9 @@ export class MemoryNetwork {
   readonly #listeners = new Map<string, MemoryListening>()
   /** For each sending host, the hosts to which its link is cut. */
   readonly #cut = new Map<string, Set<string>>()
-  /** Hosts without power. */
+  /**
+   * The hosts on which `loseHost` has simulated a power failure. No traffic flows to or from them until `restoreHost`.
+   */
   readonly #down = new Set<string>()
   /** Callbacks that retry the connection attempts which are blocked because their network link is cut. */
   #stalled: (() => void)[] = []
@@ -273,7 +275,10 @@ class MemoryListening implements Listening {
   }
 }
 
-/** The interface through which one direction of a simulated connection uses the simulated network. */
+/**
+ * The simulated network path from one host to another: its latency, how it splits data into chunks, and whether it is
+ * cut. A connection has one link for each direction.
+ */
 interface Link {
   readonly from: string
   readonly to: string
@@ -340,8 +345,8 @@ class Pipe {
   }
 
   /**
-   * Called when the sender's machine loses power. Queued bytes are lost. Bytes in transit still arrive, possibly after
-   * the machine is back.
+   * Stops this direction for good, without telling the receiver. It is used by `loseHost` and `silence`. Queued bytes
+   * are lost, and later writes are never sent. Bytes in transit still arrive, possibly after a lost host is back.
    */
   lose(): void {
     this.#queued.length = 0
@@ -360,8 +365,9 @@ class Pipe {
     const hadQueued = this.queuedBytes > 0
     while (this.#queued.length > 0 && this.#unreadBytes < WINDOW_BYTES) {
       const first = this.#queued[0]!
-      // File ranges cannot be sent after the sending socket has closed, because the sender no longer keeps their files
-      // open. All queued bytes are therefore discarded.
+      // This write includes part of a file, to be sent as with sendfile(2). Once the socket has closed, the sender no
+      // longer keeps that file open, so the write cannot finish. A byte stream cannot have a gap, so all later writes
+      // are discarded too.
       if (first.hasRanges && this.#source.isClosed) {
         this.abandon()
         return

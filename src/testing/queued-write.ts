@@ -17,8 +17,9 @@ export class QueuedWrite {
   }
 
   /**
-   * Removes and returns the next bytes, up to `limit`. Buffers are copied. As with sendfile, the bytes of a file range
-   * are not copied, so they change if the file is overwritten before they arrive.
+   * Removes and returns up to `limit` of the unsent bytes. A write consists of buffers and ranges of files. Bytes from
+   * a buffer are returned as a copy. Bytes from a file are returned as a view of the file. So, as with sendfile(2),
+   * overwriting the file changes bytes that are still on their way to the receiver.
    */
   take(limit: number): Buffer {
     const [first] = this.#chunks
@@ -32,7 +33,10 @@ export class QueuedWrite {
     return part
   }
 
-  /** Returns a copy of up to `limit` bytes, taken from the buffers that precede the first file range in the queue. */
+  /**
+   * Returns a copy of up to `limit` of the next unsent bytes. A write can mix buffers with ranges of files; only the
+   * buffers at its front are copied.
+   */
   #copy(limit: number): Buffer {
     const range = this.#chunks.findIndex(isFileRange)
     const buffers = buffersOf(range < 0 ? this.#chunks : this.#chunks.slice(0, range))

@@ -279,8 +279,8 @@ t.test('IncrementalAlterConfigs', async (t) => {
 })
 
 /**
- * tap removes a test directory when the test that owns the directory ends. The root test of this file owns this
- * directory, not a subtest, so the directory is removed only after the brokers have stopped.
+ * This directory must exist until the brokers below have stopped. The test runner deletes a `testdir()` when the test
+ * that created it ends, so the directory is created on the file's root test, which ends last.
  */
 const dataDir = join(t.testdir(), 'configs')
 

@@ -182,7 +182,7 @@ t.test(
 )
 
 t.test(
-  'if a member opens a second share session and that session loses its connection, the records acquired in the first session are released',
+  'if a member replaces its share session and the new session loses its connection, records acquired in the old session are released',
   async (t) => {
     const { test, consumer, write } = await setUp(t)
     const [a, b] = [await consumer('a'), await consumer('b')]

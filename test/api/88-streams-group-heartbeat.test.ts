@@ -56,18 +56,21 @@ t.test(
   },
 )
 
-t.test('when topic creation fails for two groups, every heartbeat of each group reports the reason', async (t) => {
-  const config = { 'group.streams.heartbeat.interval.ms': 1, 'group.streams.min.heartbeat.interval.ms': 1 }
-  const broker = await TestBroker.start(t, { topics: ['orders'], logLevel: 'error', config })
-  const hasReason = async (groupId: string) => {
-    const { status } = await join(broker, `0:orders,@${groupId}-log/3`, { groupId })
-    return status?.[0]?.statusDetail.includes('Creation failed')
-  }
-  while (!(await hasReason('g')) || !(await hasReason('h')));
-  const seen = []
-  for (let i = 0; i < 20; i++) seen.push(await hasReason('g'), await hasReason('h'))
-  t.ok(seen.every(Boolean))
-})
+t.test(
+  'if the internal topics of two Streams groups cannot be created, neither failure hides the other: both groups see the reason in every heartbeat',
+  async (t) => {
+    const config = { 'group.streams.heartbeat.interval.ms': 1, 'group.streams.min.heartbeat.interval.ms': 1 }
+    const broker = await TestBroker.start(t, { topics: ['orders'], logLevel: 'error', config })
+    const hasReason = async (groupId: string) => {
+      const { status } = await join(broker, `0:orders,@${groupId}-log/3`, { groupId })
+      return status?.[0]?.statusDetail.includes('Creation failed')
+    }
+    while (!(await hasReason('g')) || !(await hasReason('h')));
+    const seen = []
+    for (let i = 0; i < 20; i++) seen.push(await hasReason('g'), await hasReason('h'))
+    t.ok(seen.every(Boolean))
+  },
+)
 
 t.test('an invalid or oversized topology is refused, and the group keeps working', async (t) => {
   const broker = await TestBroker.start(t, { topics: ['orders'] })

@@ -82,8 +82,9 @@ class ConsumerGroupPlayer {
   #nextOffset = 0
 
   /**
-   * Creates a player that sends its commands over `wire`. `afterTopicChange` must resolve once the group coordinator
-   * has learned of a change to a topic.
+   * @param wire The connection to the broker under test.
+   * @param afterTopicChange Awaited after a test script has changed a topic. It must resolve once the group coordinator
+   * has learned of the change.
    */
   constructor(wire: Wire, afterTopicChange: () => Promise<unknown>, commands: Commands = {}) {
     this.#wire = wire

@@ -31,7 +31,7 @@ export interface Shape {
    */
   readonly longArray?: string
   readonly length?: number
-  /** If false, all elements of the long array are equal. */
+  /** Whether the elements of the array named by `longArray` differ from each other. By default they are all equal. */
   readonly isDistinct?: boolean
   /** If this is set, every int64 field of the request gets this value. */
   readonly int64?: bigint

@@ -10,7 +10,7 @@ import { TestBroker } from './harness.ts'
 const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }]
 const asked = { name: 'a', partitions: [{ partitionIndex: 0 }] }
 
-t.test('an injected error appears in the response where Apache Kafka puts it', async (t) => {
+t.test('fault injection', async (t) => {
   const broker = await TestBroker.start(t, { topics: { a: 2, b: 1 } })
   await coordinator(broker, 'g')
   const { faults } = broker.broker
@@ -165,7 +165,7 @@ t.test('an injected error appears in the response where Apache Kafka puts it', a
   )
 
   t.test(
-    'while a Fetch fault is injected for one topic, a consumer of another topic loses its fetch session, but can still fetch without a session',
+    'a Fetch fault for one topic disables fetch sessions so that requests list all their partitions, and other topics can still be fetched',
     async (t) => {
       const fetch = await fetching('b')
       const { sessionId } = await fetch({ sessionEpoch: 0 })

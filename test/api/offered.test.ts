@@ -54,24 +54,27 @@ const errorCodesIn = (value: unknown): unknown[] =>
     ? []
     : Object.entries(value).flatMap(([key, part]) => (/errorCode$/i.test(key) ? [part] : errorCodesIn(part)))
 
-t.test('every advertised API version gets a response in its own format, without an internal error', async (t) => {
-  const node = await GuardedNode.start(t, {
-    'allow.everyone.if.no.acl.found': 'true',
-    'group.initial.rebalance.delay.ms': '0',
-    'transaction.state.log.num.partitions': '1',
-  })
-  await node.createTopic(KNOWN)
-  const subscription = { resourceType: 16, resourceName: 'all', configs: [{ name: 'metrics', value: '*' }] }
-  await node.ask(API_KEY.ALTER_CONFIGS, 2, { resources: [subscription], validateOnly: false })
-  for (const listener of LISTENERS) {
-    const { apiKeys } = await node.ask(API_KEY.API_VERSIONS, 5, SOFTWARE, listener)
-    for (const { apiKey, minVersion, maxVersion } of apiKeys) {
-      const { name, request } = apiByKey(apiKey)!
-      for (let version = minVersion; version <= maxVersion; version++) {
-        const body = extremeRequest(request, version, {})
-        const codes = errorCodesIn(await node.ask(apiKey as ApiKey, version, body as never, listener))
-        t.notOk(codes.includes(ErrorCode.UNKNOWN_SERVER_ERROR), `${name} v${version} on the ${listener}`)
+t.test(
+  'the broker answers a request in every API version that it advertises, and never with UNKNOWN_SERVER_ERROR',
+  async (t) => {
+    const node = await GuardedNode.start(t, {
+      'allow.everyone.if.no.acl.found': 'true',
+      'group.initial.rebalance.delay.ms': '0',
+      'transaction.state.log.num.partitions': '1',
+    })
+    await node.createTopic(KNOWN)
+    const subscription = { resourceType: 16, resourceName: 'all', configs: [{ name: 'metrics', value: '*' }] }
+    await node.ask(API_KEY.ALTER_CONFIGS, 2, { resources: [subscription], validateOnly: false })
+    for (const listener of LISTENERS) {
+      const { apiKeys } = await node.ask(API_KEY.API_VERSIONS, 5, SOFTWARE, listener)
+      for (const { apiKey, minVersion, maxVersion } of apiKeys) {
+        const { name, request } = apiByKey(apiKey)!
+        for (let version = minVersion; version <= maxVersion; version++) {
+          const body = extremeRequest(request, version, {})
+          const codes = errorCodesIn(await node.ask(apiKey as ApiKey, version, body as never, listener))
+          t.notOk(codes.includes(ErrorCode.UNKNOWN_SERVER_ERROR), `${name} v${version} on the ${listener}`)
+        }
       }
     }
-  }
-})
+  },
+)

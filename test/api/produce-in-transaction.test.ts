@@ -44,7 +44,7 @@ t.test('Produce in a transaction', async (t) => {
   })
 
   await t.test(
-    'from v12 on, the leader of a partition adds the partition to each transaction that writes to the partition',
+    'from v12 on, a producer need not send AddPartitionsToTxn, because the broker adds the partition to the transaction',
     async (t) => {
       const producer = await TestProducer.start(broker, 'adding')
       for (const [version, value] of [

@@ -90,7 +90,7 @@ t.test('docs/limits.md documents every limit on requests', async (t) => {
 })
 
 t.test(
-  'each rule for splitting a large request names arrays that exist in that request and its response',
+  'the array fields by which the broker splits large requests and joins their responses all exist in the protocol schemas',
   async (t) => {
     for (const key of Object.keys(SERVED)) {
       const { request, response } = apiByKey(Number(key))!
@@ -175,7 +175,7 @@ t.test(
 )
 
 t.test(
-  "a follower's large Fetch is served even while client requests have reached the broker's limit on array elements in requests in progress",
+  "when the broker is too busy with large requests to accept a client's large Fetch, it still serves a follower's",
   async (t) => {
     let answer!: (response: string) => void
     const answered = new Promise<string>((resolve) => {

@@ -136,8 +136,9 @@ export function shareCommands(): Commands {
         forgottenTopicsData: forget ? [{ topicId: topic.topicId, partitions: numbers(forget) }] : [],
       })
       await pause()
-      // A partition without records or an error is left out of the transcript, unless the command acknowledges records.
-      // The reason is that a response lists such a partition only if the broker happened to try reading the partition.
+      // Whether a ShareFetch response lists a partition that has nothing to report depends on whether the broker
+      // happened to read it. To keep the test's output stable, keep a partition only if it has records, if it has an
+      // error, or if the request carried acknowledgements.
       const hasNews = (one: { errorCode: number; records: Buffer }) =>
         one.errorCode || one.records.length > 0 || command.options.ack
       const partitions = response.responses

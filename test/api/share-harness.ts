@@ -80,7 +80,11 @@ export class ShareConsumer {
     return code ? errorName(code) : rangesOf(partition?.acquiredRecords ?? [])
   }
 
-  /** Sends a ShareAcknowledge. `text` lists offset ranges with their acknowledge types, such as `0-4:1;5-6:2,3`. */
+  /**
+   * Sends a ShareAcknowledge. `text` lists offset ranges, each with one acknowledge type or with one type per offset.
+   * The types are 0 (gap), 1 (accept), 2 (release), 3 (reject) and 4 (renew). For example, `0-4:1;5-6:2,3` accepts
+   * offsets 0 to 4, releases offset 5 and rejects offset 6.
+   */
   sendAcknowledge(text: string) {
     return this.wire.send(API_KEY.SHARE_ACKNOWLEDGE, 2, { ...this.#request(text), isRenewAck: text.includes(':4') })
   }

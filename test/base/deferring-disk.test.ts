@@ -22,7 +22,7 @@ function setUp() {
 }
 
 t.test(
-  'DeferringDisk waits before it creates a new directory on the underlying disk, if the directory has only tiny files',
+  'DeferringDisk keeps a new directory with a tiny file in memory, and writes both to the underlying disk after DEFER_MS',
   async (t) => {
     const { time, below, disk } = setUp()
     const file = disk.open(LOG, { create: true })
@@ -36,13 +36,16 @@ t.test(
   },
 )
 
-t.test('the write of a record batch is never deferred, even if the batch has the smallest possible size', async (t) => {
-  const { below, disk } = setUp()
-  disk.open(join(DIR, 'index'), { create: true }).truncate(1000)
-  disk.open(LOG, { create: true }).write(0, [Buffer.alloc(61, 1)])
-  t.same(below.readFile(LOG), Buffer.alloc(61, 1))
-  t.equal(below.stat(join(DIR, 'index'))?.size, 1000)
-})
+t.test(
+  'DeferringDisk holds back only tiny files: even a 61-byte write, the smallest record batch, reaches the underlying disk at once',
+  async (t) => {
+    const { below, disk } = setUp()
+    disk.open(join(DIR, 'index'), { create: true }).truncate(1000)
+    disk.open(LOG, { create: true }).write(0, [Buffer.alloc(61, 1)])
+    t.same(below.readFile(LOG), Buffer.alloc(61, 1))
+    t.equal(below.stat(join(DIR, 'index'))?.size, 1000)
+  },
+)
 
 t.test(
   'a directory whose creation was deferred is never created if its parent is removed in the meantime',

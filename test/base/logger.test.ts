@@ -34,8 +34,7 @@ t.test(
     const written = () => {
       sink.written.length = 0
       turn++
-      // The field `turn` makes the log lines differ between calls, because the logger only counts a repeated line
-      // instead of writing it.
+      // The logger suppresses repeats of an identical line. The field `turn` makes each call's lines different.
       for (const logger of [root, log, log.child({ partition: 1 })]) logger.info('hello', { turn })
       return sink.written.length
     }
@@ -61,16 +60,19 @@ t.test('client input in a log message cannot inject a log line or terminal colou
   t.notMatch(sink.written[0], '\u001b')
 })
 
-t.test('the stack trace of an exception is logged at level error, and is left out at level warn', async (t) => {
-  const sink = lines()
-  const logger = createLogger({ sink })
-  const error = new Error('broken', { cause: new Error('deeper') })
-  logger.warn('oh', { error })
-  logger.error('oh', { error })
-  t.match(sink.written[0], /error=broken\)\n$/)
-  t.match(sink.written[1], /error=broken\)\n {4}Error: broken\n.*at /)
-  t.match(sink.written[1], /caused by Error: deeper/)
-})
+t.test(
+  'logger.error() prints the stack trace of an exception, but logger.warn() prints only its message',
+  async (t) => {
+    const sink = lines()
+    const logger = createLogger({ sink })
+    const error = new Error('broken', { cause: new Error('deeper') })
+    logger.warn('oh', { error })
+    logger.error('oh', { error })
+    t.match(sink.written[0], /error=broken\)\n$/)
+    t.match(sink.written[1], /error=broken\)\n {4}Error: broken\n.*at /)
+    t.match(sink.written[1], /caused by Error: deeper/)
+  },
+)
 
 t.test('the json format is one object per line', async (t) => {
   const sink = lines()

@@ -29,7 +29,7 @@ t.test(
   },
 )
 
-t.test('average and maximum cover recent values only', async (t) => {
+t.test('old samples drop out of the average and the maximum that a metric reports', async (t) => {
   const values = new RecentValues()
   t.same([values.average(0), values.max(0)], [Number.NaN, Number.NaN])
   values.record(1, 0)

@@ -21,7 +21,7 @@ t.test('a regular expression is refused if its repetitions would make its compil
 })
 
 t.test(
-  'the size check of a pattern multiplies repetition counts such as {30} only if the repetitions are nested, not if they are consecutive',
+  'a regular expression with consecutive repetitions such as {1,10} is accepted, but one whose nested repetitions would compile too large is refused',
   async (t) => {
     t.ok(compilePattern('([a-z]+[.]){1,10}([a-z]+-){0,10}(v[0-9]+[.]){0,10}events')('shop.eu-v1.events'))
     const part = '[0-9a-fA-F]{1,4}'
@@ -50,7 +50,7 @@ t.test('a short pattern that is expensive to compile or to run is refused', asyn
 })
 
 t.test(
-  'a pattern that lists 200 topic names matches them, and refuses a text that would exceed its limit on work',
+  'a regular expression that lists 200 topic names matches them, but throws on a 30,000-character input because matching would be too costly',
   async (t) => {
     const matches = compilePattern(`^${Array.from({ length: 200 }, (_, index) => `topic-${index}`).join('|')}`)
     t.same(['topic-0', 'topic-199', 'topic-200'].map(matches), [true, true, false])

@@ -33,7 +33,7 @@ t.test('a pooled buffer is free again when every holder has released its slice o
 })
 
 t.test(
-  'giveBack() ignores a slice that was already given back, and a slice that was never passed to lend()',
+  'a pooled buffer stays in use until every borrowed slice is returned; returning a slice twice, or one never borrowed, has no effect',
   async (t) => {
     const pool = new SlabPool()
     const slab = pool.take(64 * KIB)
@@ -102,7 +102,7 @@ t.test('trim() frees the pooled buffers that were not needed since its last call
 })
 
 t.test(
-  'takeAhead(), which reserves a buffer for a request body that has not arrived yet, allocates no new memory and reserves only up to a byte limit',
+  'for request bodies that have not arrived yet, the pool hands out only buffers that it already has, and only up to a byte limit',
   async (t) => {
     const pool = new SlabPool({ maxAheadBytes: 150 * KIB })
     t.equal(pool.takeAhead(64 * KIB), undefined, 'none is allocated')

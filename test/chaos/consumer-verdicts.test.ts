@@ -105,7 +105,7 @@ t.test('records that compaction has removed are reported neither as lost nor as 
 })
 
 t.test(
-  'records that any client fetches count as delivered to a group, unless that client is known to consume only for a different group',
+  'a Fetch request names no group, so the chaos report assumes that a group received the fetched records unless the client belongs to another group',
   async (t) => {
     const scene = await Scene.open(t)
     await sendEach(scene, 'ab')
@@ -134,7 +134,7 @@ t.test('records that a consumer may have fetched before the chaos run began are 
 })
 
 t.test(
-  'a group is reported as stalled only if it has not consumed, within the stall timeout, the records that were written before the injected failures ended',
+  'after the injected failures end, the chaos report calls a group stalled if it leaves its backlog unread for longer than a timeout',
   async (t) => {
     for (const stallMs of [60_000, 20]) {
       const scene = await Scene.open(t, { stallMs })
@@ -157,7 +157,7 @@ t.test(
 )
 
 t.test(
-  'a key is reported as missing from the output topic only after the group has committed past its input record, and aborted records do not count as output',
+  'when an application must copy each key to an output topic, the chaos report lists keys that were consumed and committed but never copied',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'abcd')
@@ -175,7 +175,7 @@ t.test(
 )
 
 t.test(
-  'keys expected in the output topic are reported as missing if no consumer reads the input topic within the configured stall timeout',
+  'when an application must copy each key to an output topic but never starts consuming, the chaos report lists the uncopied keys after a timeout',
   async (t) => {
     for (const stallMs of [60_000, 20]) {
       const scene = await Scene.open(t, { expect: true, stallMs })
@@ -192,7 +192,7 @@ t.test(
 )
 
 t.test(
-  'the report counts an input record as unchecked only once, even if both its expected output and its expected side effect were not checked',
+  'when the chaos report says how many records it could not check, a record that missed two checks counts only once',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'a')

@@ -33,7 +33,7 @@ t.test(
 )
 
 t.test(
-  'the chaos report identifies the client library as kafkajs even with a custom client id, and finds no problem if the kafkajs producer is idempotent',
+  'when kafkajs retries after a lost Produce response, the chaos report shows a duplicate record unless the producer is idempotent',
   async (t) => {
     for (const idempotent of [false, true]) {
       const scene = await Scene.open(t)
@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  'a record that repeats an unanswered record with a new timestamp is not reported as a duplicate if the retries of the client library keep the original timestamp',
+  'a record sent again with a new timestamp after a lost response is not reported as a duplicate, because Java client retries keep the timestamp',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['tick'])
@@ -108,7 +108,7 @@ t.test(
 )
 
 t.test(
-  'among records that are equal on purpose, a retry is recognized because it repeats the timestamp of its first attempt',
+  'if a producer sends many records with the same key and value, the chaos report uses their timestamps to tell which one is a retry',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.send(['tick'])
@@ -120,7 +120,7 @@ t.test(
 )
 
 t.test(
-  'a record that equals an unanswered record is not reported as a duplicate if it comes from another client or from a restarted application',
+  'after a lost Produce response, an identical record from another client or from a restarted application is not reported as a duplicate',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['a'], SAME_TIME)
@@ -160,7 +160,7 @@ t.test(
 )
 
 t.test(
-  'a retried record that is stored after another record is not reported as reordered if the other record has the earlier timestamp or sequence number',
+  'the chaos report shows no reordering if records are stored in the order of their timestamps or sequence numbers, even if they first arrived out of order',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendRefused(['second'], SAME_TIME)
@@ -193,7 +193,7 @@ t.test('a refused record is reported as abandoned once its producer has gone on 
 })
 
 t.test(
-  'when an application exits with code 0, a record whose Produce request failed is reported as abandoned only if the record is not in the log',
+  'after an application has finished normally, the chaos report says that the producer gave up on a record that was never stored and never retried',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['stored'])
@@ -208,7 +208,7 @@ t.test(
 )
 
 t.test(
-  'a refused record is not reported as abandoned if the application is killed before it can send the record again',
+  'the chaos report does not blame a producer for failing to retry a rejected Produce request if the application was killed first',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendRefused(['a'])

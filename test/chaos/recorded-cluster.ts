@@ -83,7 +83,7 @@ export class Scene {
     this.controls = cluster.controls!
   }
 
-  /** Starts the cluster, creates the topics and begins to record. */
+  /** Starts a cluster, creates the input and output topics, and begins to record the requests of clients. */
   static async open(t: Test, { brokers = 1, config = {}, ...options }: SceneOptions = {}): Promise<Scene> {
     const cluster = await startObserved(t, brokers, config)
     const scene = new Scene(t, cluster)

@@ -38,7 +38,7 @@ t.test('odradek chaos prints a clear message and exits with code 1 if the comman
 })
 
 t.test(
-  'odradek chaos passes arguments to the command unchanged, and reports an error if the command exits before it connects',
+  '`odradek chaos` passes arguments unchanged to the application under test, and fails if the application exits without connecting to the cluster',
   async (t) => {
     const { code, stderr } = await run([
       ...CHAOS,

@@ -7,8 +7,8 @@ import { withoutSignals } from '../platform.ts'
 const SHOW =
   "process.exit = () => {}; console.error(require('./bin/load-program.js').loadProgram().script.cachedDataRejected)"
 /**
- * The name of the compile cache file for a Node process without flags. The build writes this file before any other
- * cache file exists, so the oldest cache file is chosen.
+ * The name of the compile cache file that the build has written. The folder may hold further cache files, because each
+ * set of V8 flags gets its own. Those files are written after the build, so the build's file is the oldest.
  */
 const [CACHE = ''] = readdirSync('dist/program')
   .filter((name) => name.startsWith(`main-${process.version}-`) && name.endsWith('.cache'))
@@ -98,15 +98,18 @@ t.test(
   },
 )
 
-t.test('a broker starts without the modules of Node that only some features need', async (t) => {
-  const show = `process.stdout.write = () => process.exit(console.error(process.moduleLoadList.join('\\n')))
+t.test(
+  'starting a broker with default settings does not load node:crypto, node:http, node:tls or node:worker_threads',
+  async (t) => {
+    const show = `process.stdout.write = () => process.exit(console.error(process.moduleLoadList.join('\\n')))
     process.moduleLoadList.length = 0
     require('./bin/load-program.js').loadProgram()`
-  const { code, stderr } = await run(['-e', show, 'odradek', '--port', '0'], { command: [process.execPath] })
-  t.equal(code, 0)
-  t.match(stderr, /^NativeModule os$/m)
-  t.notMatch(stderr, /^NativeModule (crypto|http|tls|worker_threads)$/m)
-})
+    const { code, stderr } = await run(['-e', show, 'odradek', '--port', '0'], { command: [process.execPath] })
+    t.equal(code, 0)
+    t.match(stderr, /^NativeModule os$/m)
+    t.notMatch(stderr, /^NativeModule (crypto|http|tls|worker_threads)$/m)
+  },
+)
 
 t.test(
   'starting a broker without optional features does not read features.cjs, the bundle that holds those features and the other commands',

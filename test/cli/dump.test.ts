@@ -99,7 +99,7 @@ t.test('odradek dump copies the topics and groups of a cluster to files', async 
   )
 
   t.test(
-    'if the time given by --until falls between two records whose offsets have a gap, the end offset of the restored partition is the end of that gap',
+    'if --until stops the dump just before a gap in the offsets, a broker that loads the dump continues the partition after the gap',
     async (t) => {
       await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
       const { broker } = await start(t, {}, { load: path('gap') })
@@ -363,7 +363,7 @@ t.test('odradek dump reads the groups of a cluster that has only the APIs of Kaf
 })
 
 t.test(
-  'if a broker has loaded a dump that contains a share group, odradek dump reads the same start offsets of that group back from the broker',
+  'the start offsets of a share group are unchanged after they are loaded into a broker and exported again with `odradek dump`',
   async (t) => {
     const path = pathsOf(t)
     const groups = [

@@ -2,7 +2,7 @@ import t from 'tap'
 import { TestBroker } from '../api/harness.ts'
 import { runCommand } from './command.ts'
 
-t.test('produce, consume and topics', async (t) => {
+t.test('command-line tools against a running broker', async (t) => {
   const broker = await TestBroker.start(t, { topics: { a: { partitions: 2 }, b: { partitions: 2 }, small: {} } })
   const odradek = (line: string, input?: string | Buffer) =>
     runCommand([...line.split(' '), '-b', broker.broker.bootstrapServers], input)
@@ -89,7 +89,7 @@ t.test('produce, consume and topics', async (t) => {
   })
 
   t.test(
-    'topics create --if-not-exists accepts an existing topic, topics delete --if-exists accepts a missing topic, and harmful changes to internal topics are refused',
+    '`odradek topics` honours --if-exists and --if-not-exists, and refuses to delete or resize __consumer_offsets without --allow-internal',
     async (t) => {
       t.match(await odradek('topics create a --if-not-exists'), { code: 0 })
       t.match(await odradek('topics delete missing --if-exists'), { code: 0 })

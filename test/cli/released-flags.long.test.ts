@@ -19,9 +19,9 @@ t.teardown(() => rmSync(home, { recursive: true, force: true }))
 const TEXTS = ['k=v', '7', file, '3.9', '1s']
 
 /**
- * Matches the false entries in `flags.txt`, the list of the flags that each command had in earlier releases. The test
- * skips these entries. The list was extracted from `--help` output, so it also has flags that a command's help only
- * mentions and that belong to another command.
+ * Matches the lines of `flags.txt` that the test skips. That file lists the flags that each command had in earlier
+ * releases, and was extracted from `--help` output. A help text sometimes mentions a flag of another command, so a few
+ * lines name a flag that the command never had.
  */
 const ONLY_MENTIONED = /^(?:control.*: --controls|reassign plan: --file)$/
 
@@ -39,7 +39,7 @@ const printed = (line: readonly string[]): Promise<string> =>
 interface Option {
   readonly flags: readonly string[]
   readonly isRequired: boolean
-  /** Values that the option may accept; empty if it takes no value. */
+  /** Sample values for the test to try with this option. Empty if the option takes no value. */
   readonly values: readonly string[]
 }
 

@@ -20,7 +20,7 @@ t.test('durations are read with a unit, or in the ISO 8601 form of Kafka’s too
     )
 })
 
-t.test('times are UTC unless they name a zone', async (t) => {
+t.test('a time given on the command line is read as UTC unless it ends in an offset such as +02:00', async (t) => {
   const times: [string, string][] = [
     ['2026-01-31T18:30:00.250', '2026-01-31T18:30:00.250Z'],
     ['2026-01-31 18:30', '2026-01-31T18:30:00.000Z'],

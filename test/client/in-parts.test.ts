@@ -13,9 +13,12 @@ function clientOf(isBesideBroker: boolean) {
 }
 
 /**
- * Creates one list for each number in `lengths`, and splits each list into requests with `inParts`. The lists are
- * processed concurrently. Returns the order of events as text: an index range such as `0-49` for each request, and
- * `answer` for each response.
+ * Simulates concurrent callers that each ask a broker about a list of items, such as topics. Each caller splits its
+ * list into requests with `inParts`. Returns the events in order, as text: an index range such as `0-49` for each
+ * request, and `answer` for each response.
+ *
+ * @param isBesideBroker true if the client runs inside the broker's process
+ * @param lengths the number of items in each caller's list
  */
 async function stepsOf(isBesideBroker: boolean, ...lengths: number[]): Promise<string> {
   const steps: string[] = []
@@ -33,7 +36,7 @@ async function stepsOf(isBesideBroker: boolean, ...lengths: number[]): Promise<s
 }
 
 t.test(
-  'a client inside the broker process splits long lists into small requests, and sends them one at a time',
+  'a client inside the broker process asks about at most 50 topics, partitions or groups per request, and sends these requests one at a time',
   async (t) => {
     t.equal(await stepsOf(true, 0), '')
     t.equal(await stepsOf(true, 50, 1), '0-49 0-0 answer answer')
@@ -41,12 +44,15 @@ t.test(
   },
 )
 
-t.test("a client outside the broker's process sends large requests concurrently", async (t) => {
-  t.match(await stepsOf(false, 2001, 2001), /^0-1999 0-1999 answer/)
-})
+t.test(
+  'a client that does not share a process with the broker asks about 2000 topics per request, and concurrent callers do not wait for each other',
+  async (t) => {
+    t.match(await stepsOf(false, 2001, 2001), /^0-1999 0-1999 answer/)
+  },
+)
 
 t.test(
-  'when a list is split into several requests, a request that fails or is not answered in time does not block later requests',
+  'when a client queues its requests about many topics, partitions or groups, a failed or unanswered request does not block the queue',
   async (t) => {
     const { client, timeouts } = clientOf(true)
     await t.rejects(async () => {

@@ -94,7 +94,7 @@ t.test('a console at an https address serves its page and its routes with TLS', 
 })
 
 t.test(
-  "a console must require a login if the console would authenticate to the broker with the broker's own privileged certificate",
+  "a broker refuses to start its web console without a password if visitors would gain the privileges of the broker's own TLS certificate",
   async (t) => {
     const refusal = /the broker's own certificate .* needs a login/
     await t.rejects(startBroker({ console: true, tls: { clientAuth: 'required' } }), refusal)
@@ -108,7 +108,7 @@ t.test(
 )
 
 t.test(
-  "the console denies a user the test control API if too many pending logins prevent a check of that user's ACLs",
+  "if the console has reached its session limit and so cannot ask the broker for a user's permissions, it denies access to the test controls",
   async (t) => {
     await using broker = await startBroker({ sasl: { users: { admin: 'a' } } })
     const real = createSystem()

@@ -111,29 +111,35 @@ t.test('a filter that does not parse is refused, but the same text is accepted i
   t.strictSame(await offsetsOf('plain', { text: 'cents > (' }), [0])
 })
 
-t.test('each record that cannot be decoded is counted once, however the search is split into pages', async (t) => {
-  const good = { value: { id: 1, status: 'SHIPPED', cents: 1 }, valueSubject: 'orders-value' }
-  const bad = [[0, 0, 0, 9, 9, 1], [0, 0, 0, 0, 1, 0x80], Buffer.alloc(600_000)].map((bytes) => Buffer.from(bytes))
-  await post('topics', { name: 'mixed', partitions: 2 })
-  for (const partition of [0, 1])
-    for (const value of bad)
-      await broker.produce('mixed', [
-        { ...good, partition },
-        { value, partition },
-      ])
-  for (const criteria of [{ where: 'cents = 1' }, { text: 'SHIPPED' }])
-    for (const from of ['oldest', 'newest']) {
-      const total = { matches: 0, undecoded: 0 }
-      for (let cursor: string | null | undefined; cursor !== null; ) {
-        const found: Found = await search('mixed', { ...criteria, from, cursor, limit: 2 })
-        total.matches += found.records.length
-        total.undecoded += found.undecoded.count
-        cursor = found.cursor
+t.test(
+  'a search reports how many records it could not decode, and counts none of them twice across its pages of results',
+  async (t) => {
+    const good = { value: { id: 1, status: 'SHIPPED', cents: 1 }, valueSubject: 'orders-value' }
+    const bad = [[0, 0, 0, 9, 9, 1], [0, 0, 0, 0, 1, 0x80], Buffer.alloc(600_000)].map((bytes) => Buffer.from(bytes))
+    await post('topics', { name: 'mixed', partitions: 2 })
+    for (const partition of [0, 1])
+      for (const value of bad)
+        await broker.produce('mixed', [
+          { ...good, partition },
+          { value, partition },
+        ])
+    for (const criteria of [{ where: 'cents = 1' }, { text: 'SHIPPED' }])
+      for (const from of ['oldest', 'newest']) {
+        const total = { matches: 0, undecoded: 0 }
+        for (let cursor: string | null | undefined; cursor !== null; ) {
+          const found: Found = await search('mixed', { ...criteria, from, cursor, limit: 2 })
+          total.matches += found.records.length
+          total.undecoded += found.undecoded.count
+          cursor = found.cursor
+        }
+        t.strictSame(total, { matches: 6, undecoded: 6 })
       }
-      t.strictSame(total, { matches: 6, undecoded: 6 })
-    }
-  t.match((await search('mixed', { where: 'id = 9' })).undecoded.example, { offset: 1, reason: /no schema .* id 2313/ })
-})
+    t.match((await search('mixed', { where: 'id = 9' })).undecoded.example, {
+      offset: 1,
+      reason: /no schema .* id 2313/,
+    })
+  },
+)
 
 t.test(
   'a search returns the requested headers, and a request for a single record can return a long header in full',

@@ -144,7 +144,7 @@ t.test(
 )
 
 t.test(
-  'a condition on a JSON field makes the filter report a record value that is not JSON, unless a condition on the key decides the result',
+  'a filter on a JSON field returns an error for a value that is not JSON, unless the record key alone determines whether the record matches',
   async (t) => {
     t.match(tested('a = 1', '{"a":').verdict, /^it is not JSON/)
     t.match(tested('a != 1', '{"a":').verdict, /^it is not JSON/)

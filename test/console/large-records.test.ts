@@ -50,7 +50,7 @@ t.test(
 )
 
 t.test(
-  'concurrent requests for a large batch all finish, and a search finds text that crosses a 256 KiB boundary in a record value',
+  'two text searches and a download that read the same 5 MiB record at the same time all return correct results',
   async (t) => {
     const value = Buffer.alloc(5 * 1024 * 1024, '.')
     value.write('needle', 256 * 1024 - 3)

@@ -71,7 +71,7 @@ t.test(
   },
 )
 
-t.test('a message of the console ends with exactly one punctuation mark', async (t) => {
+t.test('an error text shown in the web console ends with exactly one punctuation mark', async (t) => {
   t.same(['is it running?', 'it closed', 'Too few. (NOT_ENOUGH_REPLICAS)'].map(sentence), [
     'is it running?',
     'it closed.',

@@ -76,7 +76,7 @@ t.test(
 )
 
 t.test(
-  'a streams member is shown only with partitions that exist, even if its topics have different partition counts',
+  'if a Kafka Streams task reads two topics with different partition counts, the console does not list partitions that the smaller topic lacks',
   async (t) => {
     await post('topics', { name: 'rates' })
     const wire = await Wire.open(broker.port)
@@ -140,7 +140,7 @@ t.test('odradek console refuses to listen beyond loopback without a login', asyn
   t.match({ code, stderr }, { code: 1, stderr: /needs --login or \$ODRADEK_CONSOLE_PASSWORD/ })
 })
 
-t.test('the console sets and removes users and quotas', async (t) => {
+t.test('the console creates and deletes SCRAM users and client quotas', async (t) => {
   await post('users', { name: 'alice', password: 'secret' })
   await post('quotas', { user: '<default>', clientId: 'batch', key: 'consumer_byte_rate', value: 1024 })
   const quotas = await until<Quota[]>('quotas', ({ length }) => length > 0)

@@ -33,14 +33,17 @@ t.test(
   },
 )
 
-t.test('the limit on wrong passwords does not affect other addresses, and ends after a minute', async (t) => {
-  const { time, statusOf } = guarded()
-  for (let at = 0; at < 10; at++) await statusOf('a', `guess-${at}`)
-  time.nowMs = 59_999
-  t.same([await statusOf('a', 'secret'), await statusOf('b', 'secret')], [429, 200])
-  time.nowMs = 60_000
-  t.equal(await statusOf('a', 'secret'), 200)
-})
+t.test(
+  'a client address that sends ten wrong passwords is blocked for a minute, while other addresses can still log in',
+  async (t) => {
+    const { time, statusOf } = guarded()
+    for (let at = 0; at < 10; at++) await statusOf('a', `guess-${at}`)
+    time.nowMs = 59_999
+    t.same([await statusOf('a', 'secret'), await statusOf('b', 'secret')], [429, 200])
+    time.nowMs = 60_000
+    t.equal(await statusOf('a', 'secret'), 200)
+  },
+)
 
 t.test('once a thousand addresses are tracked, all further addresses share one limit on wrong passwords', async (t) => {
   const { statusOf } = guarded()

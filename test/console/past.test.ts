@@ -37,7 +37,7 @@ function samplers(count: number) {
 }
 
 t.test(
-  'a chart of offsets does not double-count a partition that two brokers sample, and keeps tracking a group whose coordinator changes',
+  'the console merges the offset histories of all brokers without counting a partition twice, and follows a group from one coordinator to the next',
   async (t) => {
     const { sample, past } = samplers(2)
     const end = (offset: number) => ({ ...ORDERS, offset })

@@ -104,13 +104,17 @@ t.test('an invalid ISR is refused', async (t) => {
   t.equal(propose(recovering, { isr: [1, 2] }).leaderRecoveryState, 0)
 })
 
-t.test('replicas on unavailable or restarted brokers cannot join the ISR', async (t) => {
-  const wide = withTopic(cluster, { replicas: [1, 2, 4, 5, 6], isr: [1] })
-  for (const id of [4, 5, 6]) t.equal(propose(wide, { isr: [1, id] }).errorCode, ErrorCode.INELIGIBLE_REPLICA, `${id}`)
-  t.equal(propose(wide, { isr: [1, [2, 1n]] }).errorCode, ErrorCode.INELIGIBLE_REPLICA, 'former broker epoch')
-  t.equal(propose(wide, { isr: [1, [2, -1n]] }).errorCode, ErrorCode.NONE, 'unchecked broker epoch')
-  t.equal(propose(wide, { isr: [1, 2], version: 2 }).errorCode, ErrorCode.NONE)
-})
+t.test(
+  'a replica cannot join the ISR if its broker is fenced, shutting down or unregistered, or if the request has an outdated epoch for that broker',
+  async (t) => {
+    const wide = withTopic(cluster, { replicas: [1, 2, 4, 5, 6], isr: [1] })
+    for (const id of [4, 5, 6])
+      t.equal(propose(wide, { isr: [1, id] }).errorCode, ErrorCode.INELIGIBLE_REPLICA, `${id}`)
+    t.equal(propose(wide, { isr: [1, [2, 1n]] }).errorCode, ErrorCode.INELIGIBLE_REPLICA, 'former broker epoch')
+    t.equal(propose(wide, { isr: [1, [2, -1n]] }).errorCode, ErrorCode.NONE, 'unchecked broker epoch')
+    t.equal(propose(wide, { isr: [1, 2], version: 2 }).errorCode, ErrorCode.NONE)
+  },
+)
 
 t.test(
   'a replica on a new disk can join the ISR only once the partition metadata names its new log directory',

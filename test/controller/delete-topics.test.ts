@@ -97,7 +97,7 @@ t.test('the DeleteTopics response lists the topics in random order', async (t) =
 })
 
 t.test(
-  'a topic that is deleted and created again has a new id, leader and partition epochs of 0, and none of its old configs',
+  'a topic that is deleted and created again gets a new id, loses its old configs, and restarts its leader and partition epochs at 0',
   async (t) => {
     const gone = replayed(image, deleteTopics(image, byName('a'), 5, contextOf()).records)
     t.notOk(gone.topics.byName.has('a'))
@@ -111,16 +111,19 @@ t.test(
   },
 )
 
-t.test('clients without DELETE cannot find out which id a topic has', async (t) => {
-  const both = mixed({ name: 'a' }, { topicId: idOf('a') })
-  for (const access of [{ mayDescribe: () => false, mayDelete: () => false }, { mayDelete: () => false }]) {
-    const { response } = deleteTopics(image, both, 6, restricted(access))
-    t.strictSame(
-      response.responses.map(({ errorCode }) => errorCode),
-      [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.TOPIC_AUTHORIZATION_FAILED],
-    )
-  }
-})
+t.test(
+  'a DeleteTopics response does not reveal to a client without DELETE permission that a name and an id belong to the same topic',
+  async (t) => {
+    const both = mixed({ name: 'a' }, { topicId: idOf('a') })
+    for (const access of [{ mayDescribe: () => false, mayDelete: () => false }, { mayDelete: () => false }]) {
+      const { response } = deleteTopics(image, both, 6, restricted(access))
+      t.strictSame(
+        response.responses.map(({ errorCode }) => errorCode),
+        [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.TOPIC_AUTHORIZATION_FAILED],
+      )
+    }
+  },
+)
 
 t.test('a client with DELETE but without DESCRIBE permission can delete a topic by id, but not by name', async (t) => {
   const unseen = restricted({ mayDescribe: () => false })

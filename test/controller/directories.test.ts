@@ -14,8 +14,9 @@ import { partitionIn, TOPIC, withTopic } from './partitions.ts'
 const [ONE, TWO] = [directoryOf(1), directoryOf(11)]
 
 /**
- * Returns a metadata image with two brokers and three partitions. Broker 1 stores partition 0 in the log directory
- * `ONE` and partition 1 in the log directory `TWO`. Broker 2 stores all three partitions.
+ * Returns the metadata image on which the tests simulate broken disks. No log directory has failed in it yet. Broker 1
+ * stores partition 0 in the log directory `ONE` and partition 1 in the log directory `TWO`. Broker 2 stores partitions
+ * 0 and 1, and the only replica of partition 2.
  */
 const broken = (one: { fenced?: boolean } = {}): MetadataImage => {
   const cluster = replayed(clusterOf({ id: 1, ...one }, 2), [
@@ -51,7 +52,7 @@ t.test(
 )
 
 t.test(
-  'when all log directories of a broker fail, the broker registration keeps the directories, since the broker is about to stop',
+  'when all log directories of a broker fail at once, its partitions get new leaders, but its registration still lists the directories',
   async (t) => {
     const { after } = beat(broken(), [ONE, TWO])
     t.match([partitionIn(after, 0), partitionIn(after, 1)], [{ leader: 2 }, { leader: 2 }])
@@ -127,7 +128,7 @@ t.test('a replica in an offline directory leaves the ISR and cannot lead', async
 })
 
 t.test(
-  'AssignReplicasToDirs refuses to move a replica out of a missing log directory if the replica could then become leader with a stale log',
+  'if the disk of a replica is gone, AssignReplicasToDirs rejects a copy on another disk while that possibly outdated copy could be elected leader',
   async (t) => {
     const gone = directoryOf(5)
     const only = { replicas: [1, 2], leader: -1, directories: [gone, directoryOf(2)] }

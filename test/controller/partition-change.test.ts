@@ -113,19 +113,16 @@ t.test('with ELR disabled, the ISR keeps its last member', async (t) => {
   })
 })
 
-t.test(
-  'shrinking the ISR raises the leader epoch below metadata.version 12, but not from metadata.version 12 on',
-  async (t) => {
-    t.strictSame(change({}, [1, 2], { isr: [1, 2], level: 12 }), { isr: [1, 2] })
-    t.strictSame(change({}, [1, 2], { isr: [1, 2], level: 11 }), { isr: [1, 2], leader: 1 })
-    t.strictSame(
-      change({ isr: [1, 2] }, [1, 2, 3], { isr: [1, 2, 3], level: 11 }),
-      { isr: [1, 2, 3] },
-      'a larger ISR needs none',
-    )
-    t.strictSame(change({ isr: [1] }, [], { isr: [], level: 11, elrEnabled: false }), { leader: -1 })
-  },
-)
+t.test('shrinking the ISR increments the leader epoch only if metadata.version is older than level 12', async (t) => {
+  t.strictSame(change({}, [1, 2], { isr: [1, 2], level: 12 }), { isr: [1, 2] })
+  t.strictSame(change({}, [1, 2], { isr: [1, 2], level: 11 }), { isr: [1, 2], leader: 1 })
+  t.strictSame(
+    change({ isr: [1, 2] }, [1, 2, 3], { isr: [1, 2, 3], level: 11 }),
+    { isr: [1, 2, 3] },
+    'a larger ISR needs none',
+  )
+  t.strictSame(change({ isr: [1] }, [], { isr: [], level: 11, elrEnabled: false }), { leader: -1 })
+})
 
 t.test('below metadata.version 17 a partition change record has no log directories', async (t) => {
   const more = { replicas: [1, 2, 3, 4], adding: [4], directoryFor: () => 'DDDDDDDDDDDDDDDDDDDDDQ' }

@@ -33,7 +33,7 @@ export class PartitionChecker {
   #image: MetadataImage
   /** For each partition, the ids of the brokers that have all of its committed records. */
   readonly #complete = new Map<string, Set<number>>()
-  /** Leader of each epoch, by partition and epoch. */
+  /** The leaders seen so far. A key names a partition and a leader epoch, such as `orders-0@3`. */
   readonly #leaders = new Map<string, number>()
   elections = 0
   uncleanElections = 0

@@ -23,14 +23,14 @@ export class MemoryLog implements CoordinatorLog {
   /** The error code with which the log refuses transactional batches. With NONE it accepts them. */
   refusal: ErrorCode = ErrorCode.NONE
   /**
-   * The transactional writes that were passed to `verify`. The coordinator calls that method to have the written
-   * partition added to the transaction, or to check that it has been added.
+   * The arguments of each call of `verify`. Before a transactional write, the coordinator calls `verify` to make sure
+   * that the client's transaction includes the log partition (KIP-890).
    */
   readonly verified: (TransactionalWrite & { partition: number })[] = []
   verdict: ErrorCode = ErrorCode.NONE
   /**
-   * The `proof` arguments that were passed to `append`. The coordinator passes a proof with each transactional batch,
-   * so that a real log can validate the batch.
+   * The `proof` arguments that were passed to `append`. A proof is the data with which a real log validates a
+   * transactional batch, such as a token which shows that the partition is part of the transaction.
    */
   readonly proofs: TransactionProof[] = []
   #waiting: Waiting[] = []

@@ -82,7 +82,10 @@ export const rangesOf = (servers: string, topic: string): Promise<string[]> =>
       .map(({ low, high }) => `${low}..${high}`),
   )
 
-/** Returns the committed offsets of a group, such as `orders-0@8 note`. */
+/**
+ * Returns the committed offsets of a group. Each has the form `topic-partition@offset`, followed by a space and the
+ * commit metadata if there is any.
+ */
 export const positionsOf = (servers: string, groupId: string): Promise<string[]> =>
   withAdmin(servers, async (admin) =>
     (await admin.fetchOffsets({ groupId })).flatMap(({ topic, partitions }) =>

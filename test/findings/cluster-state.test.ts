@@ -38,7 +38,7 @@ t.test('clusterState does not keep waiting for a broker that hangs, and reports 
   t.match(await clusterState(client, { withinMs: 100 }), { down: [1], findings: [{ kind: 'broker-down' }] })
 })
 
-t.test('lagging and isolated nodes are reported, and waitForNoLag does not trust a stale high watermark', async (t) => {
+t.test('in a cluster with replication or network faults', async (t) => {
   const config = { 'replica.lag.time.max.ms': 1000, 'min.insync.replicas': 2, 'offsets.topic.num.partitions': 1 }
   const cluster = await startCluster({ topics: { orders: 1 }, config })
   t.teardown(() => cluster.stop())
@@ -47,7 +47,7 @@ t.test('lagging and isolated nodes are reported, and waitForNoLag does not trust
   await cluster.moveLeader('orders', 0, 1)
 
   await t.test(
-    'a replica that has been out of the ISR for a minute is reported until it rejoins the ISR',
+    'the health checks report a replica that has been out of the ISR for a minute, until the replica rejoins the ISR',
     async (t) => {
       const fault = stopFetching(2)
       await cluster.produce('orders', ['a'])
@@ -60,14 +60,17 @@ t.test('lagging and isolated nodes are reported, and waitForNoLag does not trust
     },
   )
 
-  await t.test('a node that clients reach, but that is cut off from the other nodes, is reported', async (t) => {
-    const client = await connect(t, cluster.node(3).port)
-    cluster.node(3).isolate()
-    await until(async () => (await clusterState(client)).findings.some(({ summary }) => /3 is cut off/.test(summary)))
-    t.match(await findingOf(cluster, 'broker-down'), { nodeId: 3 })
-    cluster.node(3).heal()
-    await until(async () => (await kindsOf(cluster)).length === 0)
-  })
+  await t.test(
+    'the health checks report a node that is cut off from the other nodes, even though clients can still reach it',
+    async (t) => {
+      const client = await connect(t, cluster.node(3).port)
+      cluster.node(3).isolate()
+      await until(async () => (await clusterState(client)).findings.some(({ summary }) => /3 is cut off/.test(summary)))
+      t.match(await findingOf(cluster, 'broker-down'), { nodeId: 3 })
+      cluster.node(3).heal()
+      await until(async () => (await kindsOf(cluster)).length === 0)
+    },
+  )
 
   await t.test(
     'waitForNoLag does not resolve while a restarted leader has only the high watermark from its disk, which may be stale',

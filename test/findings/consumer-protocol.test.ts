@@ -43,16 +43,19 @@ async function join(test: TestBroker, ...subscriptions: Subscription[]): Promise
 
 const ORDERS: Subscription = { subscribedTopicNames: ['orders'] }
 
-t.test('a KIP-848 group with a partition for each member is not reported', async (t) => {
-  const test = await TestBroker.start(t, { topics: { orders: { partitions: 2 } } })
-  await join(test, ORDERS, ORDERS)
-  await test.broker.clock.advance('2m', KEEP_SESSIONS)
-  t.same(await kindsOf(test.broker), [])
-})
+t.test(
+  'the health checks find no problem in a KIP-848 consumer group that has a partition for each member',
+  async (t) => {
+    const test = await TestBroker.start(t, { topics: { orders: { partitions: 2 } } })
+    await join(test, ORDERS, ORDERS)
+    await test.broker.clock.advance('2m', KEEP_SESSIONS)
+    t.same(await kindsOf(test.broker), [])
+  },
+)
 
 for (const [by, subscription] of Object.entries({ name: ORDERS, pattern: { subscribedTopicRegex: 'ord.*' } })) {
   t.test(
-    `idle members of a KIP-848 group that subscribes by ${by} are reported once the group has settled`,
+    `the health checks report members without partitions once their KIP-848 group has been stable for a while (subscription by topic ${by})`,
     async (t) => {
       const test = await TestBroker.start(t, { topics: { orders: { partitions: 1 } } })
       await join(test, subscription, subscription)

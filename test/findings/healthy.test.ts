@@ -16,7 +16,7 @@ async function staysHealthy(t: Test, broker: TestControls, options: FindingsOpti
 }
 
 t.test(
-  'healthy: no problems or errors are reported for a producer and a consumer group, and the client list shows which topics they use',
+  'no problems or errors are reported for a producer and a consumer group, and the client list shows which topics they use',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 2, users: 1 })
     const producer = await producerOf(t, kafka)
@@ -34,7 +34,7 @@ t.test(
 )
 
 t.test(
-  'healthy: a consumer that wants only new records is not reported if the missed-records check is turned off',
+  'the health checks do not warn about a consumer that skips existing records if the ignore option lists "missed-records"',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a'])
@@ -44,22 +44,25 @@ t.test(
   },
 )
 
-t.test('healthy: two topics with similar names are not reported if both were created on purpose', async (t) => {
-  const { broker, kafka } = await start(t, { 'order-picked': {}, 'order-packed': {} })
-  await consume(t, kafka, 'order-packed')
-  const producer = await producerOf(t, kafka)
-  for (const topic of ['order-picked', 'audit']) await send(producer, topic)
-  await staysHealthy(t, broker)
-})
+t.test(
+  'the health checks do not suspect a typo in two similar topic names if both topics were created explicitly',
+  async (t) => {
+    const { broker, kafka } = await start(t, { 'order-picked': {}, 'order-packed': {} })
+    await consume(t, kafka, 'order-packed')
+    const producer = await producerOf(t, kafka)
+    for (const topic of ['order-picked', 'audit']) await send(producer, topic)
+    await staysHealthy(t, broker)
+  },
+)
 
-t.test('healthy: a producer that creates its topics automatically, and has no consumer, is not reported', async (t) => {
+t.test('a producer that creates its topics automatically, and has no consumer, is not reported', async (t) => {
   const { broker, kafka } = await start(t)
   const producer = await producerOf(t, kafka)
   for (const topic of ['order-picked', 'order-packed']) await send(producer, topic)
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: producers that use the same transactional id one after another are not reported', async (t) => {
+t.test('producers that use the same transactional id one after another are not reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   await consume(t, kafka, 'orders')
   for (const end of ['commit', 'abort', 'commit'] as const) {
@@ -71,27 +74,30 @@ t.test('healthy: producers that use the same transactional id one after another 
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: two groups that read different topics are not reported', async (t) => {
+t.test('the health checks find no problem when two groups read different topics', async (t) => {
   const { broker, kafka } = await start(t, { orders: 2, users: 2 })
   await Promise.all([consume(t, kafka, 'orders'), consume(t, kafka, 'users', { groupId: 'mail' })])
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: a batch job is not reported as stuck while it is stopped, nor when it starts again', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await broker.produce('orders', ['a'])
-  const job = await consume(t, kafka, 'orders')
-  await broker.waitForNoLag('billing')
-  await job.disconnect()
-  await broker.produce('orders', ['b'])
-  await staysHealthy(t, broker)
-  let isChecked = false
-  await consume(t, kafka, 'orders', { eachMessage: async () => void (await until(() => isChecked)) })
-  t.same(await kindsOf(broker), [])
-  isChecked = true
-})
+t.test(
+  'the health checks do not report a consumer that runs only occasionally as stuck, either between runs or when it starts again',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await broker.produce('orders', ['a'])
+    const job = await consume(t, kafka, 'orders')
+    await broker.waitForNoLag('billing')
+    await job.disconnect()
+    await broker.produce('orders', ['b'])
+    await staysHealthy(t, broker)
+    let isChecked = false
+    await consume(t, kafka, 'orders', { eachMessage: async () => void (await until(() => isChecked)) })
+    t.same(await kindsOf(broker), [])
+    isChecked = true
+  },
+)
 
-t.test('healthy: retention that deletes only records which the group has read is not reported', async (t) => {
+t.test('retention that deletes only records which the group has read is not reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: { config: { 'retention.ms': 60_000 } } })
   await broker.produce('orders', ['a', 'b', 'c'])
   const consumer = await consume(t, kafka, 'orders')
@@ -102,7 +108,7 @@ t.test('healthy: retention that deletes only records which the group has read is
 })
 
 t.test(
-  'healthy: errors caused by injected faults are listed among the failed requests of the client, but are not reported as a problem',
+  'errors caused by injected faults are listed among the failed requests of the client, but are not reported as a problem',
   async (t) => {
     const { broker } = await start(t, { orders: {} })
     const producer = await producerOf(t, impatient(broker))
@@ -114,7 +120,7 @@ t.test(
   },
 )
 
-t.test('healthy: a producer that splits its oversized batches and then succeeds is not reported', async (t) => {
+t.test('a producer that splits its oversized batches and then succeeds is not reported', async (t) => {
   const { broker } = await start(t, { orders: { config: { 'max.message.bytes': 1000 } } })
   const producer = await producerOf(t, impatient(broker))
   for (const bytes of [8000, 4000, 2000, 1000])
@@ -123,35 +129,32 @@ t.test('healthy: a producer that splits its oversized batches and then succeeds 
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: a liveness probe that only opens and closes connections to a TLS port is not reported', async (t) => {
+t.test('a liveness probe that only opens and closes connections to a TLS port is not reported', async (t) => {
   const { broker } = await start(t, {}, { tls: true })
   for (let times = 0; times < 5; times++) await once(createConnection(broker.port, '127.0.0.1').end().resume(), 'close')
   await staysHealthy(t, broker)
 })
 
-t.test(
-  'healthy: no problems are reported after a rolling restart of a cluster with a running application',
-  async (t) => {
-    const cluster = await startCluster({ topics: { orders: 3 } })
-    const kafka = clientOf(cluster)
-    t.teardown(() => cluster.stop())
-    const [producer] = await Promise.all([producerOf(t, kafka), consume(t, kafka, 'orders')])
-    for (const id of [1, 2, 3]) {
-      await cluster.node(id).stop()
-      t.same(await kindsOf(cluster), ['broker-down'])
-      await cluster.node(id).start()
-      await send(producer, 'orders')
-    }
-    await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })
-    const client = await connect(t, cluster.node(1).port)
-    await until(async () =>
-      (await client.topics(null)).every(({ partitions }) => partitions.every(({ isrNodes }) => isrNodes.length === 3)),
-    )
-    await staysHealthy(t, cluster)
-  },
-)
+t.test('no problems are reported after a rolling restart of a cluster with a running application', async (t) => {
+  const cluster = await startCluster({ topics: { orders: 3 } })
+  const kafka = clientOf(cluster)
+  t.teardown(() => cluster.stop())
+  const [producer] = await Promise.all([producerOf(t, kafka), consume(t, kafka, 'orders')])
+  for (const id of [1, 2, 3]) {
+    await cluster.node(id).stop()
+    t.same(await kindsOf(cluster), ['broker-down'])
+    await cluster.node(id).start()
+    await send(producer, 'orders')
+  }
+  await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })
+  const client = await connect(t, cluster.node(1).port)
+  await until(async () =>
+    (await client.topics(null)).every(({ partitions }) => partitions.every(({ isrNodes }) => isrNodes.length === 3)),
+  )
+  await staysHealthy(t, cluster)
+})
 
-t.test('healthy: a group that starts at the end of a topic with old records is not reported', async (t) => {
+t.test('a group that starts at the end of a topic with old records is not reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   await broker.produce('orders', [{ value: 'a', timestamp: Date.now() - 2 * 3_600_000 }, 'b'])
   await consume(t, kafka, 'orders', { fromBeginning: false })
@@ -160,7 +163,7 @@ t.test('healthy: a group that starts at the end of a topic with old records is n
 })
 
 t.test(
-  'healthy: a group is not reported as stuck if it lags only by a transaction marker and a record that has just arrived',
+  'a group is not reported as stuck if it lags only by a transaction marker and a record that has just arrived',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     const producer = kafka.producer({ transactionalId: 'checkout' })

@@ -53,7 +53,7 @@ t.test('doctor exits with 0 for a healthy Kafka that cannot describe its cluster
 })
 
 t.test(
-  'a health check that gets no answer makes doctor exit with 3, and is listed as not-checked by findings()',
+  'if a health check gets no answer from the broker, `odradek doctor` exits with code 3, and findings() returns a problem of kind "not-checked"',
   async (t) => {
     const { broker } = await start(t, { orders: {} })
     const at = broker.bootstrapServers
@@ -137,7 +137,7 @@ t.test(
 )
 
 t.test(
-  'a replica that a reassignment is adding is not reported as out of sync, even if no event history shows how long it has been out of the ISR',
+  'the health check for out-of-sync replicas ignores a replica that a reassignment is still adding, even if the leader supplies only the current ISR',
   async (t) => {
     const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2, 3], isrNodes: [1] }]
     const topics = [{ name: 'orders', topicId: '', isInternal: false, partitions }]

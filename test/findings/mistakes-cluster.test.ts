@@ -7,7 +7,7 @@ import { startCluster } from '../../src/library/start-cluster.ts'
 import { clientOf, start } from '../instruments/setup.ts'
 import { connect, doctor, findingOf, onlyFinding } from './setup.ts'
 
-t.test('a cluster that loses one node and then a second node is never reported as healthy', async (t) => {
+t.test('the health checks of a three-node cluster', async (t) => {
   const cluster = await startCluster({
     topics: { orders: 3 },
     config: { 'min.insync.replicas': 2 },
@@ -23,7 +23,7 @@ t.test('a cluster that loses one node and then a second node is never reported a
   })
 
   await t.test(
-    'mistake: a topic is reported if its min.insync.replicas requires all of its replicas to be in sync',
+    'the health checks report a topic whose min.insync.replicas requires all of its replicas to be in sync',
     async (t) => {
       const admin = clientOf(cluster).admin()
       const configEntries = [{ name: 'min.insync.replicas', value: '3' }]
@@ -34,17 +34,20 @@ t.test('a cluster that loses one node and then a second node is never reported a
     },
   )
 
-  await t.test('mistake: a dead broker is reported as down, even before the controller has fenced it', async (t) => {
-    await cluster.node(1).kill()
-    const [finding, { code, stdout }] = await Promise.all([findingOf(cluster, 'broker-down'), doctor(survivor)])
-    t.match(finding, { severity: 'warning', summary: 'Broker 1 is down.', nodeId: 1 })
-    t.equal(code, 2)
-    t.match(stdout, 'Broker 1 is down.')
-    t.notMatch(stdout, /advertised|\?\./)
-  })
+  await t.test(
+    'the health checks report a dead broker as down, even before the controller has fenced it',
+    async (t) => {
+      await cluster.node(1).kill()
+      const [finding, { code, stdout }] = await Promise.all([findingOf(cluster, 'broker-down'), doctor(survivor)])
+      t.match(finding, { severity: 'warning', summary: 'Broker 1 is down.', nodeId: 1 })
+      t.equal(code, 2)
+      t.match(stdout, 'Broker 1 is down.')
+      t.notMatch(stdout, /advertised|\?\./)
+    },
+  )
 
   await t.test(
-    'mistake: a lost quorum is reported ahead of all other problems, and the report names the voters that are down',
+    'the health checks report a lost quorum ahead of all other problems, and name the voters that are down',
     async (t) => {
       await cluster.node(2).kill()
       const [findings, state, { stdout }] = await Promise.all([
@@ -63,7 +66,7 @@ t.test('a cluster that loses one node and then a second node is never reported a
 })
 
 t.test(
-  'mistake: doctor reports an advertised port that is closed, and names the client that was told to connect to it',
+  'the `odradek doctor` command reports an advertised port that is closed, and names the client that was told to connect to it',
   async (t) => {
     const servers = [createServer().listen(0, '127.0.0.1'), createServer().listen(0, '127.0.0.1')]
     await Promise.all(servers.map((server) => once(server, 'listening')))

@@ -6,7 +6,7 @@ import { until } from '../until.ts'
 import { consume, findingOf, KEEP_SESSIONS, kindsOf, onlyFinding } from './setup.ts'
 
 t.test(
-  'mistake: a group that starts at the end of a topic is reported to have missed records, until another consumer reads them',
+  'the health checks warn that a group skipped records by starting at the end of a topic, until another group reads those records',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a', 'b', 'c'])
@@ -21,7 +21,7 @@ t.test(
 )
 
 t.test(
-  'mistake: a topic that was auto-created because a consumer misspelled a topic name is reported, and the report names the intended topic',
+  'a topic that was auto-created because a consumer misspelled a topic name is reported, and the report names the intended topic',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a'])
@@ -76,7 +76,7 @@ t.test(
 )
 
 t.test(
-  'mistake: idle members of a group with more members than partitions are reported once the group has settled',
+  'the health checks report a group that has more members than partitions, once the group has been stable for a while',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await Promise.all([consume(t, kafka, 'orders'), consume(t, kafka, 'orders')])
@@ -89,31 +89,37 @@ t.test(
   },
 )
 
-t.test('a group is reported as rebalancing when its member has missed the session timeout three times', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await consume(t, kafka, 'orders', { heartbeatInterval: 20 })
-  for (let round = 0; round < 3; round++) {
-    t.same(await kindsOf(broker), [])
-    await broker.clock.advance('31s')
-    await broker.waitForGroup('billing')
-  }
-  const { kind, evidence } = await onlyFinding(t, broker)
-  t.equal(kind, 'group-rebalancing')
-  t.match(evidence, Array(3).fill(/ago: member kafkajs-.* sent no heartbeat for 30000 ms/))
-  await broker.clock.advance('31m', KEEP_SESSIONS)
-  t.same(await kindsOf(broker), [], 'the finding ends when the group has been calm')
-})
+t.test(
+  "the health checks warn that a group keeps rebalancing after a member's session has timed out three times",
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await consume(t, kafka, 'orders', { heartbeatInterval: 20 })
+    for (let round = 0; round < 3; round++) {
+      t.same(await kindsOf(broker), [])
+      await broker.clock.advance('31s')
+      await broker.waitForGroup('billing')
+    }
+    const { kind, evidence } = await onlyFinding(t, broker)
+    t.equal(kind, 'group-rebalancing')
+    t.match(evidence, Array(3).fill(/ago: member kafkajs-.* sent no heartbeat for 30000 ms/))
+    await broker.clock.advance('31m', KEEP_SESSIONS)
+    t.same(await kindsOf(broker), [], 'the finding ends when the group has been calm')
+  },
+)
 
-t.test('restarts of a consumer are reported only when they go on for 20 minutes', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  for (let minute = 1; minute <= 20; minute++) {
-    if (minute === 15) t.same(await kindsOf(broker), [])
-    await (await consume(t, kafka, 'orders', { maxWaitTimeInMs: 1 })).disconnect()
-    await broker.clock.advance('1m')
-  }
-  await consume(t, kafka, 'orders')
-  t.match(await onlyFinding(t, broker), { kind: 'group-rebalancing', evidence: [/in 2\d of the last 30 minutes/] })
-})
+t.test(
+  'the health checks warn about a consumer that restarts every minute only after the restarts have continued for 20 minutes',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    for (let minute = 1; minute <= 20; minute++) {
+      if (minute === 15) t.same(await kindsOf(broker), [])
+      await (await consume(t, kafka, 'orders', { maxWaitTimeInMs: 1 })).disconnect()
+      await broker.clock.advance('1m')
+    }
+    await consume(t, kafka, 'orders')
+    t.match(await onlyFinding(t, broker), { kind: 'group-rebalancing', evidence: [/in 2\d of the last 30 minutes/] })
+  },
+)
 
 t.test('a group that keeps failing at a record is reported as stuck, until it gets past the record', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
@@ -141,7 +147,7 @@ t.test('a group that keeps failing at a record is reported as stuck, until it ge
 })
 
 t.test(
-  'mistake: a handler that is slower than the session timeout makes its group rebalance, which is reported',
+  "the health checks warn of repeated rebalances when a consumer's message handler takes longer than the session timeout",
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a'])
@@ -154,17 +160,20 @@ t.test(
   },
 )
 
-t.test('mistake: two applications with one group id and different topics are reported', async (t) => {
-  const { broker, kafka } = await start(t, { orders: 2, users: 2 })
-  await Promise.all([consume(t, kafka, 'orders'), consume(t, kafka, 'users')])
-  await broker.waitForGroup('billing', { members: 2 })
-  await broker.clock.advance('15s', KEEP_SESSIONS)
-  const summary = /^Group billing has members with different topics, and no member reads \w+-\d, \w+-\d, \w+-\d\.$/
-  t.match(await onlyFinding(t, broker), { kind: 'unread-partitions', severity: 'error', summary })
-})
+t.test(
+  'the health checks report unread partitions when two consumers share a group id but subscribe to different topics',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: 2, users: 2 })
+    await Promise.all([consume(t, kafka, 'orders'), consume(t, kafka, 'users')])
+    await broker.waitForGroup('billing', { members: 2 })
+    await broker.clock.advance('15s', KEEP_SESSIONS)
+    const summary = /^Group billing has members with different topics, and no member reads \w+-\d, \w+-\d, \w+-\d\.$/
+    t.match(await onlyFinding(t, broker), { kind: 'unread-partitions', severity: 'error', summary })
+  },
+)
 
 t.test(
-  'mistake: records that were deleted before a group read them are reported, even after the group has moved past them',
+  'records that were deleted before a group read them are reported, even after the group has moved past them',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: { config: { 'retention.ms': 3_600_000 } } })
     await broker.produce('orders', ['a'])
@@ -185,35 +194,38 @@ t.test(
   },
 )
 
-t.test('mistake: a consumer that crashes at one record is reported as stuck through all its restarts', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await broker.produce('orders', ['ok', 'bad', 'ok'])
-  const eachMessage = async ({ message }: { message: { value: Buffer | null } }) => {
-    if (String(message.value) === 'bad') throw new Error('cannot parse')
-  }
-  let [crashes, mayRestart] = [0, true]
-  const restartOnFailure = async () => {
-    crashes++
-    return mayRestart
-  }
-  const retry = { retries: 1, initialRetryTime: 30, maxRetryTime: 30, restartOnFailure }
-  await consume(t, kafka, 'orders', { eachMessage, retry })
-  await until(() => crashes >= 3)
-  await broker.clock.advance('15m', KEEP_SESSIONS)
-  await findingOf(broker, 'group-stuck')
-  const seen = new Set<string>()
-  for (const last = crashes + 3; crashes < last; await setImmediate()) seen.add((await kindsOf(broker)).join())
-  t.same([...seen], ['group-stuck'])
-  mayRestart = false
-  const before = crashes
-  await until(() => crashes > before)
-  t.same(await kindsOf(broker), ['group-stuck'], 'the finding stays while the group has no member')
-  await broker.clock.advance('2m')
-  t.same(await kindsOf(broker), [], 'the finding ends when the consumer stays away')
-})
+t.test(
+  'if a consumer keeps crashing at the same record, the health checks report its group as stuck throughout the restarts',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await broker.produce('orders', ['ok', 'bad', 'ok'])
+    const eachMessage = async ({ message }: { message: { value: Buffer | null } }) => {
+      if (String(message.value) === 'bad') throw new Error('cannot parse')
+    }
+    let [crashes, mayRestart] = [0, true]
+    const restartOnFailure = async () => {
+      crashes++
+      return mayRestart
+    }
+    const retry = { retries: 1, initialRetryTime: 30, maxRetryTime: 30, restartOnFailure }
+    await consume(t, kafka, 'orders', { eachMessage, retry })
+    await until(() => crashes >= 3)
+    await broker.clock.advance('15m', KEEP_SESSIONS)
+    await findingOf(broker, 'group-stuck')
+    const seen = new Set<string>()
+    for (const last = crashes + 3; crashes < last; await setImmediate()) seen.add((await kindsOf(broker)).join())
+    t.same([...seen], ['group-stuck'])
+    mayRestart = false
+    const before = crashes
+    await until(() => crashes > before)
+    t.same(await kindsOf(broker), ['group-stuck'], 'the finding stays while the group has no member')
+    await broker.clock.advance('2m')
+    t.same(await kindsOf(broker), [], 'the finding ends when the consumer stays away')
+  },
+)
 
 t.test(
-  'a group that became stuck while the clock was advanced is still reported as stuck after its consumer is replaced by one that crashes',
+  'the health checks report a group as stuck after 15 minutes without progress, even if its consumer was just replaced by one that crashes',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a', 'b'])

@@ -18,7 +18,7 @@ async function afterFailures(t: Test, broker: TestControls, attempt: () => Promi
 }
 
 t.test(
-  'mistake: the health checks and the errors of waitFor calls report a client with a wrong password, until the client logs in successfully',
+  'until a client with a wrong password logs in successfully, the health checks report it, and timeout errors of helpers like waitForMessages() mention it',
   async (t) => {
     const config = { 'connection.failed.authentication.delay.ms': 0 }
     const { broker } = await start(t, { orders: {} }, { sasl: { users: { alice: 'secret' } }, config })
@@ -39,7 +39,7 @@ t.test(
 )
 
 t.test(
-  'mistake: a client that sends plain text to a TLS port is reported, and the report identifies the client by its host',
+  'a client that sends plain text to a TLS port is reported, and the report identifies the client by its host',
   async (t) => {
     const { broker } = await start(t, { orders: {} }, { tls: true })
     const finding = await afterFailures(t, broker, () => producerOf(t, impatient(broker)))
@@ -53,57 +53,66 @@ t.test('a client that uses TLS at a port without TLS is reported', async (t) => 
   t.match(finding, { advice: /security.protocol match the listener/ })
 })
 
-t.test('mistake: a producer that the ACLs deny is reported with its user, until it is allowed to write', async (t) => {
-  const config = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'allow.everyone.if.no.acl.found': true }
-  const { broker } = await start(t, { orders: {} }, { config })
-  const allow = (user: string) =>
-    runCommand([
-      'acls',
-      'add',
-      '-b',
-      broker.bootstrapServers,
-      '--allow-principal',
-      user,
-      '--operation',
-      'All',
-      '--topic',
-      'orders',
-    ])
-  await allow('User:other')
-  const producer = await producerOf(t, impatient(broker))
-  t.match(await afterFailures(t, broker, () => send(producer, 'orders')), {
-    summary: 'Client shop keeps getting TOPIC_AUTHORIZATION_FAILED for topic orders.',
-    evidence: [/refused/, "The client's user is User:ANONYMOUS."],
-    advice: /odradek acls add/,
-  })
-  await allow('User:ANONYMOUS')
-  await send(producer, 'orders')
-  t.same(await kindsOf(broker), [])
-})
-
-t.test('mistake: records that are too large are reported, even if writes to another topic succeed', async (t) => {
-  const { broker } = await start(t, { orders: {}, users: {} })
-  const producer = await producerOf(t, impatient(broker))
-  const finding = await afterFailures(t, broker, async () => {
-    await send(producer, 'users')
-    await send(producer, 'orders', { value: Buffer.alloc(1_200_000) })
-  })
-  t.match(finding, { summary: /MESSAGE_TOO_LARGE for topic orders/, advice: /max.message.bytes/ })
-})
-
-t.test('mistake: records without a key on a compacted topic are reported', async (t) => {
-  const { broker } = await start(t, { prices: { config: { 'cleanup.policy': 'compact' } } })
-  const producer = await producerOf(t, impatient(broker))
-  const finding = await afterFailures(t, broker, () => send(producer, 'prices'))
-  t.match(finding, {
-    topic: 'prices',
-    evidence: [/refused 5 Produce requests/, /key/],
-    advice: /compacted topic.* needs a key/,
-  })
-})
+t.test(
+  'the health checks report a producer that the ACLs deny, and name its principal, until an ACL allows the producer to write',
+  async (t) => {
+    const config = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'allow.everyone.if.no.acl.found': true }
+    const { broker } = await start(t, { orders: {} }, { config })
+    const allow = (user: string) =>
+      runCommand([
+        'acls',
+        'add',
+        '-b',
+        broker.bootstrapServers,
+        '--allow-principal',
+        user,
+        '--operation',
+        'All',
+        '--topic',
+        'orders',
+      ])
+    await allow('User:other')
+    const producer = await producerOf(t, impatient(broker))
+    t.match(await afterFailures(t, broker, () => send(producer, 'orders')), {
+      summary: 'Client shop keeps getting TOPIC_AUTHORIZATION_FAILED for topic orders.',
+      evidence: [/refused/, "The client's user is User:ANONYMOUS."],
+      advice: /odradek acls add/,
+    })
+    await allow('User:ANONYMOUS')
+    await send(producer, 'orders')
+    t.same(await kindsOf(broker), [])
+  },
+)
 
 t.test(
-  'mistake: two producers with the same transactional id are reported, even though each of them succeeds at times',
+  'the health checks report a producer that keeps sending oversized records to one topic, even if its writes to another topic succeed in between',
+  async (t) => {
+    const { broker } = await start(t, { orders: {}, users: {} })
+    const producer = await producerOf(t, impatient(broker))
+    const finding = await afterFailures(t, broker, async () => {
+      await send(producer, 'users')
+      await send(producer, 'orders', { value: Buffer.alloc(1_200_000) })
+    })
+    t.match(finding, { summary: /MESSAGE_TOO_LARGE for topic orders/, advice: /max.message.bytes/ })
+  },
+)
+
+t.test(
+  'the health checks report a producer that keeps sending records without a key to a compacted topic',
+  async (t) => {
+    const { broker } = await start(t, { prices: { config: { 'cleanup.policy': 'compact' } } })
+    const producer = await producerOf(t, impatient(broker))
+    const finding = await afterFailures(t, broker, () => send(producer, 'prices'))
+    t.match(finding, {
+      topic: 'prices',
+      evidence: [/refused 5 Produce requests/, /key/],
+      advice: /compacted topic.* needs a key/,
+    })
+  },
+)
+
+t.test(
+  'the health checks report producers that share a transactional id and keep fencing each other, even though some of their writes succeed',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     const begin = async () => (await producerOf(t, kafka, { transactionalId: 'checkout' })).transaction()

@@ -3,7 +3,7 @@ import { SimilarNames } from '../../src/findings/similar-names.ts'
 import { start } from '../instruments/setup.ts'
 import { consume, fetched, impatient, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send } from './setup.ts'
 
-t.test('mistake: a transaction that stays open is reported when it blocks a read_committed consumer', async (t) => {
+t.test('the health checks report a long-open transaction once it blocks a read_committed consumer', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   const producer = await producerOf(t, kafka, { transactionalId: 'checkout', transactionTimeout: 900_000 })
   const transaction = await producer.transaction()
@@ -25,7 +25,7 @@ t.test('mistake: a transaction that stays open is reported when it blocks a read
 })
 
 t.test(
-  'mistake: a partition that gets most records of its topic is reported as hot if one key dominates, but not if the topic is compacted or the records have no keys',
+  'a partition that gets most records of its topic is reported as hot if one key dominates, but not if the topic is compacted or the records have no keys',
   async (t) => {
     const table = { partitions: 4, config: { 'cleanup.policy': 'compact' } }
     const { broker, kafka } = await start(t, { clicks: { partitions: 4 }, burst: { partitions: 4 }, table })
@@ -93,7 +93,7 @@ t.test(
 )
 
 t.test(
-  'mistake: a producer that writes to a missing topic is reported, and the report suggests an existing topic with a similar name',
+  'a producer that writes to a missing topic is reported, and the report suggests an existing topic with a similar name',
   async (t) => {
     const { broker } = await start(t, { payments: {} }, { config: { 'auto.create.topics.enable': false } })
     await t.rejects(send(await producerOf(t, impatient(broker)), 'paymnets'))
@@ -103,7 +103,7 @@ t.test(
 )
 
 t.test(
-  'mistake: a producer is reported if it auto-creates a topic whose name is a misspelling of a topic that is in use',
+  'the health checks report a producer that auto-creates a topic by misspelling the name of a topic that is in use',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     const producer = await producerOf(t, kafka)
@@ -116,7 +116,7 @@ t.test(
   },
 )
 
-t.test('mistake: an application that creates a new producer for each record is reported', async (t) => {
+t.test('an application that creates a new producer for each record is reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   for (let record = 0; record < 20; record++) {
     const producer = await producerOf(t, kafka)
@@ -127,7 +127,7 @@ t.test('mistake: an application that creates a new producer for each record is r
 })
 
 t.test(
-  'mistake: record timestamps in seconds instead of milliseconds are reported, even after retention has deleted the records',
+  'the health checks report records whose timestamps are in seconds instead of milliseconds, even after retention has deleted the records',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await send(await producerOf(t, kafka), 'orders', { timestamp: '1750000000' })

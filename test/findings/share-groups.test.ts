@@ -14,7 +14,7 @@ async function join(test: TestBroker, memberId: string, ...subscribedTopicNames:
   await until(async () => (await test.send(API_KEY.SHARE_GROUP_HEARTBEAT, 1, request)).errorCode === ErrorCode.NONE)
 }
 
-t.test('a share group with more members than partitions is not reported', async (t) => {
+t.test('the health checks find no problem in a share group that has more members than partitions', async (t) => {
   const test = await TestBroker.start(t, { topics: { jobs: { partitions: 1 } } })
   for (const member of ['a', 'b', 'c']) await join(test, member, 'jobs')
   await test.broker.clock.advance('2m', KEEP_SESSIONS)

@@ -51,7 +51,7 @@ t.test('a consumer group of KIP-848', async (t) => {
   await member.commit(2)
 
   await t.test(
-    'can be awaited and described through the test control API, and is counted in the metrics',
+    'is seen as stable by waitForGroup(), and appears in the output of `odradek groups` and in the metrics',
     async (t) => {
       const group = await broker.waitForGroup(groupId, { members: 1 })
       t.match(group, { state: 'Stable', members: [{ memberId: 'member-1' }] })

@@ -70,31 +70,36 @@ t.test('advancing the clock by a week applies retention and expires sessions', a
   await Promise.all([producer.disconnect(), consumer.disconnect(), admin.disconnect()])
 })
 
-t.test('an invalid fault or time is refused with a message that lists the allowed values', async (t) => {
-  const { broker } = await start(t, {})
-  const { faults, clock } = broker
-  // @ts-expect-error
-  t.throws(() => faults.error('produce', 'NOT_ENOUGH_REPLICAS'), {
-    message: 'there is no API produce; did you mean Produce?',
-  })
-  // @ts-expect-error
-  t.throws(() => faults.error('Produce', 'NOT_ENOUGH_REPLICA'), { message: /did you mean NOT_ENOUGH_REPLICAS\?$/ })
-  // @ts-expect-error
-  t.throws(() => faults.error('Prod', 'NOT_ENOUGH_REPLICAS'), {
-    message: 'there is no API Prod; did you mean Produce?',
-  })
-  t.throws(() => faults.error('Produce', { topic: 'x' } as never), { message: 'the name of an error must be a string' })
-  // @ts-expect-error
-  t.throws(() => faults.error('Produce', 'BROKEN_CHAIR'), {
-    message: /^there is no error BROKEN_CHAIR: UNKNOWN_SERVER_ERROR, OFFSET_OUT_OF_RANGE, /,
-  })
-  t.throws(() => faults.delay('Produce', 1, { topics: 'x' } as never), {
-    message: /^a fault has no option topics: topic/,
-  })
-  t.throws(() => faults.delay('Fetch', 10, { partition: 1 }), { message: 'a fault for a partition needs its topic' })
-  await t.rejects(clock.advance('a week'), { message: /such as 90s, 2h or 7d; got a week$/ })
-  await t.rejects(clock.advance(-1), { message: 'a clock cannot be set back' })
-})
+t.test(
+  'the methods that inject faults or advance the clock reject invalid arguments with a helpful error message',
+  async (t) => {
+    const { broker } = await start(t, {})
+    const { faults, clock } = broker
+    // @ts-expect-error
+    t.throws(() => faults.error('produce', 'NOT_ENOUGH_REPLICAS'), {
+      message: 'there is no API produce; did you mean Produce?',
+    })
+    // @ts-expect-error
+    t.throws(() => faults.error('Produce', 'NOT_ENOUGH_REPLICA'), { message: /did you mean NOT_ENOUGH_REPLICAS\?$/ })
+    // @ts-expect-error
+    t.throws(() => faults.error('Prod', 'NOT_ENOUGH_REPLICAS'), {
+      message: 'there is no API Prod; did you mean Produce?',
+    })
+    t.throws(() => faults.error('Produce', { topic: 'x' } as never), {
+      message: 'the name of an error must be a string',
+    })
+    // @ts-expect-error
+    t.throws(() => faults.error('Produce', 'BROKEN_CHAIR'), {
+      message: /^there is no error BROKEN_CHAIR: UNKNOWN_SERVER_ERROR, OFFSET_OUT_OF_RANGE, /,
+    })
+    t.throws(() => faults.delay('Produce', 1, { topics: 'x' } as never), {
+      message: /^a fault has no option topics: topic/,
+    })
+    t.throws(() => faults.delay('Fetch', 10, { partition: 1 }), { message: 'a fault for a partition needs its topic' })
+    await t.rejects(clock.advance('a week'), { message: /such as 90s, 2h or 7d; got a week$/ })
+    await t.rejects(clock.advance(-1), { message: 'a clock cannot be set back' })
+  },
+)
 
 t.test('the controls option lets another process reset the broker over HTTP', async (t) => {
   const { broker } = await start(t, ['orders'], { controls: 0 })

@@ -133,17 +133,20 @@ t.test(
   },
 )
 
-t.test('a cluster reset loads the dump again even if node 1 is not the active controller', async (t) => {
-  const partitions = [[batchAt([7], { timestamp: Date.now() - 30 * DAY_MS })]]
-  const load = makeDump(pathsOf(t)('dump'), [{ name: 'old', partitions }])
-  const cluster = await startCluster({ load, topics: ['old'], logLevel: 'error' })
-  t.teardown(() => cluster.stop())
-  await cluster.node(1).stop()
-  await cluster.produce('old', ['new'])
-  await cluster.node(1).start()
-  await cluster.reset()
-  t.same(await offsetsIn(cluster, 'old'), [7])
-})
+t.test(
+  'cluster.reset() reloads the topic dump that the cluster was started with, even after the first node has been restarted',
+  async (t) => {
+    const partitions = [[batchAt([7], { timestamp: Date.now() - 30 * DAY_MS })]]
+    const load = makeDump(pathsOf(t)('dump'), [{ name: 'old', partitions }])
+    const cluster = await startCluster({ load, topics: ['old'], logLevel: 'error' })
+    t.teardown(() => cluster.stop())
+    await cluster.node(1).stop()
+    await cluster.produce('old', ['new'])
+    await cluster.node(1).start()
+    await cluster.reset()
+    t.same(await offsetsIn(cluster, 'old'), [7])
+  },
+)
 
 t.test('a restart on the same data directory does not load the dump again', async (t) => {
   const path = pathsOf(t)
@@ -162,7 +165,7 @@ t.test('a restart on the same data directory does not load the dump again', asyn
 })
 
 t.test(
-  'loading a dump changes nothing if the broker already has records in a topic of the dump, or another schema with an id of the dump',
+  'a dump is refused, and nothing is loaded, if one of its topics already has records or one of its schema ids belongs to a different schema',
   async (t) => {
     const path = pathsOf(t)
     const options = { dataDir: path('data'), schemaRegistry: true }
@@ -226,9 +229,9 @@ for (const [where, topic, partition] of [
       renameSync(path('dump', 'late-0'), path('away'))
       await t.rejects(node.start(), /cannot be loaded/)
       renameSync(path('away'), path('dump', 'late-0'))
-      // In a cluster, another node can accept a record from a client while the dump is being loaded. The next lines
-      // imitate that case with one broker. The broker refuses to start without the dump while a marker file says that
-      // the load is unfinished, so the test moves the marker file aside, produces a record, and moves the file back.
+      // In a cluster, another node can accept a client's record while the dump is being loaded. To imitate that with
+      // one broker, start the broker without the dump and produce a record. The file that marks the load as unfinished
+      // would prevent that start, so move the file aside in the meantime.
       const unfinished = unfinishedLoadFile(dataDir)
       renameSync(unfinished, path('aside'))
       await withBroker({ dataDir }, (broker) => broker.produce(topic, [{ value: 'mine', partition }]))

@@ -19,8 +19,9 @@ t.test(
     const headers = [Buffer.from('x'), BYTES].map((value) => ({ key: 'h', value }))
     t.strictSame(first!.bytes, { key: BYTES, value: Buffer.from('{"n":1}'), headers })
     // messages() returns the messages of a partition in offset order, so this message is second although it has the
-    // older timestamp. `plain` has no property `bytes`, because `bytes` is not enumerable and deepEqual ignores it.
+    // older timestamp.
     const plain = { topic: 'a', partition: 0, offset: 1, timestamp: new Date(1000), key: 'k', value: null, headers: {} }
+    // A message also has its raw data in the property `bytes`, which deepEqual ignores because it is not enumerable.
     assert.deepEqual(second, plain)
 
     const url = (topic: string) => `${broker.controlsUrl}/topics/${topic}/messages`
@@ -62,7 +63,7 @@ t.test('no record is written if one of the records is invalid', async (t) => {
 })
 
 t.test(
-  'the records of a seed file are written at the first start and after a reset, but not at a restart',
+  "a topic's initial records are loaded from its seed file at the first start and by broker.reset(), but not at a restart",
   async (t) => {
     const dir = t.testdir()
     const seed = join(dir, 'seed.jsonl')
@@ -81,24 +82,27 @@ t.test(
   },
 )
 
-t.test('a seed record that is older than retention.ms causes a warning when the broker starts', async (t) => {
-  const written = t.capture(process.stderr, 'write', () => true)
-  const seed = [
-    { key: 'k', value: 'new' },
-    { key: 'k', value: 'old', timestamp: 1000 },
-  ]
-  const topics = {
-    expiring: { seed },
-    kept: { seed, config: { 'retention.ms': -1 } },
-    compacted: { seed, config: { 'cleanup.policy': 'compact' } },
-    recent: { seed: ['new', { value: 'without a time', timestamp: -1 }] },
-  }
-  await using broker = await startBroker({ topics })
-  await broker.reset()
-  const lines = written().map(({ args }) => String(args[0]))
-  t.equal(lines.length, 1)
-  t.match(lines[0], /seed of topic expiring, record 2 is older than retention\.ms/)
-})
+t.test(
+  "the broker warns at startup if one of a topic's initial records (the seed option) is older than retention.ms",
+  async (t) => {
+    const written = t.capture(process.stderr, 'write', () => true)
+    const seed = [
+      { key: 'k', value: 'new' },
+      { key: 'k', value: 'old', timestamp: 1000 },
+    ]
+    const topics = {
+      expiring: { seed },
+      kept: { seed, config: { 'retention.ms': -1 } },
+      compacted: { seed, config: { 'cleanup.policy': 'compact' } },
+      recent: { seed: ['new', { value: 'without a time', timestamp: -1 }] },
+    }
+    await using broker = await startBroker({ topics })
+    await broker.reset()
+    const lines = written().map(({ args }) => String(args[0]))
+    t.equal(lines.length, 1)
+    t.match(lines[0], /seed of topic expiring, record 2 is older than retention\.ms/)
+  },
+)
 
 t.test('concurrent produce() calls append their records in call order, even if one of the calls fails', async (t) => {
   const { broker } = await start(t, { orders: {} })

@@ -5,7 +5,7 @@ import { startBroker } from '../../src/index.ts'
 import { Wire } from '../api/harness.ts'
 import { joinOf } from '../api/streams-commands.ts'
 
-t.test('a reset succeeds even if the group members that it removes rejoin while it runs', async (t) => {
+t.test('broker.reset() deletes the committed offsets of groups even while their members keep rejoining', async (t) => {
   const broker = await startBroker({ topics: { orders: { partitions: 1, seed: ['a'] } } })
   const wires = await Promise.all([0, 1, 2, 3].map(() => Wire.open(broker.port)))
   const wire = wires[3]!

@@ -16,14 +16,17 @@ t.test('a share group', async (t) => {
   const consumer = async (memberId: string) => new ShareConsumer(await test.connect(), memberId).join()
   const [one, two] = [await consumer('one'), await consumer('two')]
 
-  await t.test('makes waitForGroup resolve only once its members would receive the next produced record', async (t) => {
-    const wait = () => broker.waitForGroup(GROUP, { members: 2, timeoutMs: 1 })
-    await t.rejects(wait(), /member one has not got its partitions yet/)
-    t.equal((await one.heartbeat()).heartbeatIntervalMs, 200)
-    await t.rejects(wait(), /no member has fetched from jobs-0 yet/)
-    await setGroupConfigs(test.wire, { 'share.auto.offset.reset': 'earliest' })
-    t.match(await wait(), { state: 'Stable', members: [{ memberId: 'one' }, { memberId: 'two' }] })
-  })
+  await t.test(
+    'keeps broker.waitForGroup() waiting until the members are ready to receive the next produced record',
+    async (t) => {
+      const wait = () => broker.waitForGroup(GROUP, { members: 2, timeoutMs: 1 })
+      await t.rejects(wait(), /member one has not got its partitions yet/)
+      t.equal((await one.heartbeat()).heartbeatIntervalMs, 200)
+      await t.rejects(wait(), /no member has fetched from jobs-0 yet/)
+      await setGroupConfigs(test.wire, { 'share.auto.offset.reset': 'earliest' })
+      t.match(await wait(), { state: 'Stable', members: [{ memberId: 'one' }, { memberId: 'two' }] })
+    },
+  )
 
   await t.test('is described by the test control API, and counted in the metrics', async (t) => {
     t.equal(await one.fetch(), '0-3x1')
@@ -74,14 +77,17 @@ t.test('a share group', async (t) => {
     },
   )
 
-  await t.test('accepts odradek consume as a member, and can have its offsets reset', async (t) => {
-    const consume = (...args: string[]) => odradek('consume', TOPIC, '--group', GROUP, ...args)
-    t.equal(await consume('--max-messages', '1'), 'b\n')
-    t.equal(await consume('-e'), 'd\n')
-    t.same(await broker.waitForNoLag(GROUP), [{ topic: TOPIC, partition: 0, offset: 4 }])
-    await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '2', '--execute')
-    t.equal(await consume('--max-messages', '2'), 'c\nd\n')
-    await odradek('groups', 'delete', GROUP)
-    t.notMatch(await odradek('groups', 'list'), /workers/)
-  })
+  await t.test(
+    'can be joined with the command "odradek consume", which reads records again after the offsets of the group are reset',
+    async (t) => {
+      const consume = (...args: string[]) => odradek('consume', TOPIC, '--group', GROUP, ...args)
+      t.equal(await consume('--max-messages', '1'), 'b\n')
+      t.equal(await consume('-e'), 'd\n')
+      t.same(await broker.waitForNoLag(GROUP), [{ topic: TOPIC, partition: 0, offset: 4 }])
+      await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '2', '--execute')
+      t.equal(await consume('--max-messages', '2'), 'c\nd\n')
+      await odradek('groups', 'delete', GROUP)
+      t.notMatch(await odradek('groups', 'list'), /workers/)
+    },
+  )
 })

@@ -79,7 +79,7 @@ t.test(
 )
 
 t.test(
-  'after the commit of a transaction gets an injected fencing error, later records can still be read, and a reset removes the transaction',
+  'a transaction whose commit fails with an injected PRODUCER_FENCED error does not block the reading of later records',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 1 })
     const [fenced, next] = [kafka.producer(TRANSACTIONAL), kafka.producer(TRANSACTIONAL)]

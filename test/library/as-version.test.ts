@@ -79,22 +79,25 @@ t.test(
   },
 )
 
-t.test('a new cluster has the feature levels of asVersion, and refuses higher levels', async (t) => {
-  const levels = {
-    '3.3': { 'metadata.version': 7 },
-    '3.9': { 'metadata.version': 21, 'kraft.version': 1 },
-    '4.0': { 'metadata.version': 25, 'kraft.version': 1, 'group.version': 1, 'transaction.version': 2 },
-  }
-  for (const [asVersion, wanted] of Object.entries(levels)) {
-    const broker = await TestBroker.start(t, { asVersion })
-    t.strictSame((await offered(broker)).finalized, wanted, asVersion)
-    const level = wanted['metadata.version'] + 1
-    const { errorCode } = await broker.send(API_KEY.UPDATE_FEATURES, 1, {
-      featureUpdates: [{ feature: 'metadata.version', maxVersionLevel: level, upgradeType: 1 }],
-    })
-    t.equal(errorCode, ErrorCode.INVALID_UPDATE_VERSION, `level ${level}`)
-  }
-})
+t.test(
+  'if the asVersion option names a Kafka release to imitate, a new cluster has the feature levels of that release and refuses higher ones',
+  async (t) => {
+    const levels = {
+      '3.3': { 'metadata.version': 7 },
+      '3.9': { 'metadata.version': 21, 'kraft.version': 1 },
+      '4.0': { 'metadata.version': 25, 'kraft.version': 1, 'group.version': 1, 'transaction.version': 2 },
+    }
+    for (const [asVersion, wanted] of Object.entries(levels)) {
+      const broker = await TestBroker.start(t, { asVersion })
+      t.strictSame((await offered(broker)).finalized, wanted, asVersion)
+      const level = wanted['metadata.version'] + 1
+      const { errorCode } = await broker.send(API_KEY.UPDATE_FEATURES, 1, {
+        featureUpdates: [{ feature: 'metadata.version', maxVersionLevel: level, upgradeType: 1 }],
+      })
+      t.equal(errorCode, ErrorCode.INVALID_UPDATE_VERSION, `level ${level}`)
+    }
+  },
+)
 
 t.test(
   'a broker reports the feature levels of the Kafka release that asVersion names, even if the data directory was created with higher levels',
@@ -135,47 +138,53 @@ t.test('nodes replicate and forward requests in API versions that asVersion hide
   }
 })
 
-t.test('the config defaults of asVersion are in effect, and DescribeConfigs reports them', async (t) => {
-  const key = 'message.timestamp.after.max.ms'
-  const topics = { orders: 1 }
-  const inOneDay = batchOf(['early'], { timestamp: Date.now() + 86_400_000 })
-  const outcome = async (options: Parameters<typeof TestBroker.start>[1]) => {
-    const broker = await TestBroker.start(t, { topics, ...options })
-    const { results } = await broker.send(API_KEY.DESCRIBE_CONFIGS, 4, {
-      resources: [
-        { resourceType: 4, resourceName: '1', configurationKeys: [`log.${key}`, 'group.coordinator.threads'] },
-        { resourceType: 2, resourceName: 'orders', configurationKeys: [key] },
-      ],
-    })
-    const { errorCode } = await broker.produce('orders', 0, inOneDay)
-    return {
-      configs: Object.fromEntries(results.flatMap(({ configs }) => configs.map(({ name, value }) => [name, value]))),
-      errorCode,
+t.test(
+  'if the asVersion option names a Kafka release to imitate, the broker uses and reports the config defaults of that release',
+  async (t) => {
+    const key = 'message.timestamp.after.max.ms'
+    const topics = { orders: 1 }
+    const inOneDay = batchOf(['early'], { timestamp: Date.now() + 86_400_000 })
+    const outcome = async (options: Parameters<typeof TestBroker.start>[1]) => {
+      const broker = await TestBroker.start(t, { topics, ...options })
+      const { results } = await broker.send(API_KEY.DESCRIBE_CONFIGS, 4, {
+        resources: [
+          { resourceType: 4, resourceName: '1', configurationKeys: [`log.${key}`, 'group.coordinator.threads'] },
+          { resourceType: 2, resourceName: 'orders', configurationKeys: [key] },
+        ],
+      })
+      const { errorCode } = await broker.produce('orders', 0, inOneDay)
+      return {
+        configs: Object.fromEntries(results.flatMap(({ configs }) => configs.map(({ name, value }) => [name, value]))),
+        errorCode,
+      }
     }
-  }
-  const unlimited = '9223372036854775807'
-  t.strictSame(await outcome({ asVersion: '3.9' }), {
-    configs: { [`log.${key}`]: unlimited, [key]: unlimited, 'group.coordinator.threads': '1' },
-    errorCode: ErrorCode.NONE,
-  })
-  t.strictSame(await outcome({ asVersion: '4.0' }), {
-    configs: { [`log.${key}`]: '3600000', [key]: '3600000', 'group.coordinator.threads': '4' },
-    errorCode: ErrorCode.INVALID_TIMESTAMP,
-  })
-  t.strictSame(
-    await outcome({ asVersion: '3.9', config: { [`log.${key}`]: 60_000 } }),
-    {
-      configs: { [`log.${key}`]: '60000', [key]: '60000', 'group.coordinator.threads': '1' },
+    const unlimited = '9223372036854775807'
+    t.strictSame(await outcome({ asVersion: '3.9' }), {
+      configs: { [`log.${key}`]: unlimited, [key]: unlimited, 'group.coordinator.threads': '1' },
+      errorCode: ErrorCode.NONE,
+    })
+    t.strictSame(await outcome({ asVersion: '4.0' }), {
+      configs: { [`log.${key}`]: '3600000', [key]: '3600000', 'group.coordinator.threads': '4' },
       errorCode: ErrorCode.INVALID_TIMESTAMP,
-    },
-    'a setting precedes the default of the release',
-  )
-})
+    })
+    t.strictSame(
+      await outcome({ asVersion: '3.9', config: { [`log.${key}`]: 60_000 } }),
+      {
+        configs: { [`log.${key}`]: '60000', [key]: '60000', 'group.coordinator.threads': '1' },
+        errorCode: ErrorCode.INVALID_TIMESTAMP,
+      },
+      'a setting precedes the default of the release',
+    )
+  },
+)
 
-t.test('an unknown asVersion is refused, and the error lists the known releases', async (t) => {
-  const known = KAFKA_RELEASES.join(', ')
-  await t.rejects(startBroker({ asVersion: '5.0' }), { message: `asVersion 5.0: choose one of ${known}` })
-  await t.rejects(startBroker({ config: { 'odradek.as.version': '2.7' } }), {
-    message: `odradek.as.version=2.7: expected one of ${known}`,
-  })
-})
+t.test(
+  'if the asVersion option names a Kafka release that the broker cannot imitate, startup fails with a list of the supported releases',
+  async (t) => {
+    const known = KAFKA_RELEASES.join(', ')
+    await t.rejects(startBroker({ asVersion: '5.0' }), { message: `asVersion 5.0: choose one of ${known}` })
+    await t.rejects(startBroker({ config: { 'odradek.as.version': '2.7' } }), {
+      message: `odradek.as.version=2.7: expected one of ${known}`,
+    })
+  },
+)

@@ -116,13 +116,16 @@ async function wireOf(t: Test, dir: string, protocol: 'SASL_PLAINTEXT' | 'SSL' |
 
 const foundIn = (wire: Buffer[]) => WORDS.filter((word) => wire.some((bytes) => bytes.includes(word)))
 
-t.test('no record or password is sent unencrypted on any listener, over HTTPS, or between nodes', async (t) => {
-  const dir = t.testdir()
-  const protocols = ['SASL_PLAINTEXT', 'SSL', 'SASL_SSL'] as const
-  const [plain, ...encrypted] = await Promise.all(protocols.map((protocol) => wireOf(t, dir, protocol)))
-  t.strictSame(foundIn(plain!), WORDS, 'the relays see all of this without TLS')
-  for (const wire of encrypted) {
-    t.strictSame(foundIn(wire), [])
-    t.ok(wire.every(isTls), `all ${wire.length / 2} connections carry only TLS records`)
-  }
-})
+t.test(
+  'with TLS configured, no record or password is visible in the network traffic of Kafka clients, of HTTP clients, or between nodes',
+  async (t) => {
+    const dir = t.testdir()
+    const protocols = ['SASL_PLAINTEXT', 'SSL', 'SASL_SSL'] as const
+    const [plain, ...encrypted] = await Promise.all(protocols.map((protocol) => wireOf(t, dir, protocol)))
+    t.strictSame(foundIn(plain!), WORDS, 'the relays see all of this without TLS')
+    for (const wire of encrypted) {
+      t.strictSame(foundIn(wire), [])
+      t.ok(wire.every(isTls), `all ${wire.length / 2} connections carry only TLS records`)
+    }
+  },
+)

@@ -72,25 +72,28 @@ t.test(
   },
 )
 
-t.test('epochs of truncated records do not return after a crash', async (t) => {
-  for (const kind of ['written', 'synced'] as const) {
-    const { world } = await written()
-    world.log.truncateTo(120)
-    const append = (leaderEpoch: number) => {
-      world.log.appendAsFollower(follower(world.log.logEndOffset, leaderEpoch), { leaderEpoch })
-      world.log.write()
+t.test(
+  'leader epochs that a log truncation has removed do not reappear in the leader epoch cache after a crash',
+  async (t) => {
+    for (const kind of ['written', 'synced'] as const) {
+      const { world } = await written()
+      world.log.truncateTo(120)
+      const append = (leaderEpoch: number) => {
+        world.log.appendAsFollower(follower(world.log.logEndOffset, leaderEpoch), { leaderEpoch })
+        world.log.write()
+      }
+      for (const epoch of [4, 4, 5, 5, 5]) append(epoch)
+      const epochs = [...world.log.epochs.entries]
+      t.same(epochs.at(-1), { epoch: 5, startOffset: 128 })
+      const { recoveryPoint } = world.log
+      t.equal(recoveryPoint, 120)
+      if (kind === 'synced') await world.log.flush()
+      world.log.abandon()
+      world.disk.crash(kind)
+      t.same(world.open({ recoveryPoint }).epochs.entries, epochs, kind)
     }
-    for (const epoch of [4, 4, 5, 5, 5]) append(epoch)
-    const epochs = [...world.log.epochs.entries]
-    t.same(epochs.at(-1), { epoch: 5, startOffset: 128 })
-    const { recoveryPoint } = world.log
-    t.equal(recoveryPoint, 120)
-    if (kind === 'synced') await world.log.flush()
-    world.log.abandon()
-    world.disk.crash(kind)
-    t.same(world.open({ recoveryPoint }).epochs.entries, epochs, kind)
-  }
-})
+  },
+)
 
 function follower(baseOffset: number, leaderEpoch: number): Buffer {
   return batch({ count: 4, baseOffset, leaderEpoch })

@@ -115,7 +115,7 @@ t.test('a gap in the offsets that a follower gets from its leader is not mistake
 })
 
 t.test(
-  'a compacted log with no segment-gap-checkpoint file loads all records, and its offset gaps can be marked as valid',
+  'if the file that lists the offset gaps left by compaction is missing, the log reports the gaps as data loss but loads all records',
   async (t) => {
     const w = await compactedWithoutList()
     t.equal(w.open({ clean: true }).holeOffset, 2)
@@ -138,7 +138,7 @@ async function compactedWithoutList(): Promise<LogWorld> {
 }
 
 t.test(
-  'if a cleanly closed log has no segment-gap-checkpoint file yet, offset gaps in its compacted range are not mistaken for lost records',
+  'after a clean shutdown, offset gaps below the cleaner checkpoint are attributed to compaction, even if the file that lists such gaps is missing',
   async (t) => {
     const w = await compactedWithoutList()
     t.match(w.open({ clean: true, compactedTo: 9 }), { holeOffset: undefined, wasIncomplete: false })
@@ -159,13 +159,16 @@ t.test(
   },
 )
 
-t.test('a missing segment is found in a compacted log in which compaction has left no gap', async (t) => {
-  const w = await filled()
-  await compact(w)
-  await w.log.close()
-  w.disk.remove(name(3))
-  t.same(w.open({ clean: true, compactedTo: 9 }).holes, [{ from: 3, to: 6 }])
-})
+t.test(
+  'the loss of a segment file is detected in a compacted log whose offsets were consecutive before the loss',
+  async (t) => {
+    const w = await filled()
+    await compact(w)
+    await w.log.close()
+    w.disk.remove(name(3))
+    t.same(w.open({ clean: true, compactedTo: 9 }).holes, [{ from: 3, to: 6 }])
+  },
+)
 
 t.test('retention does not move the log start past the offsets of a segment file that is missing', async (t) => {
   const w = await filled()

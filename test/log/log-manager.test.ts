@@ -255,7 +255,7 @@ t.test(
 )
 
 t.test(
-  'a start reports an unclean shutdown if the last segment or the directory of a log disappeared while the broker was stopped',
+  'if a partition directory or its last segment file disappears while the broker is stopped, the restarted broker treats the shutdown as unclean',
   async (t) => {
     for (const lost of ['/a/other', '/a/t-0/00000000000000000001.log', '/a/t-0']) {
       const w = new World()
@@ -272,7 +272,7 @@ t.test(
 )
 
 t.test(
-  'after a log is truncated below its checkpointed recovery point and compaction offset, both checkpoints are lowered before a new segment begins',
+  'a log truncation lowers the recovery point checkpoint and the cleaner checkpoint on disk before the next segment is rolled',
   async (t) => {
     const w = new World()
     const manager = await w.open()

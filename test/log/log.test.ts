@@ -513,7 +513,7 @@ t.test(
 )
 
 t.test(
-  'rolling an empty log recreates the segment without ever removing the segment file, so that a crash cannot lose the log end offset',
+  'when an empty log is rolled, its only segment file exists at every moment, because the file name preserves the log end offset',
   (t) => {
     const w = new LogWorld()
     w.log.truncateFullyAndStartAt(50)
@@ -569,7 +569,7 @@ t.test('a message set in the legacy format v0 is stored as one record batch', as
 })
 
 t.test(
-  'if a former leader appended no records in its leader epoch, replicating records of an older epoch removes the unused epoch',
+  'a follower drops an epoch without records from its leader epoch cache when it replicates records of an older epoch',
   async (t) => {
     const w = new LogWorld()
     w.log.assignEpoch(6, 0)

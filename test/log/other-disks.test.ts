@@ -60,7 +60,7 @@ t.test('a topic whose name differs from another only in case is refused on a dis
 })
 
 t.test(
-  'if two stored topics differ only in case and the disk ignores case, the broker starts and serves the topic whose directory exists',
+  'if the metadata has the topics "orders" and "Orders" but the disk ignores case, the broker starts and serves the one that has a directory',
   async (t) => {
     const disk = new MemoryDisk({ wallMs: () => Date.now() })
     const first = await startNode(t, disk)

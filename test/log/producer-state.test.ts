@@ -343,7 +343,7 @@ t.test('a damaged producer snapshot is removed, and the previous snapshot is use
 })
 
 t.test(
-  'a producer snapshot is kept only if it is at the base offset of a segment, or is the latest snapshot and lies above all base offsets',
+  'producer snapshots whose offset is not the start of a segment are deleted, except for the newest snapshot taken within the last segment',
   async (t) => {
     const w = new World()
     for (const offset of [10, 20, 25, 30, 40]) w.snapshots.write(offset, Buffer.alloc(10))

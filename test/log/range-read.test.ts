@@ -38,7 +38,7 @@ function contentOf(chunk: Chunk): Buffer {
 }
 
 t.test(
-  'a read that returns a range of the segment file gives the same bytes as a read into buffers, and ends below the high watermark',
+  'a read for sendfile returns a file position and length that cover the same committed records as an ordinary read into buffers',
   async (t) => {
     const sizes = fc.array(fc.integer({ min: 100, max: 30_000 }), { minLength: 1, maxLength: 30 })
     const read = fc.record({ at: fc.nat(), upTo: fc.nat(), maxBytes: fc.nat(80_000), minOneBatch: fc.boolean() })
@@ -53,8 +53,9 @@ t.test(
         if (!sent.records.some(isFileRange)) continue
         ranges++
         const copied = await world.log.read({ ...options, upTo: Math.min(options.upTo, highWatermark) })
-        // The two results may differ at their end. If the byte limit cuts a batch within its header, a read into
-        // buffers omits that fragment, but a read that returns a file range may include it.
+        // `sent` refers to bytes in the segment file, and `copied` holds bytes that were read into buffers. `maxBytes`
+        // can end a read in the middle of a 61-byte batch header. `copied` omits such a partial header, but `sent` may
+        // include it, so `sent` can be up to 60 bytes longer.
         const isSame = contentOf(sent.records[0]!).subarray(0, copied.bytes).equals(Buffer.concat(copied.records))
         if (!isSame || sent.bytes - copied.bytes >= 61) return false
         if (sent.firstBatchIncomplete !== copied.firstBatchIncomplete) return false
@@ -68,7 +69,7 @@ t.test(
 )
 
 t.test(
-  'if a read has returned records as a range of the segment file, a truncation that removes those records leaves the bytes of the range unchanged',
+  'a response that is being sent with sendfile keeps its original bytes, even if the log is truncated and appended to meanwhile',
   async (t) => {
     const world = new World()
     const before = world.file(SEGMENT)
@@ -83,7 +84,7 @@ t.test(
 )
 
 t.test(
-  'a truncation does not copy the segment if no read has returned the removed records as a range of the segment file',
+  'a truncation shortens the segment file in place if none of the removed bytes were handed to sendfile',
   async (t) => {
     const world = new World()
     await world.range(0)
@@ -157,7 +158,7 @@ t.test(
 )
 
 t.test(
-  'after a file range could not be sent, later reads of its segment return buffers instead of file ranges',
+  'after sendfile has failed to read a segment file, later reads of that segment copy the records into buffers instead',
   async (t) => {
     const world = new World()
     ;(await world.range(0)).onUnreadable()
@@ -179,7 +180,7 @@ t.test(
   },
 )
 
-t.test('the files that are held open for file ranges take up at most half of the limit on open files', async (t) => {
+t.test('the files that are held open for sendfile take up at most half of the limit on open files', async (t) => {
   const disk = new MemoryDisk()
   const paths = ['/a', '/b', '/c']
   for (const path of paths) disk.replaceFile(path, 'bytes')

@@ -267,7 +267,7 @@ t.test('a log that ends below its log start offset is emptied and restarts at th
 })
 
 t.test(
-  'a cleanly closed log whose producer snapshots are missing gets empty snapshots when it is opened',
+  'if all producer snapshots are missing after a clean shutdown, the log assumes that it has no producers and writes new snapshots',
   async (t) => {
     const w = await filled()
     await w.log.close()
@@ -359,27 +359,30 @@ t.test('after a clean shutdown, indexes that do not match the log are rebuilt', 
   }
 })
 
-t.test('after a clean shutdown, a log that was cut short keeps its whole batches and reports the loss', async (t) => {
-  for (const [bytes, end] of [
-    [1450, 4],
-    [1500, 5],
-    [0, 0],
-  ] as const) {
-    const w = await filled({ 'internal.segment.bytes': 1_000_000 })
-    await w.log.close()
-    w.disk.open(`${DIR}/00000000000000000000.log`).truncate(bytes)
-    const errors: string[] = []
-    const logger = { ...silentLogger, error: (message: string) => void errors.push(message) }
-    const environment = { ...w.environment, logger: { ...logger, child: () => logger } }
-    const log = w.open({ clean: true, recoveryPoint: 10, environment })
-    t.equal(log.logEndOffset, end)
-    t.match(errors, [/records are missing/])
-    t.equal(log.producers.producers.get(1)?.lastSequence, end === 0 ? undefined : end - 1)
-    t.equal(w.append(batch()).firstOffset, end)
-    await log.close()
-    t.equal(w.open({ clean: true }).logEndOffset, end + 1)
-  }
-})
+t.test(
+  'if a segment file loses its end while the broker is stopped, the log keeps the batches that are still complete and reports the loss',
+  async (t) => {
+    for (const [bytes, end] of [
+      [1450, 4],
+      [1500, 5],
+      [0, 0],
+    ] as const) {
+      const w = await filled({ 'internal.segment.bytes': 1_000_000 })
+      await w.log.close()
+      w.disk.open(`${DIR}/00000000000000000000.log`).truncate(bytes)
+      const errors: string[] = []
+      const logger = { ...silentLogger, error: (message: string) => void errors.push(message) }
+      const environment = { ...w.environment, logger: { ...logger, child: () => logger } }
+      const log = w.open({ clean: true, recoveryPoint: 10, environment })
+      t.equal(log.logEndOffset, end)
+      t.match(errors, [/records are missing/])
+      t.equal(log.producers.producers.get(1)?.lastSequence, end === 0 ? undefined : end - 1)
+      t.equal(w.append(batch()).firstOffset, end)
+      await log.close()
+      t.equal(w.open({ clean: true }).logEndOffset, end + 1)
+    }
+  },
+)
 
 t.test('after a clean shutdown, bytes after the last batch are truncated', async (t) => {
   for (const tail of [
@@ -399,7 +402,7 @@ t.test('after a clean shutdown, bytes after the last batch are truncated', async
 })
 
 t.test(
-  'if the file of a closed segment was cut short within a batch, a read of that batch continues in the next segment',
+  'if the file of a closed segment ends in an incomplete batch, a read skips that batch and returns records of the next segment',
   async (t) => {
     for (const left of [20, 250]) {
       const w = await filled()

@@ -37,17 +37,20 @@ t.test('the cache of recent batches keeps large batches by reference instead of 
   t.equal(feed.memory.pinnedBytes, 20 * KIB)
 })
 
-t.test('small batches from a large request buffer are copied, and adjacent batches share one buffer', async (t) => {
-  const feed = new Feed()
-  const slab = Buffer.alloc(64 * KIB, 7)
-  for (let i = 0; i < 4; i++) feed.add(slab.subarray(i * 1000, i * 1000 + 1000))
-  t.equal(feed.memory.pinnedBytes, 4 * KIB)
-  const slice = feed.tail.read(1, 100 * KIB, 4, true)
-  t.equal(slice?.records.length, 1)
-  t.same([slice?.bytes, slice?.position], [3000, 1000])
-  feed.add(slab.subarray(0, 8 * KIB))
-  t.not(feed.tail.read(4, 100 * KIB, 5, true)?.records[0]?.buffer, slab.buffer)
-})
+t.test(
+  'the cache of recent batches copies consecutive small batches into one buffer of its own, instead of holding on to the large request buffer',
+  async (t) => {
+    const feed = new Feed()
+    const slab = Buffer.alloc(64 * KIB, 7)
+    for (let i = 0; i < 4; i++) feed.add(slab.subarray(i * 1000, i * 1000 + 1000))
+    t.equal(feed.memory.pinnedBytes, 4 * KIB)
+    const slice = feed.tail.read(1, 100 * KIB, 4, true)
+    t.equal(slice?.records.length, 1)
+    t.same([slice?.bytes, slice?.position], [3000, 1000])
+    feed.add(slab.subarray(0, 8 * KIB))
+    t.not(feed.tail.read(4, 100 * KIB, 5, true)?.records[0]?.buffer, slab.buffer)
+  },
+)
 
 t.test(
   'the cache counts the full size of a pooled buffer only once, even if the buffer holds several cached batches',
@@ -114,7 +117,7 @@ t.test('cached batches that are not read for a while are released', async (t) =>
 })
 
 t.test(
-  'if no reader lags, all logs together cache at most 4 MiB, and a busy log can use the memory that the caches of idle logs have released',
+  'while no consumer lags, the caches of recent batches hold at most 256 KiB per log and 4 MiB for all logs together',
   async (t) => {
     const memory = new TailMemory()
     const feeds = Array.from({ length: 64 }, () => new Feed(undefined, undefined, memory))
@@ -127,7 +130,7 @@ t.test(
 )
 
 t.test(
-  'after a cached batch is read, the eviction of idle batches spares that batch and all later batches',
+  'reading a cached batch keeps that batch and all batches at higher offsets from being evicted as unused',
   async (t) => {
     let nowMs = 0
     const feed = new Feed(1000 * KIB, 0, new TailMemory(1000 * KIB, () => nowMs))

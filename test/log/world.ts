@@ -19,7 +19,10 @@ export function configWith(changes: Record<string, unknown> = {}): TopicConfig {
   return { ...defaultsOf(topicConfig), ...changes } as TopicConfig
 }
 
-/** A log on a memory disk that can be closed, killed and reopened. */
+/**
+ * A test fixture that holds one partition log on an in-memory disk. A test can reopen the log after a clean shutdown or
+ * after a simulated crash of the broker.
+ */
 export class LogWorld {
   readonly time = new ManualTime(NOW_MS)
   readonly disk: MemoryDisk

@@ -106,7 +106,7 @@ t.test(
 )
 
 t.test(
-  'a new replica on a broker with exactly one log directory is assigned to that directory, and a new replica on any other broker gets a reserved directory id',
+  "a new replica gets the id of its broker's only log directory, or UNASSIGNED if the broker has several, or MIGRATING if it registered none",
   async (t) => {
     const { image } = replay(
       EMPTY_IMAGE,

@@ -203,10 +203,11 @@ t.test('a metadata image is unchanged after it is written as a snapshot and read
 t.test(
   'loading a snapshot over an older metadata image results in the image that the snapshot was taken from',
   async (t) => {
-    // The image `wanted` must be a possible successor of the image `before`. So `wanted` gets a higher next producer
-    // id, because that id only grows. `wanted` also gets different topic ids: with the same ids, a topic could have
-    // fewer partitions than in `before`, but an existing topic never loses partitions.
+    // The test generates an older and a newer image at random. In a real cluster the next producer id only grows, so
+    // this record gives the newer image a higher one.
     const later = record('ProducerIdsRecord', 0, { brokerId: 1, brokerEpoch: 1n, nextProducerId: 20_000n })
+    // The newer image uses topic ids of its own. Otherwise a topic might by chance have fewer partitions in the newer
+    // image than in the older one, which cannot happen in a real cluster.
     const otherIds = ['WWWWWWWWWWWWWWWWWWWWWQ', 'XXXXXXXXXXXXXXXXXXXXXQ', 'YYYYYYYYYYYYYYYYYYYYYQ']
     fc.assert(
       fc.property(contentsWith(ids), contentsWith(otherIds), (one, other) => {

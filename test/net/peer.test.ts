@@ -246,7 +246,7 @@ t.test(
 )
 
 t.test(
-  'the error for an oversized response states the size limit of the Peer, and does not attribute that limit to a configuration key of the broker',
+  "the error for an oversized response states the client's own size limit, without naming a broker setting",
   async (t) => {
     const { system, time } = await memoryServer()
     const size = Buffer.alloc(4)

@@ -165,8 +165,8 @@ async function inBatches<T>(count: number, atOnce: number, start: () => Promise<
   return all
 }
 
-t.test('memory stays bounded while', { skip }, async (t) => {
-  t.test('200 connections announce 100 MB each and send nothing', async (t) => {
+t.test('the memory use of the broker stays bounded', { skip }, async (t) => {
+  t.test('while 200 connections each announce a request of 100 MB and then send nothing', async (t) => {
     const before = residentBytes()
     const sockets = await openMany(200)
     for (const socket of sockets) socket.write(size(100_000_000))
@@ -177,7 +177,7 @@ t.test('memory stays bounded while', { skip }, async (t) => {
     await isHealthy(t)
   })
 
-  t.test('500 connections send half a request', async (t) => {
+  t.test('while 500 connections each send only the start of a request', async (t) => {
     const before = residentBytes()
     const sockets = await openMany(500)
     const half = Buffer.concat([size(1_000_000), Buffer.alloc(10_000)])
@@ -191,7 +191,7 @@ t.test('memory stays bounded while', { skip }, async (t) => {
     await isHealthy(t)
   })
 
-  t.test('5,000 connections send nothing', async (t) => {
+  t.test('while 5,000 connections are open and send nothing', async (t) => {
     const before = residentBytes()
     const sockets = await openMany(5000)
     await isHealthy(t)
@@ -201,7 +201,7 @@ t.test('memory stays bounded while', { skip }, async (t) => {
     await isHealthy(t)
   })
 
-  t.test('a client sends many requests and reads no response', async (t) => {
+  t.test('while a client sends many requests and reads no response', async (t) => {
     const [socket] = await openMany(1)
     socket!.pause()
     const request = requestBytes(API_KEY.API_VERSIONS, 3, SOFTWARE)
@@ -237,7 +237,7 @@ t.test('a small gzip batch that decompresses to 256 MiB is refused', async (t) =
   await isHealthy(t)
 })
 
-t.test('the broker stops cleanly after it has received all of the bad input', async (t) => {
+t.test('a broker that has received malformed and oversized requests still exits with code 0 on SIGTERM', async (t) => {
   broker.program.signal('SIGTERM')
   t.strictSame(await broker.program.exited, { code: 0, signal: null })
 })

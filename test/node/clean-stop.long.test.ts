@@ -48,7 +48,7 @@ async function exitCode(stopMs: number, flushedLogs: string): Promise<number> {
 }
 
 t.test(
-  'the shutdown timeout does not interrupt a log flush, but makes the process exit with code 1 if the shutdown hangs',
+  'a shutdown that exceeds its timeout gets more time if it is flushing logs, and otherwise ends with exit code 1',
   { skip: withoutSignals },
   async (t) => {
     t.equal(await exitCode(1000, 'stopping ? 1 : undefined'), 0)

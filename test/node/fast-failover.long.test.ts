@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  'a controller that does not know the inter-broker listener does not connect to a client listener to check whether the broker is alive',
+  'a dedicated controller without inter.broker.listener.name opens no liveness-check connection to a broker that has several listeners',
   async (t) => {
     const nodeConfig = (id: number) =>
       id > 3

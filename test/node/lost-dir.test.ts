@@ -91,49 +91,57 @@ for (const [what, hide, restore] of [
     (disk: MemoryDisk) => (disk.hook = undefined),
   ],
 ] as const) {
-  t.test(`a log directory that ${what} at startup stays offline until a later start can open it`, async (t) => {
-    const disk = new MemoryDisk({ wallMs: () => Date.now() })
-    const { here, there } = await filled(t, disk)
-    hide(disk)
-    const second = await start(t, disk)
-    const leaders = await second.leaders()
-    for (const partition of there) {
-      t.equal(leaders.get(partition), -1, 'no leader')
-      t.type(await second.produce(partition, 'lost'), 'number')
-      t.not(await second.produce(partition, 'lost'), ErrorCode.NONE)
-      t.notOk(disk.exists(`/one/t-${partition}`), 'not created in the other directory')
-    }
-    t.equal(await second.produce(here[0]!, 'more'), ErrorCode.NONE, 'the other directory is served')
-    await second.stop()
-    restore(disk)
-    const third = await start(t, disk)
-    for (const partition of there) t.strictSame(await third.values(partition), ['kept'])
-    t.strictSame(await third.values(here[0]!), ['kept', 'more'])
-    t.equal(await third.produce(there[0]!, 'again'), ErrorCode.NONE)
-    await third.stop()
-  })
+  t.test(
+    `a log directory that cannot be opened at startup (because it ${what}) stays offline until a later start can open it`,
+    async (t) => {
+      const disk = new MemoryDisk({ wallMs: () => Date.now() })
+      const { here, there } = await filled(t, disk)
+      hide(disk)
+      const second = await start(t, disk)
+      const leaders = await second.leaders()
+      for (const partition of there) {
+        t.equal(leaders.get(partition), -1, 'no leader')
+        t.type(await second.produce(partition, 'lost'), 'number')
+        t.not(await second.produce(partition, 'lost'), ErrorCode.NONE)
+        t.notOk(disk.exists(`/one/t-${partition}`), 'not created in the other directory')
+      }
+      t.equal(await second.produce(here[0]!, 'more'), ErrorCode.NONE, 'the other directory is served')
+      await second.stop()
+      restore(disk)
+      const third = await start(t, disk)
+      for (const partition of there) t.strictSame(await third.values(partition), ['kept'])
+      t.strictSame(await third.values(here[0]!), ['kept', 'more'])
+      t.equal(await third.produce(there[0]!, 'again'), ErrorCode.NONE)
+      await third.stop()
+    },
+  )
 }
 
 for (const kind of ['clean stop', 'crash'] as const) {
-  t.test(`a broker that restarts on a full disk after a ${kind} still serves the records on that disk`, async (t) => {
-    const disk = new MemoryDisk({ wallMs: () => Date.now() })
-    const { there } = await filled(t, disk)
-    if (kind === 'crash') {
-      const running = await start(t, disk)
-      t.equal(await running.produce(there[0]!, 'unflushed'), ErrorCode.NONE)
-      running.crash()
-    }
-    disk.hook = ({ kind, path }) =>
-      kind === 'write' && path.startsWith('/two') ? new DiskError('ENOSPC', `cannot write ${path}: ENOSPC`) : undefined
-    const second = await start(t, disk)
-    const expected = kind === 'crash' ? ['kept', 'unflushed'] : ['kept']
-    t.strictSame(await second.values(there[0]!), expected)
-    t.ok(second.broker.components!.logs.dirs.every(({ isOnline }) => isOnline))
-    disk.hook = undefined
-    t.equal(await second.produce(there[0]!, 'after'), ErrorCode.NONE, 'writes work again when there is room')
-    await second.stop()
-    t.strictSame(await (await start(t, disk)).values(there[0]!), [...expected, 'after'])
-  })
+  t.test(
+    `a broker that goes down (by a ${kind}) and restarts with a full disk still serves the records on that disk`,
+    async (t) => {
+      const disk = new MemoryDisk({ wallMs: () => Date.now() })
+      const { there } = await filled(t, disk)
+      if (kind === 'crash') {
+        const running = await start(t, disk)
+        t.equal(await running.produce(there[0]!, 'unflushed'), ErrorCode.NONE)
+        running.crash()
+      }
+      disk.hook = ({ kind, path }) =>
+        kind === 'write' && path.startsWith('/two')
+          ? new DiskError('ENOSPC', `cannot write ${path}: ENOSPC`)
+          : undefined
+      const second = await start(t, disk)
+      const expected = kind === 'crash' ? ['kept', 'unflushed'] : ['kept']
+      t.strictSame(await second.values(there[0]!), expected)
+      t.ok(second.broker.components!.logs.dirs.every(({ isOnline }) => isOnline))
+      disk.hook = undefined
+      t.equal(await second.produce(there[0]!, 'after'), ErrorCode.NONE, 'writes work again when there is room')
+      await second.stop()
+      t.strictSame(await (await start(t, disk)).values(there[0]!), [...expected, 'after'])
+    },
+  )
 }
 
 t.test(

@@ -128,16 +128,20 @@ t.test('a Fetch that fails unexpectedly releases the files of the partitions tha
   t.equal(files.leasedFiles, 0)
 })
 
-t.test('a Fetch above the quota of its client releases the segment file', withSendfile, async (t) => {
-  const { wire, files } = await start(t, 5)
-  const ops = [{ key: 'consumer_byte_rate', value: 30_000, remove: false }]
-  const entries = [{ entity: [{ entityType: 'client-id', entityName: null }], ops }]
-  await wire.send(API_KEY.ALTER_CLIENT_QUOTAS, 1, { entries, validateOnly: false })
-  let response = await wire.send(API_KEY.FETCH, 11, FETCH_ALL)
-  while (response.responses.length > 0) response = await wire.send(API_KEY.FETCH, 11, FETCH_ALL)
-  t.ok(response.throttleTimeMs > 0)
-  t.equal(files.leasedFiles, 0)
-})
+t.test(
+  'when a throttled Fetch gets an empty response, the segment file that was opened for sendfile is released',
+  withSendfile,
+  async (t) => {
+    const { wire, files } = await start(t, 5)
+    const ops = [{ key: 'consumer_byte_rate', value: 30_000, remove: false }]
+    const entries = [{ entity: [{ entityType: 'client-id', entityName: null }], ops }]
+    await wire.send(API_KEY.ALTER_CLIENT_QUOTAS, 1, { entries, validateOnly: false })
+    let response = await wire.send(API_KEY.FETCH, 11, FETCH_ALL)
+    while (response.responses.length > 0) response = await wire.send(API_KEY.FETCH, 11, FETCH_ALL)
+    t.ok(response.throttleTimeMs > 0)
+    t.equal(files.leasedFiles, 0)
+  },
+)
 
 t.test('with odradek.sendfile.enable=false a response holds no file open', async (t) => {
   const { wire, files, server } = await start(t, 150, { 'odradek.sendfile.enable': 'false' })

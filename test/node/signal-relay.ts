@@ -4,8 +4,10 @@
 // module sends the name back to the parent process.
 const send = process.send!.bind(process)
 
-// `process.send` is removed, because a program that sees an IPC channel assumes that `start --processes` has started it
-// as a child process. `execArgv` is emptied, so that the program's own children do not preload this file.
+// Hide the test setup from the broker program, into which this module is preloaded:
+// - Remove `process.send`. The test opened the IPC channel only to deliver signals, but the broker program would take
+//   the channel as a sign that it is a child process of `odradek start --processes`.
+// - Empty `execArgv`. Otherwise, processes that the broker program forks would inherit the `--import` of this module.
 Object.assign(process, { execArgv: [], send: undefined })
 process.on('message', (signal: NodeJS.Signals) => {
   if (!process.emit(signal, signal)) send(signal)

@@ -44,8 +44,8 @@ async function produce(wire: Wire, letter: string): Promise<void> {
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
     const { responses } = await wire.send(API_KEY.PRODUCE, 9, { acks: 1, timeoutMs: 10_000, topicData })
     if (responses[0]!.partitionResponses[0]!.errorCode !== 0) throw new Error('not appended')
-    // The test needs many of the newest batches to stay in memory. This Fetch reads older batches, which makes the log
-    // keep more of its newest batches in memory.
+    // The test needs many batches in the log's in-memory cache. That cache stays small until a consumer asks for a
+    // batch that has already been evicted. This Fetch from offset 0 causes such a miss, so the cache can grow.
     if (i === 1) await wire.send(API_KEY.FETCH, 11, fetchBody(BATCHES))
   }
 }

@@ -106,7 +106,7 @@ t.test(
 )
 
 t.test(
-  'a non-CA certificate in the trust store does not lock out a CA-signed client that sends its chain out of order',
+  "a client may send its certificate chain out of order, even if the trust store holds an unrelated non-CA certificate besides the client's CA",
   async (t) => {
     const upper = certificate('upper', { issuer: ca, extensions: ['ca'] })
     const lower = certificate('lower', { issuer: upper, extensions: ['ca'] })
@@ -176,9 +176,12 @@ t.test(
   },
 )
 
-t.test('nodes with Ed448 keys reach each other, and a DSA key causes a warning', async (t) => {
-  const ed448 = stores(certificate('node', { issuer: ca, key: generateKeyPairSync('ed448').privateKey }), [ca])
-  t.equal(await handshake(ed448, ed448), 'served')
-  const dsa = { 'ssl.keystore.location': 'test/security/tls/stores/dsa.jks', 'ssl.keystore.password': 'changeit' }
-  t.match(listenerWith(dsa).warnings.join(), /the key "node" is a DSA key/)
-})
+t.test(
+  'the TLS keystore may hold an Ed448 key, whereas a DSA key causes a warning that TLS 1.3 does not support it',
+  async (t) => {
+    const ed448 = stores(certificate('node', { issuer: ca, key: generateKeyPairSync('ed448').privateKey }), [ca])
+    t.equal(await handshake(ed448, ed448), 'served')
+    const dsa = { 'ssl.keystore.location': 'test/security/tls/stores/dsa.jks', 'ssl.keystore.password': 'changeit' }
+    t.match(listenerWith(dsa).warnings.join(), /the key "node" is a DSA key/)
+  },
+)

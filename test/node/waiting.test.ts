@@ -65,7 +65,7 @@ t.test('a node warns if super.users lacks the principal with which the node logs
 })
 
 t.test(
-  'the warning that super.users lacks the principal of a node is also given in a cluster that runs in one process',
+  'a node of a multi-node cluster that runs in one process warns if its own principal is missing from super.users',
   async (t) => {
     const warningsOf = async (voters: readonly string[]) => {
       const system = createMemorySystem(1)

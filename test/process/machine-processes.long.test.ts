@@ -22,7 +22,7 @@ const start = (dir: string) =>
   ready(new Program({ args: ['start', '-d', dir, ...FLAGS, '--processes', '3', '--topic', 'spread:3'] }))
 
 t.test(
-  'the brokers of start --processes share a rack, all stop if one broker is killed, and still have their records after a restart',
+  'if one broker that was started with "start --processes" is killed, all brokers stop, and they still have their records after a restart',
   async (t) => {
     const dir = t.testdir()
     const first = await start(dir)
@@ -84,7 +84,7 @@ t.test('if a child process cannot start, all processes exit', async (t) => {
 })
 
 t.test(
-  'storage format --processes formats the directory of the first node, and a later storage format without --processes refuses the same data directory',
+  'the command "storage format" with --processes creates the subdirectory node-1, and without --processes refuses a data directory that has such a subdirectory',
   async (t) => {
     const dir = t.testdir()
     const config = join(dir, 'server.properties')
@@ -114,31 +114,34 @@ t.test('--processes without a number is a usage error', async (t) => {
   t.match(await run(['start', '--processes']), { code: 1, stderr: /^odradek: Not enough arguments.*\nUsage/ })
 })
 
-t.test('each child node has its own id, ports and directories', async (t) => {
-  const [one, two, metadata] = ['one', 'two', 'metadata'].map((name) => join(t.testdirName, name))
-  const file = {
-    ...SETTINGS,
-    listeners: `PLAINTEXT://:9092,CONTROLLER://${CONTROLLER}`,
-    'advertised.listeners': `PLAINTEXT://[::1]:7000,CONTROLLER://${CONTROLLER}`,
-    'odradek.admin.listener': '9404',
-    'log.dirs': `${one},${two}`,
-    'cordoned.log.dirs': two!,
-    'metadata.log.dir': metadata!,
-    'broker.rack': 'east',
-  }
-  const { nodeId, flags } = machineNodes({ file }, 3).others[1]!
-  t.equal(nodeId, 2001)
-  t.strictSame(flags, {
-    'process.roles': 'broker',
-    listeners: 'PLAINTEXT://:9292',
-    'advertised.listeners': 'PLAINTEXT://[::1]:7200',
-    'odradek.admin.listener': '127.0.0.1:9604',
-    'log.dirs': `${join(one!, 'node-2001')},${join(two!, 'node-2001')}`,
-    'cordoned.log.dirs': join(two!, 'node-2001'),
-    'metadata.log.dir': join(metadata!, 'node-2001'),
-    'broker.rack': 'east',
-  })
-})
+t.test(
+  'with --processes, each node that runs in a child process gets its own node id, ports and directories',
+  async (t) => {
+    const [one, two, metadata] = ['one', 'two', 'metadata'].map((name) => join(t.testdirName, name))
+    const file = {
+      ...SETTINGS,
+      listeners: `PLAINTEXT://:9092,CONTROLLER://${CONTROLLER}`,
+      'advertised.listeners': `PLAINTEXT://[::1]:7000,CONTROLLER://${CONTROLLER}`,
+      'odradek.admin.listener': '9404',
+      'log.dirs': `${one},${two}`,
+      'cordoned.log.dirs': two!,
+      'metadata.log.dir': metadata!,
+      'broker.rack': 'east',
+    }
+    const { nodeId, flags } = machineNodes({ file }, 3).others[1]!
+    t.equal(nodeId, 2001)
+    t.strictSame(flags, {
+      'process.roles': 'broker',
+      listeners: 'PLAINTEXT://:9292',
+      'advertised.listeners': 'PLAINTEXT://[::1]:7200',
+      'odradek.admin.listener': '127.0.0.1:9604',
+      'log.dirs': `${join(one!, 'node-2001')},${join(two!, 'node-2001')}`,
+      'cordoned.log.dirs': join(two!, 'node-2001'),
+      'metadata.log.dir': join(metadata!, 'node-2001'),
+      'broker.rack': 'east',
+    })
+  },
+)
 
 t.test('a configuration that cannot be used with --processes is refused, and the error gives the reason', async (t) => {
   const dir = t.testdir({ used: { 'meta.properties': '' } })

@@ -139,7 +139,8 @@ t.test('under npm', { skip: !linux }, async (t) => {
   t.test('a broker that a script runs in the background outlives npm', async (t) => {
     const { npm, port } = await start(['npm', 'run', 'kafka'], 'odradek --port 0 & echo $! > pid')
     if (npm.exitCode === null) await once(npm, 'exit')
-    // The wait is longer than the interval at which the broker checks whether npm is still running.
+    // A broker that npm runs in the foreground checks once a second whether npm has exited, and then stops too. Wait
+    // longer than a second, to show that a broker in the background does not stop.
     await new Promise((resolve) => setTimeout(resolve, 1500))
     t.ok(await serves(port))
     const pid = readFileSync(join(home, `${directories - 2}`, 'pid'), 'utf8')

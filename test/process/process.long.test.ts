@@ -60,20 +60,23 @@ t.test('the banner', async (t) => {
     },
   )
 
-  t.test('of a controller shows its address, and a warning says how to make the controller a voter', async (t) => {
-    const settings = {
-      'process.roles': 'controller',
-      'controller.listener.names': 'CONTROLLER',
-      listeners: 'CONTROLLER://localhost:0',
-      'controller.quorum.bootstrap.servers': 'localhost:1',
-    }
-    const args = Object.entries(settings).flatMap(([key, value]) => ['-c', `${key}=${value}`])
-    const { program } = await ready(new Program({ args: ['start', ...args] }))
-    t.match(program.stdout, /^controller: localhost:\d+$/m)
-    t.notMatch(program.stdout, /^bootstrap:/m)
-    t.match(program.stderr, /does not vote until it is added .*storage format --initial-controllers or --standalone/)
-    await program.kill()
-  })
+  t.test(
+    'shows the controller address when a controller-only node starts, and a warning says how to make that node a voter',
+    async (t) => {
+      const settings = {
+        'process.roles': 'controller',
+        'controller.listener.names': 'CONTROLLER',
+        listeners: 'CONTROLLER://localhost:0',
+        'controller.quorum.bootstrap.servers': 'localhost:1',
+      }
+      const args = Object.entries(settings).flatMap(([key, value]) => ['-c', `${key}=${value}`])
+      const { program } = await ready(new Program({ args: ['start', ...args] }))
+      t.match(program.stdout, /^controller: localhost:\d+$/m)
+      t.notMatch(program.stdout, /^bootstrap:/m)
+      t.match(program.stderr, /does not vote until it is added .*storage format --initial-controllers or --standalone/)
+      await program.kill()
+    },
+  )
 })
 
 t.test('settings come from flags, the environment and a file', async (t) => {
@@ -183,47 +186,56 @@ t.test(
 )
 
 t.test('signals', async (t) => {
-  t.test('stop a broker with exit code 0, even while clients are connected and a fetch is waiting', async (t) => {
-    const { program, port } = await startBrokerProcess({ args: ['--topic', 't:1', '--data-dir', newDir()] })
-    const [idle, waiting] = await Promise.all([Wire.open(port), Wire.open(port)])
-    const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }]
-    const body = { maxWaitMs: 600_000, minBytes: 1, topics: [{ topic: 't', partitions }], forgottenTopicsData: [] }
-    const answer = waiting.send(API_KEY.FETCH, 11, body).then(
-      () => 'answered',
-      () => 'closed',
-    )
-    // This request on another connection serves as a barrier: once it is answered, the broker has also read the earlier
-    // Fetch request.
-    await idle.send(API_KEY.METADATA, 9, { topics: [] })
-    program.signal('SIGTERM')
-    t.strictSame(await program.exited, { code: 0, signal: null })
-    await Promise.all([idle.closed, waiting.closed])
-    t.ok(await answer)
-  })
+  t.test(
+    'SIGTERM stops a broker with exit code 0, even while clients are connected and a fetch is waiting',
+    async (t) => {
+      const { program, port } = await startBrokerProcess({ args: ['--topic', 't:1', '--data-dir', newDir()] })
+      const [idle, waiting] = await Promise.all([Wire.open(port), Wire.open(port)])
+      const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }]
+      const body = { maxWaitMs: 600_000, minBytes: 1, topics: [{ topic: 't', partitions }], forgottenTopicsData: [] }
+      const answer = waiting.send(API_KEY.FETCH, 11, body).then(
+        () => 'answered',
+        () => 'closed',
+      )
+      // This request on another connection serves as a barrier: once it is answered, the broker has also read the earlier
+      // Fetch request.
+      await idle.send(API_KEY.METADATA, 9, { topics: [] })
+      program.signal('SIGTERM')
+      t.strictSame(await program.exited, { code: 0, signal: null })
+      await Promise.all([idle.closed, waiting.closed])
+      t.ok(await answer)
+    },
+  )
 
-  t.test('stop a broker cleanly during its start', async (t) => {
-    const tmp = newDir()
-    mkdirSync(tmp)
-    const program = new Program({ args: ['start', '--port', '0', '-l', 'debug'], env: { TMPDIR: tmp } })
-    // Waits until the broker's temporary directory appears. At that moment the broker has installed its signal
-    // handlers, but is still far from ready.
-    await new Promise<void>((resolve) => {
-      const look = () => (readdirSync(tmp).length > 0 ? resolve() : setImmediate(look))
-      look()
-    })
-    program.signal('SIGTERM')
-    t.equal((await program.exited).code, 0)
-    t.notMatch(program.stderr, /^odradek: |^ +at /m)
-    t.strictSame(readdirSync(tmp), [])
-  })
+  t.test(
+    'a broker that gets SIGTERM while it is still starting exits with code 0 and removes its temporary directory',
+    async (t) => {
+      const tmp = newDir()
+      mkdirSync(tmp)
+      const program = new Program({ args: ['start', '--port', '0', '-l', 'debug'], env: { TMPDIR: tmp } })
+      // Waits until the broker's temporary directory appears. At that moment the broker has installed its signal
+      // handlers, but is still far from ready.
+      await new Promise<void>((resolve) => {
+        const look = () => (readdirSync(tmp).length > 0 ? resolve() : setImmediate(look))
+        look()
+      })
+      program.signal('SIGTERM')
+      t.equal((await program.exited).code, 0)
+      t.notMatch(program.stderr, /^odradek: |^ +at /m)
+      t.strictSame(readdirSync(tmp), [])
+    },
+  )
 
-  t.test('make the broker exit with code 0 or 1 if SIGINT is sent immediately after SIGTERM', async (t) => {
-    const { program } = await startBrokerProcess({ args: ['--data-dir', newDir()] })
-    program.signal('SIGTERM')
-    program.signal('SIGINT')
-    const { code, signal } = await program.exited
-    t.ok(code === 0 || code === 1, `ended with ${code ?? signal}`)
-  })
+  t.test(
+    'a SIGINT that immediately follows SIGTERM does not kill the broker process: the broker exits by itself',
+    async (t) => {
+      const { program } = await startBrokerProcess({ args: ['--data-dir', newDir()] })
+      program.signal('SIGTERM')
+      program.signal('SIGINT')
+      const { code, signal } = await program.exited
+      t.ok(code === 0 || code === 1, `ended with ${code ?? signal}`)
+    },
+  )
 })
 
 t.test('the port of a broker refuses connections after SIGTERM has stopped the broker', async (t) => {

@@ -40,7 +40,7 @@ t.test('the checksum of a list of buffers equals the checksum of their concatena
 })
 
 t.test(
-  'the checksum of a large buffer equals the checksum that gzip computes, and the checksum computed from small pieces of the buffer',
+  'for a large buffer, crc32 agrees with gzip, and crc32c gives the same checksum in one call as in many small steps',
   async (t) => {
     const data = Buffer.alloc(100_000, 'abcdefghijk')
     const member = gzipSync(data)
@@ -58,8 +58,9 @@ t.test(
     const random = new SeededRandom(1)
     const data = random.bytes(100_000)
     const around = (size: number) => Array.from({ length: 67 }, (_, at) => size - 33 + at)
-    // The CRC-32C code first shortens a large input, chunk by chunk, in a way that keeps the checksum the same. These
-    // sizes lie around the size at which the code begins to shorten inputs, and around the ends of the first two chunks.
+    // Test the sizes at which crc32c changes its behaviour. From 32,768 bytes on, it uses `Crc32cFolder`. That class
+    // processes all but the last 5,275 bytes of the input in chunks of 32,768 bytes. So an input needs another chunk
+    // above 5275 + 32,768 bytes, and again above 5275 + 65,536 bytes.
     const sizes = [...around(32_768), ...around(5275 + 32_768), ...around(5275 + 65_536), 99_000]
     const wrong = sizes.filter((size) => {
       const [start, sofar] = [random.below(100), random.bytes(4).readUInt32LE()]

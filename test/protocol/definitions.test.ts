@@ -27,7 +27,8 @@ const LEFT_OUT = [
   // AbortedTxn is an entry of a transaction index. The code in src/log reads and writes these entries without a message
   // definition.
   /^AbortedTxn$/,
-  // This is stored as JSON, which protocol/checkpoint reads and writes.
+  // QuorumStateData is the content of the quorum-state file. That file is JSON, so the code in protocol/checkpoint
+  // reads and writes it without a message definition.
   /^QuorumStateData$/,
   // Kafka Streams clients put this message into the opaque user data of their subscription. No broker reads it.
   /^SubscriptionInfoData$/,
@@ -134,9 +135,9 @@ const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField
  */
 function factDefault(field: FactField, spec: FieldSpec): unknown {
   const { default: value } = field
-  // In Apache Kafka's definitions, a struct field defaults to null only if its `default` attribute is the string
-  // 'null'. The default matters for a tagged struct, which is omitted from the message when its value equals the
-  // default.
+  // Kafka's JSON definitions write a null default in two ways: as the string "null" or as a JSON null. Both mean null
+  // here, with one exception. For a tagged field of a struct type, a JSON null means a struct with default values. The
+  // difference shows on the wire, because a tagged field is omitted when it equals its default.
   if (value === 'null' || (value === null && (spec.tag === undefined || spec.type.kind !== 'struct'))) return null
   switch (spec.type.kind) {
     case 'array':
@@ -178,9 +179,9 @@ function compareFields(t: Test, fields: FactField[], ours: readonly NamedField[]
 }
 
 /**
- * If `fact` defines the key of a coordinator record in the style used before Kafka 4.1, returns the number that
- * identifies the record type. In that style, the definition states the record type in place of a version number,
- * although the key has only one layout.
+ * Older Kafka definitions of coordinator record keys use `validVersions` to hold the id of the record type. For
+ * example, GroupMetadataKey has `validVersions` 2 because its record type is 2. Returns the record type for such a
+ * definition, and undefined for any other definition.
  */
 const keyType = (fact: Fact): number | undefined =>
   fact.name.endsWith('Key') && fact.type === 'data' ? range(fact.validVersions)[1] : undefined

@@ -7,7 +7,7 @@ import { brokerConfig } from '../../src/node/config/config.ts'
 import { kafkaFacts } from '../fixtures/kafka/facts.ts'
 
 t.test(
-  'the newest release in KAFKA_RELEASES has every broker API and the same feature levels as this broker',
+  'the newest release in KAFKA_RELEASES lists all APIs that Odradek serves on broker listeners, and has the same maximum feature levels as Odradek',
   async (t) => {
     const newest = apisOf(KAFKA_RELEASES.at(-1)!)
     const names = new Map(Object.entries(API_KEY).map(([name, key]) => [key, name as keyof typeof API_KEY]))

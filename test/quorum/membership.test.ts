@@ -105,44 +105,47 @@ t.test(
   },
 )
 
-t.test('UpdateFeatures upgrades either kraft.version and all other requested features, or none of them', async (t) => {
-  const cluster = new QuorumCluster({ voters: [1, 2] })
-  cluster.startAll()
-  const leader = await cluster.elected()
-  const { quorum } = leader
-  const controller = controllerOver(quorum, {
-    nodeId: leader.id,
-    voterIds: () => idsOf(leader),
-    kraftVersion: () => quorum.kraftVersion,
-    upgradeKRaftVersion: (level, options) => quorum.upgradeKRaftVersion(level, options),
-  })
-  const update = async (levels: Readonly<Record<string, number>>, validateOnly = false) => {
-    const featureUpdates = Object.entries(levels).map(([feature, maxVersionLevel]) => ({
-      feature,
-      maxVersionLevel,
-      allowDowngrade: false,
-      upgradeType: 1,
-    }))
-    const answer = controller.settings.updateFeatures({ timeoutMs: 1000, featureUpdates, validateOnly }, 2)
-    await cluster.time.run(100)
-    return answer
-  }
-  const levels = () => [quorum.kraftVersion, quorum.loader.image.features.metadataVersion]
-  t.match(await update({ 'kraft.version': 1 }), {
-    errorCode: ErrorCode.INVALID_UPDATE_VERSION,
-    errorMessage: /not all voters have reported to this leader/,
-  })
-  await cluster.time.run(3000)
-  t.match(await update({ 'kraft.version': 2 }), { errorCode: ErrorCode.INVALID_UPDATE_VERSION })
-  t.match(await update({ 'kraft.version': 1, 'no.such': 1 }), { errorCode: ErrorCode.INVALID_UPDATE_VERSION })
-  t.match(await update({ 'kraft.version': 1 }, true), { errorCode: ErrorCode.NONE })
-  t.strictSame(levels(), [0, 0], 'nothing has changed')
-  t.match(await update({ 'metadata.version': 14, 'kraft.version': 1 }), { errorCode: ErrorCode.NONE })
-  t.strictSame(levels(), [1, 14])
-  t.match(await update({ 'kraft.version': 0 }), { errorMessage: /cannot be downgraded/ })
-  await cluster.settled()
-  for (const node of cluster.nodes) t.strictSame(node.quorum.voters, [1, 2].map(voterOf))
-})
+t.test(
+  'an UpdateFeatures request for kraft.version and other features is all-or-nothing: if one upgrade is refused, no feature changes',
+  async (t) => {
+    const cluster = new QuorumCluster({ voters: [1, 2] })
+    cluster.startAll()
+    const leader = await cluster.elected()
+    const { quorum } = leader
+    const controller = controllerOver(quorum, {
+      nodeId: leader.id,
+      voterIds: () => idsOf(leader),
+      kraftVersion: () => quorum.kraftVersion,
+      upgradeKRaftVersion: (level, options) => quorum.upgradeKRaftVersion(level, options),
+    })
+    const update = async (levels: Readonly<Record<string, number>>, validateOnly = false) => {
+      const featureUpdates = Object.entries(levels).map(([feature, maxVersionLevel]) => ({
+        feature,
+        maxVersionLevel,
+        allowDowngrade: false,
+        upgradeType: 1,
+      }))
+      const answer = controller.settings.updateFeatures({ timeoutMs: 1000, featureUpdates, validateOnly }, 2)
+      await cluster.time.run(100)
+      return answer
+    }
+    const levels = () => [quorum.kraftVersion, quorum.loader.image.features.metadataVersion]
+    t.match(await update({ 'kraft.version': 1 }), {
+      errorCode: ErrorCode.INVALID_UPDATE_VERSION,
+      errorMessage: /not all voters have reported to this leader/,
+    })
+    await cluster.time.run(3000)
+    t.match(await update({ 'kraft.version': 2 }), { errorCode: ErrorCode.INVALID_UPDATE_VERSION })
+    t.match(await update({ 'kraft.version': 1, 'no.such': 1 }), { errorCode: ErrorCode.INVALID_UPDATE_VERSION })
+    t.match(await update({ 'kraft.version': 1 }, true), { errorCode: ErrorCode.NONE })
+    t.strictSame(levels(), [0, 0], 'nothing has changed')
+    t.match(await update({ 'metadata.version': 14, 'kraft.version': 1 }), { errorCode: ErrorCode.NONE })
+    t.strictSame(levels(), [1, 14])
+    t.match(await update({ 'kraft.version': 0 }), { errorMessage: /cannot be downgraded/ })
+    await cluster.settled()
+    for (const node of cluster.nodes) t.strictSame(node.quorum.voters, [1, 2].map(voterOf))
+  },
+)
 
 t.test('an uncommitted voter set is dropped when the log is truncated', async (t) => {
   const cluster = new QuorumCluster({ joiners: [4], dynamic: true })

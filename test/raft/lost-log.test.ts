@@ -17,7 +17,7 @@ function emptyVoter() {
 }
 
 t.test(
-  'a voter whose log is empty and may have been lost refuses to vote for a candidate whose log has records',
+  'a voter that starts with an empty log, possibly because its disk was replaced, refuses to vote for a candidate whose log has records',
   async (t) => {
     const { node, grants } = emptyVoter()
     t.equal(grants({ id: 2, epoch: 4, last: { epoch: 3, offset: 100 } }), false)
@@ -27,7 +27,7 @@ t.test(
 )
 
 t.test(
-  'in a new cluster, a voter with an empty log votes for a candidate with an empty log, and after that also votes for a candidate whose log has records',
+  'a voter that has voted in the first election of a new cluster no longer suspects that it lost its log, and votes normally afterwards',
   async (t) => {
     const { node, grants } = emptyVoter()
     t.equal(grants({ id: 2, epoch: 1, last: { epoch: 0, offset: 0 } }), true)

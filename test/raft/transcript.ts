@@ -22,21 +22,22 @@ const STEP_MS = 5
  * Runs a test script against simulated Raft nodes, and records every message and every action of the nodes as text.
  * A script can use these commands:
  *
- *   nodes COUNT [static]   starts COUNT voters; their voter set is in the log, or with `static` in the configuration
- *   observer ID            starts a broker that is not a voter
- *   wait MS                advances the clock without delivering messages
- *   run MS                 advances the clock and delivers messages without recording them
- *   cut ID                 drops all messages to and from a node, until `heal`
- *   heal                   reconnects all nodes that have been cut off
- *   deliver [FROM TO]      delivers all pending messages, or only the next one from FROM to TO
- *   drop [FROM TO]         selects messages as `deliver` does, but drops them
- *   append ID VALUE        makes a node append a record, as its controller would
- *   snapshot ID OFFSET     takes a snapshot at OFFSET and removes the log below that offset
- *   crash ID, start ID     crashes or starts a node
- *   resign ID              makes a node give up its leadership
- *   shutdown ID            shuts a node down gracefully
- *   add ID NEW             asks node ID to add node NEW to the voters
- *   remove ID OLD          asks node ID to remove node OLD from the voters
+ * - `nodes COUNT` starts COUNT voters, whose voter set is stored in the log.
+ * - `nodes COUNT static` starts COUNT voters, whose voter set comes from the configuration.
+ * - `observer ID` starts a broker that is not a voter.
+ * - `wait MS` advances the clock without delivering messages.
+ * - `run MS` advances the clock and delivers messages, but records nothing.
+ * - `cut ID` drops all messages to and from a node from now on.
+ * - `heal` undoes all `cut` commands.
+ * - `deliver` delivers all pending messages, and `deliver FROM TO` only the next one from node FROM to node TO.
+ * - `drop` and `drop FROM TO` discard those messages instead.
+ * - `append ID VALUE` makes a node append a record, as its controller would.
+ * - `snapshot ID OFFSET` makes a node take a snapshot at OFFSET and remove its log below that offset.
+ * - `crash ID` crashes a node, and `start ID` starts it again.
+ * - `resign ID` makes a node give up its leadership.
+ * - `shutdown ID` shuts a node down gracefully.
+ * - `add ID NEW` asks node ID to add node NEW to the voters.
+ * - `remove ID OLD` asks node ID to remove node OLD from the voters.
  */
 export class Transcript implements Network {
   readonly time = new ManualTime()
@@ -49,7 +50,10 @@ export class Transcript implements Network {
   readonly #cut = new Set<number>()
   #isQuiet = false
 
-  /** Returns the script with the output of each command below it. */
+  /**
+   * Runs a script, in which command lines start with `>` and comment lines with `#`. Returns those lines, with each
+   * command followed by the messages and actions that the command has caused.
+   */
   static play(script: string): string {
     const transcript = new Transcript()
     const blocks = script.split('\n').filter((line) => line.startsWith('>') || line.startsWith('#'))

@@ -39,32 +39,41 @@ for (const count of [3, 4, 5]) {
 }
 
 // This test covers scenario F12 of the list in test/scenarios/README.md.
-t.test('five voters replace a leader that was killed together with a follower', async (t) => {
-  const { sim, leader } = quorum({ count: 5 })
-  const atMs = sim.time.monotonicMs()
-  followersOf(sim)[0]!.crash()
-  leader.crash()
-  sim.until('another leader', () => sim.leader !== undefined)
-  t.ok(sim.time.monotonicMs() - atMs <= CONFIG.electionTimeoutMs)
-})
+t.test(
+  'if the leader and one follower in a quorum of five are killed, the remaining voters elect a new leader within the election timeout',
+  async (t) => {
+    const { sim, leader } = quorum({ count: 5 })
+    const atMs = sim.time.monotonicMs()
+    followersOf(sim)[0]!.crash()
+    leader.crash()
+    sim.until('another leader', () => sim.leader !== undefined)
+    t.ok(sim.time.monotonicMs() - atMs <= CONFIG.electionTimeoutMs)
+  },
+)
 
-t.test('a follower waits for the fetch timeout if the leader does not respond', async (t) => {
-  const { sim, leader } = quorum()
-  sim.isolate(leader.id)
-  leader.crash()
-  sim.run(CONFIG.fetchTimeoutMs - 600)
-  for (const follower of followersOf(sim)) t.equal(follower.raft.leadership.role, 'follower')
-})
+t.test(
+  'if the leader stops responding but does not refuse connections, its followers wait for the fetch timeout before they start an election',
+  async (t) => {
+    const { sim, leader } = quorum()
+    sim.isolate(leader.id)
+    leader.crash()
+    sim.run(CONFIG.fetchTimeoutMs - 600)
+    for (const follower of followersOf(sim)) t.equal(follower.raft.leadership.role, 'follower')
+  },
+)
 
-t.test('fetch errors other than a refused connection do not shorten the fetch timeout', async (t) => {
-  const { sim } = quorum()
-  const [follower] = followersOf(sim) as [TestNode]
-  for (const error of [ErrorCode.NETWORK_EXCEPTION, ErrorCode.REQUEST_TIMED_OUT, ErrorCode.UNSUPPORTED_VERSION]) {
-    follower.refuse(API_KEY.FETCH, error)
-    sim.run(2 * attemptSpreadMs(0))
-    t.equal(follower.raft.leadership.role, 'follower', `error ${error}`)
-  }
-})
+t.test(
+  'a follower does not start an early election when a fetch fails with a network error, a request timeout or an unsupported version',
+  async (t) => {
+    const { sim } = quorum()
+    const [follower] = followersOf(sim) as [TestNode]
+    for (const error of [ErrorCode.NETWORK_EXCEPTION, ErrorCode.REQUEST_TIMED_OUT, ErrorCode.UNSUPPORTED_VERSION]) {
+      follower.refuse(API_KEY.FETCH, error)
+      sim.run(2 * attemptSpreadMs(0))
+      t.equal(follower.raft.leadership.role, 'follower', `error ${error}`)
+    }
+  },
+)
 
 t.test(
   'after a refused connection has shortened the fetch timeout, a response from the leader restores the full timeout',
@@ -109,18 +118,21 @@ t.test(
   },
 )
 
-t.test('a follower grants pre-votes after the leader has refused a connection from that follower', async (t) => {
-  const { sim, leader } = quorum()
-  const [one, other] = followersOf(sim) as [TestNode, TestNode]
-  const { epoch } = leader.raft.leadership
-  const asked = vote({ id: other.id, epoch, last: { epoch, offset: one.log.endOffset }, preVote: true })
-  const granted = () => partitionOf(request(sim, one, 52, asked)).voteGranted
-  t.equal(granted(), false)
-  one.refuse(API_KEY.FETCH, ErrorCode.BROKER_NOT_AVAILABLE)
-  t.equal(granted(), true)
-  sim.until('it still follows the leader', () => granted() === false)
-  t.match(one.raft.leadership, { role: 'follower', epoch })
-})
+t.test(
+  'a follower that gets "connection refused" from its leader suspects that the leader is down, and therefore grants pre-votes to other voters',
+  async (t) => {
+    const { sim, leader } = quorum()
+    const [one, other] = followersOf(sim) as [TestNode, TestNode]
+    const { epoch } = leader.raft.leadership
+    const asked = vote({ id: other.id, epoch, last: { epoch, offset: one.log.endOffset }, preVote: true })
+    const granted = () => partitionOf(request(sim, one, 52, asked)).voteGranted
+    t.equal(granted(), false)
+    one.refuse(API_KEY.FETCH, ErrorCode.BROKER_NOT_AVAILABLE)
+    t.equal(granted(), true)
+    sim.until('it still follows the leader', () => granted() === false)
+    t.match(one.raft.leadership, { role: 'follower', epoch })
+  },
+)
 
 t.test(
   'if the leader crashes just after a pre-vote was rejected, the voters still elect a new leader within the election timeout',

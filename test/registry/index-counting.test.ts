@@ -31,7 +31,7 @@ const decoded = (): Promise<string> =>
   )
 
 t.test(
-  'the client that registered a Protobuf schema determines how nested message types are numbered when records are encoded and decoded',
+  'the message indexes in Protobuf records are encoded and decoded by the convention of the client library (Python, JavaScript or Java) that registered the schema',
   async (t) => {
     const habits = [
       ['python/2.16.2', DESCRIPTOR, TAX],
@@ -52,19 +52,22 @@ t.test(
   },
 )
 
-t.test('a Protobuf record is ambiguous if it is unknown how its producer numbers nested messages', async (t) => {
-  for (const [client, schema] of [
-    ['go/2.12.0', TEXT],
-    ['other', DESCRIPTOR],
-  ] as const) {
-    await broker.reset()
-    await send('/subjects/a/versions', schema, client)
-    t.match(await decoded(), 'the value is ambiguous', client)
-  }
-})
+t.test(
+  'decoding a Protobuf record fails if its message index means different types in different client libraries, and the convention of its producer is unknown',
+  async (t) => {
+    for (const [client, schema] of [
+      ['go/2.12.0', TEXT],
+      ['other', DESCRIPTOR],
+    ] as const) {
+      await broker.reset()
+      await send('/subjects/a/versions', schema, client)
+      t.match(await decoded(), 'the value is ambiguous', client)
+    }
+  },
+)
 
 t.test(
-  'a Protobuf record is ambiguous once clients that number nested messages differently have used its schema',
+  'the message type of a Protobuf record becomes ambiguous after two client libraries with different conventions for message indexes have used the same schema',
   async (t) => {
     for (const path of ['/subjects/a/versions', '/subjects/b/versions', '/subjects/a']) {
       await broker.reset()

@@ -191,7 +191,7 @@ t.test(
 )
 
 t.test(
-  'a decimal amount keeps all its digits when it is written and read back, regardless of the interface through which it is written',
+  'a decimal amount keeps all its digits, whether it is produced from a seed file, over HTTP or with the command line',
   async (t) => {
     const total = { name: 'total', type: { type: 'bytes', logicalType: 'decimal', precision: 20, scale: 2 } }
     const text = '{"total":1234567890123456.78}'

@@ -10,7 +10,7 @@ function referencesOf(...fields: object[]): string[] {
 }
 
 t.test(
-  'an Avro file that uses a type without declaring it gets a reference to the previously listed schema that declares the type',
+  'when schema files are registered at startup, an Avro file that uses a type from an earlier file automatically gets a schema reference to it',
   async (t) => {
     t.same(referencesOf({ name: 'Address', type: 'Address' }), ['shop.Address'])
     t.same(referencesOf({ name: 'to', type: ['null', { type: 'array', items: 'shop.Address' }] }), ['shop.Address'])

@@ -88,7 +88,7 @@ t.test('a _schemas record with an empty value, as Karapace writes it, is read as
 })
 
 t.test(
-  'deleting a schema or a setting writes a tombstone for each spelling of its JSON key in _schemas, so that compaction removes the records of every spelling',
+  'deleting a schema or a setting writes tombstones that exactly match the keys in _schemas, even keys whose JSON fields are in an unusual order',
   async (t) => {
     await broker.produce('_schemas', [
       { ...foreign('old', 7, 'AVRO', '"string"'), key: '{"subject":"old","version":1,"magic":0,"keytype":"SCHEMA"}' },
@@ -130,24 +130,27 @@ t.test(
   },
 )
 
-t.test('a schema that an earlier release has stored with rounded numbers keeps its id', async (t) => {
-  const schema = (number: string, keys = '"b":{},"404":{}') => `{"maximum":${number},"properties":{${keys}}}`
-  const add = (subject: string, text: string) => register(subject, text, { schemaType: 'JSON' })
-  const rounded = schema('1', '"404":{},"b":{}')
-  await broker.produce('_schemas', [withoutFormat('a', 1, 'JSON', rounded)])
-  for (const subject of ['a', 'b', 'b'])
-    t.match(await add(subject, schema('1.0')), { id: 1, version: 1, schema: rounded })
-  t.match(await ask('POST /subjects/a?normalize=true', { schema: schema('1.0'), schemaType: 'JSON' }), { id: 1 })
-  t.match(await add('c', '{"maximum":2}'), { id: 2 })
-  t.match(
-    await add('c', '{"maximum":2.0}'),
-    { id: 3, schema: '{"maximum":2.0}' },
-    'new schemas differ by their spelling',
-  )
-})
+t.test(
+  'registering a JSON schema again returns the same id, even if an earlier Odradek release stored its number 1.0 as 1',
+  async (t) => {
+    const schema = (number: string, keys = '"b":{},"404":{}') => `{"maximum":${number},"properties":{${keys}}}`
+    const add = (subject: string, text: string) => register(subject, text, { schemaType: 'JSON' })
+    const rounded = schema('1', '"404":{},"b":{}')
+    await broker.produce('_schemas', [withoutFormat('a', 1, 'JSON', rounded)])
+    for (const subject of ['a', 'b', 'b'])
+      t.match(await add(subject, schema('1.0')), { id: 1, version: 1, schema: rounded })
+    t.match(await ask('POST /subjects/a?normalize=true', { schema: schema('1.0'), schemaType: 'JSON' }), { id: 1 })
+    t.match(await add('c', '{"maximum":2}'), { id: 2 })
+    t.match(
+      await add('c', '{"maximum":2.0}'),
+      { id: 3, schema: '{"maximum":2.0}' },
+      'new schemas differ by their spelling',
+    )
+  },
+)
 
 t.test(
-  'registering an Avro schema again returns the same id, even if an earlier release stored the schema with a numeric JSON property name moved to the front',
+  'registering an Avro schema again returns the same id, even if an earlier Odradek release reordered its properties, storing {"type":"int","7":"x"} as {"7":"x","type":"int"}',
   async (t) => {
     await broker.produce('_schemas', [withoutFormat('a', 1, 'AVRO', '{"7":"x","type":"int"}')])
     for (const subject of ['a', 'a', 'b', 'b'])
@@ -173,7 +176,7 @@ t.test(
 )
 
 t.test(
-  'the subject prefix ":.:" stands for the default schema context, unless a subject is already stored under the full name including the prefix',
+  '":.:orders" means the subject "orders" in the default schema context, but an existing subject whose stored name starts with ":.:" stays reachable under that name',
   async (t) => {
     await broker.produce('_schemas', [withoutFormat(':.:literal', 1, 'AVRO', '"int"')])
     t.match(await register(':.:orders', record('Order')), { subject: 'orders' })

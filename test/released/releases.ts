@@ -4,8 +4,8 @@ import { gunzipSync } from 'node:zlib'
 
 /**
  * The folders that hold fixtures from earlier releases. test/fixtures/released has each release's command-line flags,
- * HTTP routes and one small data directory. ../shared/released is optional, and holds the fixtures that are kept
- * outside the repository.
+ * HTTP routes and one small data directory. The second folder is optional, and holds larger data directories that
+ * are kept outside the repository.
  */
 const FOLDERS = ['test/fixtures/released', '../shared/released'].map((folder) => resolve(folder)).filter(existsSync)
 

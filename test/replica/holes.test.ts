@@ -34,7 +34,7 @@ t.test('a follower that has lost a segment fetches it again before it joins the 
 })
 
 t.test(
-  'a replica that has lost records becomes leader if elected, and after the next restart its log no longer reports the loss',
+  'a leader that has lost a segment file accepts the loss as permanent, so its log is not flagged as incomplete at the next restart',
   async (t) => {
     const c = await filled()
     await loseSegment(c, 1, 2)

@@ -88,7 +88,7 @@ function registration(more: Partial<PartitionImage> = {}): PartitionImage {
 const ALONE = { replicas: [1], isr: [1] }
 
 t.test(
-  'a follower outside the ISR truncates its log at the first lost record, so that all records from that offset on are fetched from the leader again',
+  'if a missing segment file leaves a gap in its log, a follower outside the ISR truncates at the gap to fetch the records again',
   async (t) => {
     const { log, partition, append } = setUp()
     append(10)

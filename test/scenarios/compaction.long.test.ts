@@ -46,7 +46,7 @@ const keysOn = (c: ScenarioCluster, id: number): string[] => {
 }
 
 t.test(
-  'a replica that was down while a tombstone and an abort marker were written and compacted away serves no deleted or aborted record',
+  'a restarted replica drops deleted and aborted records, even if compaction removed their tombstone and abort marker while the replica was down',
   async (t) => {
     const c = await start(t, 500)
     const transactionalId = 'billing'

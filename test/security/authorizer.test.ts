@@ -200,8 +200,9 @@ t.test(
         const authorizer = authorizerOf(acls, { allowsUnlisted })
         for (const operation of ['READ', 'WRITE'] as const) {
           const somewhere = all.some((name) => naive(acls, name, operation, allowsUnlisted))
-          // `somewhere` can be wrong if an ACL has the prefix `*`, because no name in `all` has that prefix. In that
-          // case the result of isAllowedSomewhere is not checked.
+          // The expected result comes from trying a fixed list of topic names, and none of those names starts with `*`.
+          // So the expected result may be wrong if a PREFIXED ACL has the prefix `*`. The comparison is skipped in that
+          // case.
           const starred = acls.some(({ patternType, resourceName }) => patternType === PREFIXED && resourceName === '*')
           if (!starred) t.equal(authorizer.isAllowedSomewhere(alice, operation, 'TOPIC'), somewhere)
         }

@@ -266,7 +266,7 @@ t.test('a client can authenticate again, even after its session has expired (KIP
 })
 
 t.test(
-  'a SaslHandshake within a second of a re-authentication is dispatched as an ordinary request (KIP-368)',
+  'a SaslHandshake less than a second after a re-authentication does not start another re-authentication (KIP-368)',
   async (t) => {
     const { connect, settle, time, asked } = await server({ maxReauthMs: 5000 })
     const client = await connect()

@@ -22,7 +22,10 @@ const KEYS = 5
 const LIFE_OF_KEY = 12
 /** One in this many records has a key that is never written again, so that the compacted log keeps several segments. */
 const UNIQUE_KEY_EVERY = 4
-/** The number of keys through which the transactions of one transactional id rotate. */
+/**
+ * The number of record keys that each transactional producer uses. All records of one transaction have the same key.
+ * The next transaction takes the next key, and after the last key the producer starts again with the first.
+ */
 const TRANSACTION_KEYS = 8
 
 export const COMPACTED_TOPIC = 'newest'
@@ -49,13 +52,13 @@ export const isCompacted = (topic: string): boolean => topic === COMPACTED_TOPIC
 const numberOf = (value: string): number => Number(value.split(':')[1])
 const hasLastingKey = (value: string): boolean => numberOf(value) % 2 === 1
 
-/**
- * Derives a record's key from its value. A value looks like 'p0-newest-0:17', or like 'writer-1.0#3/2 newest' if it is
- * written in a transaction.
- */
+/** Returns the key for a record of the compacted topic. The key is computed from the record's value. */
 export function keyOf(value: string): string {
+  // A value that is written in a transaction looks like 'writer-1.0#3/2 newest'. Its key is built from the
+  // transactional id ('writer-1') and the transaction's number (3).
   const [, transactionalId, transaction] = /^([^.]+)\.\d+#(\d+)/.exec(value) ?? []
   if (transactionalId !== undefined) return `${transactionalId}#${Number(transaction) % TRANSACTION_KEYS}`
+  // Any other value looks like 'p0-newest-0:17': the producer's name, a colon, and the record's number.
   const [producer, number] = [value.split(':')[0], numberOf(value)]
   if (number % UNIQUE_KEY_EVERY === 1) return value
   return hasLastingKey(value) ? `${producer}:${number % KEYS}` : `${producer}/${Math.floor(number / LIFE_OF_KEY)}`

@@ -71,9 +71,9 @@ export class Consumer {
   epoch: number
   #topicId = ''
   /**
-   * The partition's end offset from the last successful ListOffsets request for that offset. The end offset must not
-   * decrease even after a leader change, since a new leader returns OFFSET_NOT_AVAILABLE until its high watermark has
-   * caught up with the former leader's (KIP-207).
+   * The partition's end offset, as last reported by ListOffsets. Later responses must not report a lower end offset,
+   * even after a leader change. A new leader must return OFFSET_NOT_AVAILABLE until its high watermark has caught up
+   * (KIP-207).
    */
   #knownEnd = 0
 
@@ -204,9 +204,10 @@ export class Consumer {
     const endBefore = Math.max(this.#knownEnd, this.position)
     const [errorCode, offset] = await this.#listOffset(leader, LATEST)
     if (errorCode !== ErrorCode.NONE) return errorCode
-    // The end offset of a read_committed consumer may decrease if the topic has retention. Retention also deletes
-    // records of open transactions, and each replica does so at a different time. The last stable offset then differs
-    // between replicas, as it does in Apache Kafka.
+    // With read_committed, ListOffsets returns the last stable offset. Retention can advance that offset by deleting
+    // records of an open transaction, and each replica applies retention at a different time. So a new leader may
+    // report a lower offset than the old leader did, as in Apache Kafka. The `onReset` option is set only for consumers
+    // that expect old records to be deleted.
     const mayDecrease = this.#isolationLevel === READ_COMMITTED && this.#options.onReset !== undefined
     must(
       offset >= endBefore || mayDecrease,

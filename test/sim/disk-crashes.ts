@@ -26,14 +26,12 @@ export const DISK_CRASH_FLAGS = {
   'transaction.state.log.num.partitions': '1',
 }
 
-/**
- * Returns the topics for a simulation run that crashes nodes at disk operations. In half of the runs, the compacted
- * topic is configured to keep its tombstones for the whole run. This setting matters because a follower must fetch the
- * whole log again if it may have missed a tombstone that compaction has since removed. When tombstones are kept, a
- * follower fetches the whole log again only if its leader has restarted.
- */
+/** Returns the topics for a simulation run that crashes nodes at disk operations. */
 export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicationFactor'>[] {
   const small = { 'internal.segment.bytes': '700' }
+  // In half of the runs, the compacted topic keeps its tombstones for the whole run. A follower that may have missed a
+  // removed tombstone must fetch the whole log again (ADR 14). Keeping the tombstones makes that rarer, so a fresh copy
+  // is less likely to hide the damage that a crash has done to the follower's log.
   const tombstones = random.below(2) === 0 ? {} : { 'delete.retention.ms': '600000' }
   return [{ name: 'events', configs: {} }, ...CLEANUP_TOPICS].map(({ name, configs }) => ({
     name,
@@ -112,8 +110,8 @@ export function crashAtDiskOperation(
 }
 
 /**
- * Chooses at random during which sequence of disk operations a node is to crash. Some sequences are rare, so two are
- * chosen, and the node crashes during whichever occurs first.
+ * Chooses when to crash a node, such as during a segment roll or a log truncation. Some of the activities in `AIMS` are
+ * rare, so this function picks two of them at random. The node crashes during whichever happens first.
  */
 export function pickAim(random: SeededRandom): Aim {
   const aims = Object.values(AIMS)

@@ -11,12 +11,7 @@ import { isFullyReplicated } from './fully-replicated.ts'
 import type { Nemesis } from './nemesis.ts'
 import type { Checker, World } from './world.ts'
 
-/**
- * The general fault scripts, each of which injects a fixed sequence of faults. A simulation run uses one script from
- * this list with a chance of one half. Otherwise, if the cluster has a compacted topic, the run usually uses
- * `longAbsence` or `interruptedCopy`. A run that crashes nodes at disk operations uses only `interruptedCopy`, or no
- * script.
- */
+/** The fault scripts that need no compacted topic. Each script injects a fixed sequence of faults. */
 const SCRIPTS: readonly FaultScript[] = [twoCandidates, figureEight, lateFetch, lostWrites, lostDirectory]
 /** A script is aborted if a condition that it waits for does not occur within this time. */
 const WAIT_LIMIT_MS = 20_000
@@ -41,6 +36,8 @@ export class FaultScriptRunner implements Checker {
     this.#nemesis = nemesis
     this.#random = world.random.fork()
     const spare = hasCleanup ? [longAbsence, longAbsence, interruptedCopy] : []
+    // A simulation run uses at most one script. A draw in the lower half of the range selects a script from `SCRIPTS`.
+    // A higher draw selects a script from `spare`, or no script if `spare` has too few entries.
     const drawn = this.#random.below(2 * SCRIPTS.length)
     if (hasDiskCrashes) this.#script = drawn < SCRIPTS.length ? interruptedCopy : undefined
     else this.#script = [...SCRIPTS, ...spare][drawn]

@@ -29,15 +29,16 @@ interface Fault {
 /**
  * Injects random faults, several at a time, and ends them again.
  *
- * This class never combines a power loss with killed processes, because Kafka itself may then lose acknowledged
- * records. No process is killed until a machine that lost power is back in every ISR, and a machine's power is cut only
- * if every ISR is complete.
+ * The faults must not be so severe that even Apache Kafka could lose acknowledged records. That can happen if processes
+ * are killed while another machine is still recovering from a power loss:
  *
- * The combination is unsafe because acknowledged records may be only in the page caches of the replicas. Such records
- * survive any number of killed processes. They also survive the power loss of one machine at a time. But the controller
- * cannot tell a killed process from a power loss, so it removes every broker that shut down uncleanly from the ISR and
- * the eligible leader replicas (KIP-966). If no replica is left, the controller elects the last known leader, which may
- * be the machine that lost its unsynced data.
+ * 1. Acknowledged records may be only in the page cache, so the machine that loses power loses its copy.
+ * 2. The killed brokers keep their copies, but the controller cannot tell a kill from a power loss. It removes all of
+ *    these brokers from the ISR and from the eligible leader replicas (KIP-966).
+ * 3. With no replica left, the controller elects the last known leader, which may be the machine that lost its copy.
+ *
+ * So power is cut only while every ISR is complete. Afterwards, no process is killed until the machine is back in every
+ * ISR.
  */
 export class Nemesis {
   readonly #world: World
@@ -263,8 +264,9 @@ export class Nemesis {
     if (node === listener || !isFullyReplicated(this.#world)) return
     const { extraLatencyMs, time } = this.#world
     const key = `${node.host} ${listener.host}`
-    // The messages should sometimes arrive after the restarted broker has registered again. The broker cannot register
-    // before its old session has expired, so the messages are sometimes delayed for longer than the session timeout.
+    // The delay tests that a request from before a broker's restart does no harm if it arrives after the broker has
+    // registered again. The broker can register only when its old session has expired, so some delays must exceed the
+    // session timeout.
     const byMs = 500 + this.#random.below([3000, 12_000][this.#random.below(2)]!)
     this.#note(`delays messages from ${node.host} to ${listener.host} by ${byMs} ms`)
     extraLatencyMs.set(key, byMs)
@@ -282,9 +284,10 @@ export class Nemesis {
   }
 
   /**
-   * Replaces a node's disk with an empty one, at most once per run. A voter loses its disk only if the other voters
-   * form a majority, because a voter with a new disk cannot vote for a while. In a dynamic quorum the node must first
-   * be added to the voter set again (KIP-853). In a static quorum the node must first catch up with the leader.
+   * Makes a node lose the disk that holds its metadata log, at most once per run. A voter with an empty disk cannot
+   * vote. In a dynamic quorum it votes again once it has been added back to the voter set (KIP-853). In a static quorum
+   * it votes again once it has caught up with the leader. So a voter loses its disk only if the quorum can keep a
+   * majority without that voter.
    */
   #loseDisk(node: SimNode): (() => void) | undefined {
     const { nodes } = this.#world

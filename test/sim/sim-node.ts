@@ -17,30 +17,26 @@ import { Violation } from './violation.ts'
 import type { World } from './world.ts'
 
 const META_FILE = 'meta.properties'
-/**
- * The interval at which `repairDir` checks again whether a broken log directory can be restored. Restoring discards the
- * directory that has replaced the broken one. So `repairDir` waits until other nodes have copied the records in the
- * replacement.
- */
+/** How long `repairDir` waits before it tries again, if restoring a broken log directory now could lose records. */
 const COPYING_MS = 500
 /** The time limit for a controlled shutdown. A node that takes longer is killed. */
 export const STOP_LIMIT_MS = 20_000
 export const CLUSTER_ID = 'c2ltdWxhdG9yLWNsdXN0ZQ'
 
 /**
- * The life-cycle state of a simulated node. These are the transitions and their causes:
+ * The life-cycle state of a simulated node.
  *
- * down     -> starting    boot()
- * starting -> up          serves clients
- * up       -> stopping    stop(): controlled shutdown
- * any      -> down        killed, stopped, or exited after an error
+ * - 'down': the node has not been booted yet, or it has been killed, has stopped, or has exited after an error.
+ * - 'starting': `boot()` has been called, but the node does not serve clients yet.
+ * - 'up': the node serves clients.
+ * - 'stopping': `stop()` has begun a controlled shutdown.
  */
 type State = 'down' | 'starting' | 'up' | 'stopping'
 
 /**
- * The ways in which a node can crash. 'partial' is a power failure in which `MemoryDisk.losePower` decides which
- * unsynced changes survive. That method needs a disk that records its changes (see `hasJournal`). On any other disk, a
- * 'partial' crash is treated as the `CrashKind` 'journaled'.
+ * The ways in which a node can crash. In addition to the kinds in `CrashKind`, there is 'partial': a power failure that
+ * only some of the unsynced changes survive. 'partial' needs the node option `hasJournal`. Without that option, a
+ * 'partial' crash keeps all renames and truncations, and loses all unsynced file content.
  */
 export type Crash = CrashKind | 'partial'
 
@@ -83,7 +79,7 @@ export class SimNode {
   powerLosses = 0
   /** The directory id of the node's previous disk, or undefined if the node has never lost a disk. */
   lostDirectoryId: string | undefined
-  /** End offset of the metadata log on the previous disk. */
+  /** If the node has lost a disk, the end offset of the metadata log that was on the lost disk. */
   lostMetadataEnd = 0
   /** Synced end offset of the metadata log when the node last went down. */
   #syncedMetadataEnd = 0
@@ -182,17 +178,18 @@ export class SimNode {
   }
 
   /**
-   * Restores the broken log directory with its old content, and kills the node if the node is running without that
-   * directory. While the directory was broken, the node may have replicated partitions into an empty replacement
-   * directory. If only the replacement may hold the sole complete replica of a partition, the node keeps the
-   * replacement and nothing is restored. If both directories may hold such a replica, the repair waits until other
-   * nodes have copied the records in the replacement.
+   * Ends the injected fault of a log directory, and restores the directory's old content. A running node is killed
+   * first, because a node loads its log directories only when it starts.
    */
   repairDir(): void {
     if (this.#broken === undefined) return
     const { dir, id, repair } = this.#broken
+    // If the fault has emptied the directory, the node may have started a new log directory at the same path, with a
+    // new id. Restoring the old directory would discard the records in the new one.
     const newId = this.disk.hook === undefined ? this.idOf(dir) : id
     const needsNew = newId !== id && this.#isNeeded(newId)
+    // If the old and the new directory may each hold records that no other node has, neither can be discarded. Try
+    // again later, when other nodes may have replicated the records of the new directory.
     if (needsNew && this.#isNeeded(id)) {
       this.#world.time.after(COPYING_MS, () => {
         this.repairDir()
@@ -201,14 +198,15 @@ export class SimNode {
       return
     }
     this.#broken = undefined
+    // If the new directory may hold records that no other node has, keep it and give up the old directory.
     if (needsNew) {
       this.#note(`keeps the new ${dir}`)
       return
     }
     this.kill('written')
     repair()
-    // The repair discards the replacement directory with all its records. So the node is marked as having possibly lost
-    // data, as after a power loss.
+    // If the node has been using a new directory in place of the broken one, restoring the old content has discarded
+    // the new directory's records. Mark the node as having possibly lost data, as after a power loss.
     if (newId !== undefined && newId !== id) this.unclean = true
     this.#note('can use all log directories again')
   }

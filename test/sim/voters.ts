@@ -24,15 +24,14 @@ interface Replica {
   readonly replicaDirectoryId: string
 }
 
-/**
- * Adds and removes voters of the metadata quorum (KIP-853), one at a time, through any broker. If the simulation is
- * going to make a node lose its disk, the first change waits for that loss, and removes the voter that lost its disk.
- * Changing any voter before that removal could leave the quorum without a majority of voters that still have their
- * data.
- */
+/** Adds and removes voters of the metadata quorum (KIP-853), one at a time, through any broker. */
 export class Voters {
   readonly #world: World
   readonly #client: ClusterClient
+  /**
+   * True if the simulation plans a disk loss, until the voter that lost its disk has been removed. No other voter is
+   * added or removed during that time. Otherwise the voters that still have their data might no longer be a majority.
+   */
   #awaitsLoss: boolean
 
   constructor(world: World, client: ClusterClient, { awaitsLoss }: { awaitsLoss: boolean }) {

@@ -220,8 +220,9 @@ export class Workload {
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
-    // A second producer may lack idempotence, and so may write a record twice. A partition can get a second producer
-    // only if the simulation has no transactions and uses the full set of clients (`isLight` is false).
+    // Every partition gets an idempotent producer, and may get a second producer. `second` is the index of that
+    // producer's settings in `kinds`; an index past the end means no second producer. A second producer may write
+    // duplicates. Simulations with transactions or with a reduced set of clients (`isLight`) get none.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]
     // Some producers write slowly, because a light load reveals different bugs than a heavy load. With few writes the

@@ -10,8 +10,9 @@ import { Trace } from './trace.ts'
 import { Violation } from './violation.ts'
 
 /**
- * A fetch that reads at least this many bytes from disk is sent straight from the file, and a smaller one is copied
- * into buffers. The threshold is low, so that a simulation exercises both paths.
+ * If a Fetch response needs at least this many bytes of records from disk, the broker sends the records straight from
+ * the segment file. Smaller amounts are copied into buffers first. The threshold is low, so that a simulation exercises
+ * both paths.
  */
 const MIN_RANGE_BYTES = 512
 

@@ -53,10 +53,11 @@ export class CheckedTopic {
   }
 
   /**
-   * Fetches up to `count` whole batches, and checks their bytes. The expected bytes are computed from the seed that was
-   * current when the Fetch was sent, even if the seed changes before the response is read.
+   * Fetches up to `count` whole batches, and checks their bytes. The expected bytes of a batch are computed from its
+   * offset and a number called the salt. A test changes the topic's `salt` when it makes a broker truncate the log.
+   * This check uses the salt from the moment when the Fetch was sent.
    *
-   * @param saltAt returns the seed of the batch at an offset, if that is not the current seed
+   * @param saltAt returns the salt for the batch at an offset. Pass it if some batches were written with an older salt.
    */
   async check(wire: Wire, fetchOffset: number, count: number, saltAt?: (offset: number) => number) {
     const { salt } = this

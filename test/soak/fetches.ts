@@ -243,8 +243,9 @@ async function checkWholeLog(wire: Wire, topic: CheckedTopic, saltAt: (offset: n
 }
 
 /**
- * Returns the files and sockets that a node's process has open. The list is empty on systems where the broker does not
- * use sendfile, which needs Linux.
+ * Returns the files and sockets that a node's process has open, as listed in Linux's /proc. The test uses this list to
+ * find descriptors that leak when the broker sends records with sendfile. Where sendfile is not available, that check
+ * is skipped and the list is empty.
  */
 function descriptorsOf({ pid }: SoakNode): string[] {
   return (hasSendfile() ? readdirSync(`/proc/${pid}/fd`) : []).flatMap((fd) => {

@@ -16,7 +16,7 @@ export class SoakGroup {
   readonly id: string
   readonly #topic: string
   readonly #random: SeededRandom
-  /** For each partition, the last offset whose commit was acknowledged, and the last offset that was sent. */
+  /** For each partition, the offsets in two OffsetCommit requests: the last one acknowledged and the last one sent. */
   readonly #committed = new Map<number, { acknowledged: number; sent: number }>()
   readonly #withMember: boolean
   #member: { memberId: string; generationId: number } | undefined

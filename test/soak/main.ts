@@ -1,11 +1,13 @@
-// Long tests of the real program under load and failures. Each run prints its seed; to repeat a run, use --seed.
-//   npm run soak -- kill --count 200 [--seed 7] [--keep]
-//   npm run soak -- cluster|rolling|fourth|fetches --minutes 10 [--seed 7] [--keep]
-//   npm run soak -- controller|failover --count 10 [--layout combined|separate]
-//   npm run soak -- minority|unclean|isolated
-//   npm run soak -- registry [--count 20]
-//   npm run soak -- months     simulates half a year by setting the broker's clock forward
-//   npm run soak -- mixed      runs some nodes on Apache Kafka, and so needs Java and Maven
+// Runs a soak test: a long test of the real program under load and failures. Usage: `npm run soak -- NAME [OPTIONS]`.
+// Each test is described in the file of the same name, such as kill.ts for `npm run soak -- kill`.
+//
+// - `--count N` sets the number of faults, in the tests that repeat a fault.
+// - `--minutes M` sets the duration, in the tests that run for a fixed time.
+// - `--layout combined|separate` selects whether brokers and controllers share their processes.
+// - `--seed S` repeats an earlier run. Each run prints its seed.
+// - `--keep` keeps the data directories even if the test passes.
+//
+// The test `mixed` runs some nodes on Apache Kafka, and so needs Java and Maven.
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'

@@ -22,8 +22,9 @@ const DAY_MS = 86_400_000
  */
 const SETTLED_MONTH = 2
 /**
- * The factor by which the last month's peak resource usage may exceed the highest peak up to the end of
- * `SETTLED_MONTH`. The peaks normally vary a little, because segment rolls, compactions and snapshots occur in cycles.
+ * The test simulates several months, and records the peak usage of each resource in each month. The peak of the final
+ * month may be at most this factor times the highest peak of the early months (0 to `SETTLED_MONTH`). Peaks normally
+ * vary a little, because segment rolls, compactions and snapshots occur in cycles.
  */
 const TOLERANCE = 1.15
 

@@ -8,8 +8,8 @@ import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { expect, recordOf } from './content.ts'
 
 /**
- * The Produce versions that the producer uses. v7 is the oldest that allows zstd. v13 is left out, because it
- * identifies topics by id.
+ * A sample of Produce versions, from which the producer picks one at random for each request. A version in this list
+ * must allow zstd (v7 and later) and must identify topics by name (up to v12).
  */
 const PRODUCE_VERSIONS = [7, 8, 9, 11, 12]
 /**

@@ -185,8 +185,9 @@ async function failUnderLoad(nodes: Nodes, registries: Registries, faults: numbe
 }
 
 /**
- * Asks a paused former leader of `_schemas` for the newest schemas by id, and then resumes the former leader so that it
- * can answer. Checks that the former leader does not report these schemas as missing.
+ * Checks that a former leader of `_schemas` does not report recently registered schemas as missing. The former leader's
+ * process is paused when this function is called. The function sends it requests that look up those schemas by id. Then
+ * it resumes the process, which finds the requests waiting while its state is still out of date.
  *
  * @param unreachable nodes that are paused in the meantime, so that the former leader cannot learn of its successor
  */

@@ -26,7 +26,10 @@ export class SoakTopics {
     this.#random = random
   }
 
-  /** Creates and deletes topics until the broker closes the connection. @throws Violation */
+  /**
+   * Creates and deletes topics until the connection closes, which happens when the soak test kills or stops the broker.
+   * Throws a Violation if a response is wrong, or if the connection fails in any other way.
+   */
   async run(peer: Peer): Promise<void> {
     try {
       for (;;) {

@@ -15,10 +15,10 @@ const NODE_IDS = [1, 2, 3]
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const
 
 /**
- * Assigns a node id to each of four roles: the three coordinators and the partition leader. Roles that send requests to
- * each other are on different nodes, so that these requests are delayed equally in Odradek and Apache Kafka. Putting
- * two such roles on one node would be unfair. An Apache Kafka broker sends requests to itself through the proxy that
- * adds the network delay, and an Odradek broker does not.
+ * The node id of each coordinator and of the partition leader. In this benchmark, a proxy adds a network delay to
+ * requests. An Apache Kafka broker goes through the proxy even for requests to itself, but an Odradek broker does not.
+ * For a fair comparison, roles that send requests to each other are therefore on different nodes. The transaction
+ * coordinator and the share coordinator exchange no requests, so they can use the same node.
  */
 const NODE_OF = { group: 1, transaction: 2, share: 2, leader: 3 } as const
 
@@ -70,9 +70,10 @@ export class Cluster {
   }
 
   /**
-   * Returns `count` unused names, such as group ids, whose coordinator is on the node that `NODE_OF` assigns to `role`.
-   * To find the coordinator of a name, this method sends FindCoordinator with the key `name + suffix`. The returned
-   * names do not include `suffix`.
+   * Generates `count` new group ids or transactional ids whose coordinator is on the node chosen for `role`.
+   *
+   * @param suffix what follows the id in a FindCoordinator key. The key of a share coordinator is not just the group
+   * id, but `groupId:topicId:partition`.
    */
   async namesAt(role: keyof typeof KEY_TYPE, count: number, suffix = ''): Promise<string[]> {
     const connection = await this.connect(role)

@@ -27,8 +27,8 @@ export const cases: Record<string, CostCase> = {
 }
 
 /**
- * Returns a case in which a separate group subscribes to each pattern, on a broker that has topics with very long
- * names.
+ * Returns a benchmark case that creates one consumer group per regular expression in `patterns`. Each group subscribes
+ * with its expression, which the broker must then match against very long topic names.
  */
 function subscriptions(patterns: readonly string[], topicCount = 3): CostCase {
   return {

@@ -5,7 +5,7 @@ import { cpuMs, type GrowthCase } from '../case.ts'
 
 /**
  * The cases in this file measure the cost of computing the target assignment when one more member joins a consumer
- * group. The group has N members, and each member subscribes to the same 2 N topics.
+ * group. There are twice as many topics as members, and each member subscribes to all topics.
  */
 
 type Subscription = (names: string[]) => { subscribedTopicNames: string[]; subscribedTopicRegex?: string }

@@ -17,7 +17,8 @@ const TIMEOUT_MS = 300_000
 const POLL_MS = 50
 
 /**
- * Returns the time from the first request to delete all topics until all their log directories are renamed or removed.
+ * Creates `count` topics, and returns how long it takes to delete them. The clock starts at the first of several
+ * DeleteTopics requests, and stops when every topic's log directory has been renamed or removed.
  */
 async function deleteTopicsMs(count: number): Promise<number> {
   const dataDir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))

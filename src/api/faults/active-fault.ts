@@ -27,8 +27,9 @@ interface Waiting {
 export const MODULUS = 2_147_483_647
 
 /**
- * A function that waits, with a time limit, until an injected fault has affected enough requests. Its `progress`
- * callback returns the text for the timeout error: the current state and a likely cause.
+ * A function that waits until an injected fault has affected enough requests, at most for `options.timeoutMs` if that
+ * is given. Its `progress` callback returns the text for a warning or a timeout error: the current state and a likely
+ * cause.
  */
 export type Wait = (
   hit: Promise<void>,
@@ -79,11 +80,7 @@ export class ActiveFault implements Fault {
     return this.#options.topic !== undefined
   }
 
-  /**
-   * Returns whether the fault affects individual partitions rather than the whole request. Such a fault needs a request
-   * that lists all its partitions, so the caller must end the fetch session of an incremental Fetch, which may omit
-   * partitions.
-   */
+  /** Returns whether the fault affects individual partitions rather than the whole request. */
   isForPartitions(handler: Handler): boolean {
     return this.isForTopic || (this.effect.kind === 'error' && isFetchPartitionError(handler, this.effect.code))
   }
@@ -92,8 +89,9 @@ export class ActiveFault implements Fault {
   partsOf(handler: Handler, request: unknown, nameOf: NameOf): Parts | undefined {
     if (!this.isForPartitions(handler)) return { meant: request, rest: undefined }
     const split = (part: unknown) => splitRequest(part, this.#isFor, nameOf)
-    // From v8 on, OffsetFetch nests its topics in groups. Such a request is not split into affected and unaffected
-    // topics. It is handled whole, and the injected error is then written into its response.
+    // `splitRequest` looks for topics only at the top level of a request. From v8 on, OffsetFetch lists its topics
+    // inside groups, so each group is searched. If the fault matches a topic in any group, it affects the whole
+    // request.
     const { groups = [] } = handler.key === OffsetFetchRequest.key ? (request as OffsetFetchRequest) : {}
     return groups.some(split) ? { meant: request, rest: undefined } : split(request)
   }
@@ -111,8 +109,8 @@ export class ActiveFault implements Fault {
   }
 
   /**
-   * Returns whether the fault applies to a request. Requests from other nodes, and read requests from the web console,
-   * are exempt unless the fault names their client id.
+   * Returns whether the fault applies to a request. Requests from other nodes are exempt, and so are all requests from
+   * the web console except Produce. These exemptions do not apply if the fault names the sender's client id.
    */
   concerns({ key }: Handler, { clientId, connection }: RequestContext): boolean {
     if (key !== this.#apiKey) return false

@@ -22,8 +22,8 @@ export function checkFaultOptions(api: string, effect: Effect, options: FaultOpt
   const fields = fieldsOfTopics(api)
   if (fields === undefined)
     throw new TypeError(`${api} requests name no topic, so none would hit this fault: leave out the option topic`)
-  // An error fault for Metadata may have the `partition` option, although a Metadata request names no partitions. The
-  // error is written into that partition's entry in the response.
+  // A Metadata request names no partitions, but its response does. A test may therefore inject an error code for one
+  // partition of a Metadata response.
   const hasPartitions =
     fields.some((name) => PARTITION_LISTS.includes(name)) || (api === 'Metadata' && effect.kind === 'error')
   if (partition !== undefined && !hasPartitions)

@@ -29,7 +29,10 @@ export interface FaultPorts {
 export interface FaultListeners {
   /** Called when `clear` removes a fault that has not affected any request. */
   onUnused(fault: Fault): void
-  /** Limits how long `Fault.hit` waits, and logs a message if the wait is long. */
+  /**
+   * The function that `Fault.hit` uses to wait until a fault has affected enough requests. If the test has given a
+   * timeout, the function enforces it. Otherwise it logs a warning when the wait is long.
+   */
   readonly wait: Wait
 }
 
@@ -91,8 +94,9 @@ export class InjectedFaults implements Faults {
 
   /** Returns whether a fault with this error code was added since the last `clear`, even if that fault has ended. */
   hasInjected(code: number): boolean {
-    // PRODUCER_FENCED and INVALID_PRODUCER_EPOCH are treated as the same error. When a test injects either error, the
-    // broker also fences the producer, so the producer's later requests may get either code.
+    // PRODUCER_FENCED and INVALID_PRODUCER_EPOCH are treated as the same error. When a test injects either error into
+    // an API of the transaction coordinator, the broker really fences the producer. The producer's later requests may
+    // then get either code.
     return (FENCING.includes(code) ? FENCING : [code]).some((one) => this.#codes.has(one))
   }
 
@@ -132,6 +136,8 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
     return pass(others, fault.marking(run, effect.code, ports.nameOf), request, at)
   if (effect.kind === 'error' && isSharePartitionError(handler, effect.code, fault.isForTopic))
     return pass(others, run, request, { ...at, context: withShareError(fault, handler, context, effect.code) })
+  // A fault for individual partitions needs a request that lists all its partitions, but an incremental Fetch may omit
+  // some. Such a Fetch is told that its session has ended, which makes the client send a full Fetch.
   const complete = fault.isForPartitions(handler) ? withoutFetchSession(handler, request) : request
   if (complete === undefined) return FETCH_SESSION_ENDED
   const parts = fault.partsOf(handler, complete, ports.nameOf)

@@ -27,9 +27,9 @@ const OFFSET_ERRORS: readonly ErrorCode[] = [
 ]
 
 /**
- * Returns whether the request must be handled normally, and the injected error written into its response afterwards.
- * This applies to responses that need real data besides the error: the brokers in Metadata, the groups in OffsetFetch,
- * and the log directories in DescribeLogDirs.
+ * Returns whether an injected error must be added to a real response. The broker then first handles the request
+ * normally, and afterwards writes the error into the response. Some responses need real data besides the error: the
+ * brokers in Metadata, the groups in OffsetFetch, and the log directories in DescribeLogDirs.
  */
 export function isMarked({ key }: Handler, code: ErrorCode, isForTopic: boolean): boolean {
   if (key === MetadataRequest.key) return code !== REBOOTSTRAP_REQUIRED

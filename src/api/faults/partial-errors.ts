@@ -14,14 +14,15 @@ import { FROM_BROKERS_SINCE } from '../24-add-partitions-to-txn.ts'
 import { type AnyMessage, CloseConnection, type Handler, type RequestContext } from '../handler.ts'
 
 /**
- * Describes how an API reports an error for individual partitions or members. `Handler.refuse` cannot be used alone for
- * such an error, because it fails the whole request.
+ * Describes which errors an API reports for each partition or member rather than for the whole request, and how to
+ * build such a response.
  */
 interface PartialErrors {
   readonly isPartial: (code: ErrorCode, apiVersion: number) => boolean
   /**
-   * Returns a response in which the entry of each partition or member has the error `code`. `refused` is the response
-   * that would fail the request as a whole.
+   * Builds a response in which each partition or member has the error `code`. `refused` is the API's ordinary error
+   * response to the same request. An implementation may copy fields from `refused` instead of building everything
+   * itself.
    */
   readonly refuse: (request: unknown, code: ErrorCode, refused: unknown) => unknown
 }
@@ -49,8 +50,8 @@ const isSessionError = oneOf(
 )
 
 /**
- * Says how each API reports an error for individual partitions or members. An API that is not listed has only one error
- * field, which `Handler.refuse` fills.
+ * Says, for each listed API, which injected errors belong on individual partitions or members, and how to build such a
+ * response. For an API that is not listed, the response of `Handler.refuse` is used as it is.
  */
 const PARTIAL_ERRORS: ReadonlyMap<number, PartialErrors> = new Map([
   entry(ProduceRequest, ProduceResponse, always, ({ topicData }, errorCode) => ({
@@ -165,8 +166,9 @@ export const isAllOrNothing = ({ key }: Handler, { apiVersion }: RequestContext)
   key === AddPartitionsToTxnRequest.key && apiVersion < FROM_BROKERS_SINCE
 
 /**
- * Returns a response that has the injected error in the field where Apache Kafka would put it. `isForTopic` says that
- * the fault is restricted to a topic. The error is then set on the partitions, whatever its code is.
+ * Builds the response for an error that a test has injected. As in Apache Kafka, the API and the error code decide
+ * whether the error is set at the top level or on each partition or member. If the test has restricted the error to one
+ * topic (`isForTopic`), the error is always set on the partitions.
  */
 export function refuseAsKafka(
   handler: Handler,

@@ -16,16 +16,16 @@ const PARTITION_ERRORS: readonly ErrorCode[] = [
 ]
 
 /**
- * Returns whether an injected error applies to individual partitions of a share session. Such an error is applied
- * inside the API's handler, for two reasons: the request must still advance the session, and it might not list all of
- * the session's partitions.
+ * Returns whether an injected error applies to individual partitions of a share session. Most injected errors are
+ * answered without running the API's handler, but these errors need the handler. The handler must still advance the
+ * session. Also, a request may list only some of the session's partitions, so only the handler sees them all.
  */
 export const isSharePartitionError = ({ key }: Handler, code: ErrorCode, isForTopic: boolean): boolean =>
   (key === API_KEY.SHARE_FETCH || key === API_KEY.SHARE_ACKNOWLEDGE) && (isForTopic || PARTITION_ERRORS.includes(code))
 
 /**
- * Returns a copy of the request context in which `faultOf` returns the injected error for each partition that the fault
- * matches. The fault counts the request as affected only once, however many partitions match.
+ * Passes an error that a test has injected to the ShareFetch or ShareAcknowledge handler. Returns a copy of the request
+ * context with a function `faultOf`, which the handler calls to get the injected error of a partition.
  */
 export function withShareError(
   fault: ActiveFault,
@@ -38,6 +38,8 @@ export function withShareError(
     const isMeant =
       (isAcknowledgement || code !== ErrorCode.INVALID_RECORD_STATE) &&
       fault.partsOf(handler, { topics: [{ topic, partitions: [partition] }] }, () => topic) !== undefined
+    // A test can limit a fault to a number of requests. `strike` uses up one of them, so it is called only once for
+    // the request, however many partitions match.
     if (isMeant) hasStruck ??= fault.strike()
     return isMeant && hasStruck ? code : context.faultOf?.(topic, partition, isAcknowledgement)
   }

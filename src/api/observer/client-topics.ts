@@ -52,7 +52,10 @@ export class ClientTopics {
   readonly #writes = new Map<string, Use>()
   readonly #reads = new Map<string, Use>()
   readonly #producing = new WeakSet<ClientConnection>()
-  /** The arrival times of the most recent consecutive Produce requests that each came on a new connection. */
+  /**
+   * The arrival times of recent Produce requests that were the first Produce on their connection. The list is emptied
+   * as soon as the client uses a connection for a second Produce.
+   */
   readonly #firstRequests: number[] = []
   #singleUse: ClientEvidence['singleUse']
 

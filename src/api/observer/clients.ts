@@ -176,7 +176,10 @@ const isVisible = ({ topic, groupId, transactionalId }: Failure, may: Rights): b
   (groupId === undefined || may.group(groupId)) &&
   (transactionalId === undefined || may.transactionalId(transactionalId))
 
-/** The histories of a broker's connected clients, and of the clients that have disconnected most recently. */
+/**
+ * The histories of a broker's clients. A history is kept while its client is connected. It is kept after that only if
+ * the client is among the MAX_CLIENTS clients that have most recently begun to use a connection.
+ */
 export class ClientHistories {
   readonly #recent = new BoundedMap<string, ClientHistory>(MAX_CLIENTS)
   /**

@@ -5,9 +5,10 @@ import type { RequestContext } from '../handler.ts'
 import type { Services } from '../services.ts'
 
 /**
- * Returns this broker's observations as config entries, without the groups and topics that the client may not describe.
- * Returns undefined unless `keys` consists of exactly one of the keys that protocol/observations.ts defines. A request
- * for all configs therefore gets no observations.
+ * Answers a tool's request for the diagnostic data that this broker collects about its clients. Kafka has no API for
+ * such data, so the tool sends DescribeConfigs with a single special key (see protocol/observations.ts). The data is
+ * returned as config entries, without the groups and topics that the tool may not describe. Returns undefined for an
+ * ordinary DescribeConfigs request, including a request for all configs.
  */
 export function describeObservations(
   services: Services,

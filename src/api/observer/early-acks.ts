@@ -18,20 +18,20 @@ interface EarlyAck {
 
 const MAX_PARTITIONS = 10_000
 /**
- * The maximum number of offset ranges that are tracked for a partition. At this limit, further records are added to the
- * newest range, even if a different client wrote them.
+ * The maximum number of offset ranges that are tracked for a partition. At this limit, the oldest range is dropped if
+ * it is from an earlier leader epoch. Otherwise further records are added to the newest range, even if a different
+ * client wrote them.
  */
 const MAX_ENTRIES = 32
 
 /**
- * Returns the number of records that a Produce request has sent to a partition. `at` is the partition's position in the
- * response, and is used to find the partition in the request. The function cannot count the records, and returns 1, in
- * two cases: a refused topic has made the positions in request and response differ, or an old client has sent a legacy
- * message set.
+ * Returns how many records a Produce request has sent to a partition, or 1 if that number is unknown, as for a legacy
+ * message set. `at` is the partition's index within its topic in the response.
  */
 function recordsSent(sent: ProduceRequest['topicData'][number] | undefined, at: number, partition: Partition): number {
   const data =
     sent?.name === partition.topic || sent?.topicId === partition.topicId ? sent.partitionData[at] : undefined
+  // The response lists refused topics first, so the same position in the request may hold a different partition.
   if (data?.index !== partition.index) return 1
   return Math.max(new BatchView(data.records!, 0, data.records!.length).recordCount, 1)
 }
@@ -40,7 +40,10 @@ function recordsSent(sent: ProduceRequest['topicData'][number] | undefined, at: 
 export class EarlyAcks {
   readonly #byPartition = new BoundedMap<string, EarlyAck[]>(MAX_PARTITIONS)
 
-  /** Notes the response to a Produce request with acks=1. This runs for every such request, so it must be cheap. */
+  /**
+   * Remembers which records a Produce response has acknowledged before they were replicated, so that a later loss of
+   * those records can be reported. This runs for every request with acks=1, so it must be cheap.
+   */
   answered(
     { topicData }: ProduceRequest,
     { responses }: typeof ProduceResponse.Input,
@@ -68,9 +71,9 @@ export class EarlyAcks {
     const last = acks.at(-1)
     const isSameEpoch = last?.leaderEpoch === leaderEpoch
     if (!isSameEpoch || last.to !== from || last.clientId !== clientId) {
-      // Drops the ranges of the current leader epoch that are replicated by now. Ranges of earlier epochs are kept: the
-      // replica that holds their records may come back much later, and the ranges are needed if that replica then
-      // truncates its log.
+      // Forget the acknowledged records of the current leader epoch that are replicated by now. Entries of earlier
+      // epochs are kept. A former leader may come back much later and truncate its log, and those entries then show
+      // which acknowledged records were lost.
       const first = acks.findIndex((ack) => ack.leaderEpoch === leaderEpoch)
       while (acks[first]?.leaderEpoch === leaderEpoch && acks[first].to <= highWatermark) acks.splice(first, 1)
       if (acks.length === MAX_ENTRIES && acks[0]!.leaderEpoch !== leaderEpoch) acks.shift()

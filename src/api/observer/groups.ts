@@ -27,8 +27,9 @@ interface GroupHistory {
   /** The time at which a member last left the group. The next join resets it to undefined. */
   leftMs?: number | undefined
   /**
-   * Counts how often a member has left the group and a join has followed within a minute. A high count indicates a
-   * crash loop. The count is reset when a member joins after the group has been inactive for more than a minute.
+   * Counts how often any member has joined within a minute after a member left. A high count indicates a consumer that
+   * keeps crashing and restarting. A join resets the count if the group has had no heartbeat, join or leave for more
+   * than a minute.
    */
   returns: number
   readonly events: ObservedGroupEvent[]
@@ -69,8 +70,8 @@ export class GroupHistories {
     const group = this.active(groupId, nowMs)
     if (group === undefined) return
     this.#groups.set(groupId, group)
-    // Only a join can end a period in which the group was empty, so `pauseMs` is checked only for a join. Any other
-    // event proves that the group has had a member until now.
+    // `pauseMs` is the time since the group's last activity. Before a join, a long pause can mean that the group was
+    // empty. Before any other event the group must have had a member, so the pause is ignored.
     if (event === 'join') noteJoin(group, pauseMs, nowMs)
     group.changedMs = nowMs
     pushBounded(group.events, { atMs: nowMs, event, reason: shortened(reason) }, MAX_EVENTS)
@@ -88,8 +89,9 @@ export class GroupHistories {
   }
 
   /**
-   * Records a dropout if the joining client has earlier left the same group over the same connection. A consumer leaves
-   * and rejoins in this way when it exceeds max.poll.interval.ms and then polls again.
+   * Detects a consumer that has dropped out of its group without a restart. A consumer that exceeds
+   * max.poll.interval.ms leaves the group, and joins again at its next poll. The sign of this is a join on the same
+   * connection as the earlier leave.
    */
   joined(groupId: string, connection: ClientConnection, clientId: string, nowMs: number): void {
     const group = this.#left.get(connection)
@@ -144,13 +146,13 @@ export class GroupHistories {
 }
 
 /**
- * Updates a group's history when a member joins. `pauseMs` is how long the group has been inactive. After a pause of
- * more than a minute, the group counts as newly active, so `activeSinceMs` is reset. The exception is the first such
- * pause of a group in a crash loop: `activeSinceMs` is kept, because the pause may be only a restart back-off or a jump
- * of the test clock.
+ * Updates a group's history when a member joins. `pauseMs` is the time since the group's last activity. After a pause
+ * of more than a minute, the group normally counts as newly active.
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {
+    // If members kept leaving and rejoining before the pause, a consumer is probably in a crash loop. The pause may
+    // then be only a restart back-off or a jump of the test clock, so the group counts as active throughout.
     if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
     group.returns = 0
   } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++

@@ -106,8 +106,8 @@ export class Observer {
   }
 
   /**
-   * Describes the error of a response. Returns undefined for an error code that clients get in normal operation. An
-   * error that a test may have injected is always described.
+   * Describes the error of a response, for diagnostics. Returns undefined for an error that is a normal step of the
+   * protocol, such as MEMBER_ID_REQUIRED, unless a test has injected a fault with the same error code.
    */
   #failure(apiKey: number, request: unknown, response: unknown, code: number): Failure | undefined {
     const isInjected = this.#options.isInjected(code)
@@ -245,8 +245,9 @@ export class Observer {
     const { clock, timers } = this.#options
     const dueMs = clock.wallMs() + SAMPLE_MS
     this.#sampler = timers.after(SAMPLE_MS, () => {
-      // If a test has advanced the clock past `dueMs`, the sample is still recorded with the time `dueMs`. That is
-      // accurate, because the offsets cannot have changed during the skipped time.
+      // This timer samples the offsets of the partitions that this broker leads. If a test makes the clock jump past
+      // `dueMs`, the sample still gets the time `dueMs`. A jump takes no real time, so the offsets are the same before
+      // and after it.
       const atMs = Math.min(dueMs, clock.wallMs())
       const age = (timestampMs: number) => ageMs(clock, timestampMs)
       for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)

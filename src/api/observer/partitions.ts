@@ -4,16 +4,14 @@ import { BoundedMap } from './bounded.ts'
 
 type Log = Partition['log']
 
-/**
- * The maximum number of clients that are tracked for a partition. The limit applies both to clients that queried the
- * end offset and to clients that tried to fetch deleted records.
- */
+/** The maximum number of clients in each of the per-client maps of a partition's history, `ends` and `gaps`. */
 const MAX_CLIENTS = 8
 
 class PartitionHistory {
   /**
-   * Maps a client id to the end offset that the broker has reported to that client. Offsets are recorded only until the
-   * first consumer fetches from this partition.
+   * Maps a client id to the end offset that the client got from ListOffsets. If the partition's first consumer then
+   * starts to fetch at that offset, it has skipped all existing records. Only the first fetch is checked for this, so
+   * the map is dropped after that fetch.
    */
   ends: Map<string, number> | undefined = undefined
   isFetched = false
@@ -23,8 +21,9 @@ class PartitionHistory {
   committedReader: string | undefined = undefined
   committedReadMs = 0
   /**
-   * Samples of the partition's last stable offset, oldest first. Detecting a stalled consumer requires looking back by
-   * STALL_MS, so only one sample older than that is kept.
+   * Samples of the partition's last stable offset, oldest first. To detect a stalled consumer, the broker needs to know
+   * what this offset was STALL_MS ago. The newest sample from before that moment gives the answer, so earlier samples
+   * are dropped.
    */
   readonly samples: { readonly atMs: number; readonly end: number }[] = []
   /**

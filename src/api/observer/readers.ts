@@ -46,8 +46,9 @@ function led({ broker }: Exchange, topic: string | undefined, index: number): Pa
 function sentTo(addresses: readonly HostPort[], { histories, broker, connection, nowMs }: Exchange): void {
   if (histories.client.hasArrived || addresses.length === 0) return
   const isHere = ({ host, port }: HostPort) => isLoopback(host) && broker.isListeningOn(port)
-  // Repeated lookups of a leader or coordinator can mean that the client cannot connect to the address that it was
-  // given. A local client can always reach a local address, so such a lookup is not recorded.
+  // A client that keeps looking up a leader or coordinator may be unable to connect to the address that it was given.
+  // That problem is ruled out if the client runs on this machine and was given a loopback address of this broker. In
+  // that case nothing is recorded.
   if (isLoopback(connection.remote.host) && addresses.some(isHere)) return
   const texts = addresses.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
   histories.client.searched(texts.slice(0, MAX_ADDRESSES), nowMs)
@@ -116,8 +117,9 @@ export const READERS = new Map<number, (request: never, response: never, exchang
     for (const { errorCode, name } of topics)
       if (errorCode === UNKNOWN_TOPIC_OR_PARTITION && name)
         exchange.histories.client.askedForUnknown(name, exchange.nowMs)
-    // Requests of admin clients are ignored here, because these clients may request metadata repeatedly without needing
-    // a leader. An admin client is recognized by not allowing automatic topic creation.
+    // Record the broker addresses that the client was given. A producer or consumer that only repeats Metadata requests
+    // probably cannot reach those addresses. For an admin client such repetition is normal. Admin clients do not allow
+    // automatic topic creation, so requests without that flag are skipped.
     if (request.allowAutoTopicCreation && exchange.error === NONE) sentTo(brokers, exchange)
   }),
 

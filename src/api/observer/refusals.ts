@@ -4,8 +4,9 @@ import type { Failure } from './failure.ts'
 
 const MAX_REFUSALS = 20
 /**
- * Matches the names of the fencing errors. A successful request does not reset the count of these errors. Two producers
- * that fence each other may use the same client id, so the successful request may come from the other producer.
+ * Matches the names of the fencing errors. Normally a successful request resets a client's count of consecutive
+ * failures. Fencing errors are exempt, because two producers that fence each other may share a client id. The successes
+ * of one producer would then hide the failures of the other.
  */
 const FENCING = /FENCED$|^INVALID_PRODUCER_EPOCH$/
 
@@ -26,8 +27,9 @@ export class Refusals {
   }
 
   /**
-   * Resets the counts of consecutive failures of an API after a successful request. `isAbout` returns whether that
-   * request named a given topic.
+   * Forgets the client's earlier failures of `api`, because a request of that API has now succeeded. A failure that
+   * concerned a topic is forgotten only if `isAbout(topic)` says that the successful request was about that topic. A
+   * failure that concerned a group is forgotten only if the successful request had the same `groupId`.
    */
   succeeded(api: string, isAbout: (topic: string) => boolean, groupId: unknown): void {
     for (const [key, one] of this.#series) {

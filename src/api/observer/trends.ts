@@ -85,13 +85,15 @@ export class OffsetTrends {
   }
 
   /**
-   * Records the offsets that have changed since the previous sample. `first` is the number of the oldest retained
-   * sample. Of an offset's changes up to that sample, only the newest is kept.
+   * Adds a new sample to the history of each offset. A history stores only changes, as pairs of sample number and
+   * value. Samples are numbered consecutively: `last` is the new sample, and `first` is the oldest sample that the
+   * charts still show.
    */
   #note(offsets: ReadonlyMap<string, number>, { first, last }: { first: number; last: number }): void {
     for (const [key, { changes }] of this.#trends) {
       const offset = offsets.get(key) ?? null
       if (changes.at(-1)?.[1] !== offset) changes.push([last, offset])
+      // Drop old changes, but keep the one that gives the offset's value at the start of the chart.
       while (changes.length > 1 && changes[1]![0] <= first) changes.shift()
       if (changes.length === 1 && offset === null) this.#trends.delete(key)
     }

@@ -9,10 +9,7 @@ const MAX_TRUNCATIONS = 200
 export class Truncations {
   readonly #recent: TruncationEvidence[] = []
 
-  /**
-   * Records that a follower is about to truncate its log to `offset`. `acks` tracks the writes that were acknowledged
-   * with acks=1. `remembersRestarts` is true if `acks` also knows the writes from before this broker started.
-   */
+  /** Records which acknowledged records a follower is about to lose by truncating its log to `offset`. */
   add(follower: Partition, offset: number, acks: EarlyAcks, remembersRestarts: boolean, atMs: number): void {
     const { topic, index: partition, highWatermark, loadedEnd, log } = follower
     const note = (
@@ -29,6 +26,8 @@ export class Truncations {
     const unreplicated = Math.max(offset, highWatermark)
     for (const { from, to, records, clientId } of acks.inLog(follower, unreplicated))
       note('acks=1', from, to, records, clientId)
+    // Only in a test cluster does the history of acks=1 writes survive a restart (`remembersRestarts`). Elsewhere it is
+    // unknown whether the unreplicated records from before this broker started were acknowledged.
     if (!remembersRestarts) note('unknown', unreplicated, loadedEnd)
   }
 

@@ -101,8 +101,8 @@ export class ClientTelemetry {
   }
 
   /**
-   * Stores the metrics of a PushTelemetry request. @throws ProtocolError if the request is invalid or throttled, or has
-   * an outdated subscription id
+   * Stores the metrics of a PushTelemetry request.
+   * @throws ProtocolError if the request is invalid or throttled, or has an outdated subscription id
    */
   push(request: PushTelemetryRequest, context: RequestContext): void {
     const { clientInstanceId, subscriptionId, compressionType, terminating } = request

@@ -34,8 +34,8 @@ export function seriesOf(point: DataPoint, ofClient: Readonly<Record<string, str
 const sanitized = (name: string): string => name.replace(/\W/g, '_')
 
 /**
- * Groups series into metrics by name. If clients report different types for a metric, the type of the first series is
- * used.
+ * Groups series into metrics by name. The first series of a metric decides its type. A later series is left out if it
+ * has another type, or if it would give the metric more than MAX_LABELS label names.
  */
 export function metricsOf(all: Iterable<Series>): Metric[] {
   const byName = new Map<string, { type: Metric['type']; labelNames: Set<string>; samples: Sample[] }>()

@@ -18,8 +18,9 @@ export class SpelledNumber {
 }
 
 /**
- * A parsed JSON number. Integers beyond 2^53 are bigints. `String(number)` always gives the number exactly as the JSON
- * text wrote it.
+ * A parsed JSON number. An integer beyond 2^53 is a bigint. A number that JavaScript would print differently, such as
+ * `1.0` or `1e3`, is a `SpelledNumber`, which keeps the original text. So `String(number)` always gives the original
+ * text.
  */
 export type JsonNumber = number | bigint | SpelledNumber
 export type Json = null | boolean | JsonNumber | string | readonly Json[] | JsonObject
@@ -83,7 +84,7 @@ export function withNumbers(json: Json, replace: (number: JsonNumber) => Json): 
 /**
  * Prints JSON without white space.
  *
- * @param onToken is called for each key and each value that is neither an array nor an object
+ * @param onToken receives the printed text of each key, string, number, boolean and null
  */
 export function printJson(json: Json, onToken?: (text: string) => void): string {
   if (isList(json)) return `[${json.map((item) => printJson(item, onToken)).join(',')}]`

@@ -6,16 +6,16 @@
 /** The extra cost of an optional or repeated element, which makes RE2 follow several instructions at the same time. */
 const BRANCH = 10
 /**
- * The estimated cost of a Unicode class such as `\pL`, which has hundreds of ranges. `parse` is charged once, and
- * `copy` is charged for each copy that a repetition such as `{3}` creates.
+ * The cost, in RE2 instructions, of a Unicode class such as `\pL`, which has hundreds of ranges. `parse` is the
+ * one-time cost of parsing the class. `copy` is the cost of each compiled copy: `\pL{3}` compiles to three copies.
  */
 const UNICODE_CLASS = { parse: 200, copy: 20 }
-/** The cost of parsing a named class such as `\W` or `[:alpha:]`. */
+/** Parsing a named class such as `\W` or `[:alpha:]` costs as much as this many literal characters in a pattern. */
 const NAMED_CLASS = 8
 /**
- * Parameters for the cost of a character range in a case-insensitive pattern. RE2 looks up the other case of each
- * character in the range, which costs one unit per `charactersPerUnit` characters. Characters above `lastCodePoint` are
- * not counted, because hardly any of them has another case.
+ * In a case-insensitive pattern, RE2 looks up the upper-case or lower-case counterpart of each character in a range
+ * such as `[a-z]`. `charactersPerUnit` lookups cost as much as one literal character in the pattern. Characters above
+ * `lastCodePoint` are not counted, because hardly any of them has such a counterpart.
  */
 const FOLDING = { charactersPerUnit: 10, lastCodePoint: 0x1e943 }
 /** The highest repetition count, as in `{1000}`. RE2 refuses higher counts with a message of its own. */
@@ -140,9 +140,9 @@ class CostScanner {
   }
 
   /**
-   * Returns the cost of one compiled copy of `token`, which is a character or a named class such as `\W`. A repetition
-   * such as `{3}` creates several copies. The token is parsed only once, so the cost of parsing it is added to
-   * `#parseCost` instead.
+   * Returns the estimated number of RE2 instructions for `token`, which is a character or a class such as `\W`. A
+   * repetition such as `{3}` multiplies that number. The method also adds the cost of parsing the token to
+   * `#parseCost`, which repetitions do not multiply.
    */
   #copyCost(token: string): number {
     if (/^(?:\\[DSW]|\[)/.test(token)) this.#parseCost += NAMED_CLASS

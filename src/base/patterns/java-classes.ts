@@ -62,7 +62,8 @@ export function namedClass(name: string): CodePoints | undefined {
   if (Object.hasOwn(ALIASES, name)) return union(...ALIASES[name]!.map((alias) => unicodeProperty(alias)!))
   const bare = /^(?:Is|(?:script|sc|general_category|gc)=)?(\w+)$/i.exec(name)?.[1]
   if (bare === undefined) return undefined
-  // Java ignores the case of the names of scripts and binary properties.
+  // In Java, the names of Unicode scripts and binary properties are case-insensitive: `\p{IsLATIN}` means
+  // `\p{IsLatin}`. JavaScript needs the exact spelling, so the capitalized form is tried too.
   const capitalized = bare.toLowerCase().replace(/(?<=^|_)[a-z]/g, (letter) => letter.toUpperCase())
   return unicodeProperty(bare) ?? unicodeProperty(capitalized) ?? unicodeProperty(`Script=${capitalized}`)
 }

@@ -23,8 +23,8 @@ export interface Translation {
    */
   readonly source: string
   /**
-   * True if RE2 also accepts `source`, which is the case if the pattern has no lookaround, back reference, atomic group
-   * or possessive quantifier.
+   * True if RE2 also accepts `source`. That is the case if the pattern has no lookaround, back reference, atomic group
+   * or possessive quantifier, and no `^` or `$` under the flag `m`, which is translated to a lookaround.
    */
   readonly isRegular: boolean
   readonly groupCount: number

@@ -6,8 +6,9 @@ import { type Lock, takeLock } from './lock.ts'
 
 export const TEMPORARY_PREFIX = 'odradek-'
 /**
- * The name of the file with which Odradek 0.2.0 marks a directory as temporary. `keepDirectory` removes this file too,
- * because Odradek 0.2.0 deletes any temporary directory in which it finds the file.
+ * The name of the file that marks a directory as temporary in Odradek 0.2.0. That version may still run on this
+ * machine, and it deletes abandoned directories that contain this file. So the file must be removed from a directory
+ * that the user wants to keep.
  */
 const OLD_MARKER = '.odradek-temporary'
 const WRITABLE_BY_OTHERS = 0o022

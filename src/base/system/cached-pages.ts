@@ -17,9 +17,9 @@ const CHECKED_BYTES = 4352 * 1024
  */
 const VALID_MS = 50
 /**
- * After a page was found missing from the page cache, the whole file is treated as uncached for this long. Even a read
- * of cached pages can block in that situation: if the kernel has just read those pages ahead, reading them starts the
- * next read-ahead.
+ * Once one page of a file is found missing from the page cache, the whole file counts as uncached for this long. The
+ * kernel is then probably reading the file ahead from the disk. During read-ahead, even a read of a cached page can
+ * block, because that read can make the kernel fetch the next pages from the disk.
  */
 const COLD_MS = 1000
 

@@ -17,9 +17,9 @@ const COORDINATOR_PARTITION = /^__(consumer_offsets|transaction_state|share_grou
 const mayDefer = (dir: string): boolean => isTemporary(dir) && COORDINATOR_PARTITION.test(basename(dir))
 
 /**
- * Returns the disk of this machine, with one optimization for temporary directories (ADR 20). There, the directory of a
- * new partition of a coordinator's internal topic is at first kept only in memory. The directory is created on disk
- * when the partition gets records, or after `DEFER_MS` at the latest.
+ * Returns a `Disk` for the real file system that delays creating the partition directories of internal topics such as
+ * __consumer_offsets (ADR 20). Each one is created when its partition gets records, or after `DEFER_MS` at the latest.
+ * The delay applies only if the broker's data is temporary, as in a test.
  */
 const deferringDisk = (): Disk =>
   new DeferringDisk(createSystemDisk(), { clock: systemClock, timers: systemTimers, mayDefer })

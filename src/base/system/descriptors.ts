@@ -85,8 +85,9 @@ export function keepSpareDescriptors(): void {
 }
 
 /**
- * Closes a spare descriptor if the error says that descriptors have run out (EMFILE, or ENFILE for the whole machine).
- * Returns true if it has closed a spare, so that the failed action can be retried. Such an error is not a disk failure.
+ * Recovers from running out of file descriptors (EMFILE, or ENFILE for the whole machine). The process keeps a few
+ * spare descriptors open for this case. If `error` has one of these codes and a spare is left, this function closes the
+ * spare and returns true. The caller can then retry its operation instead of reporting a disk failure.
  */
 export function hasFreedDescriptor(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException

@@ -11,7 +11,10 @@ import { afterRead, isShared, stepBytes } from './steps.ts'
 import { isTemporary } from './temporary-directory.ts'
 import { loopTurn } from './time.ts'
 
-/** Returns a `Disk` for the file systems of this machine. It never calls fsync in a temporary directory. */
+/**
+ * Returns a `Disk` for the file systems of this machine. It skips fsync inside the directories that this process has
+ * created with `makeTemporaryDirectory`, because their data need not survive a crash.
+ */
 export function createSystemDisk(): Disk {
   keepSpareDescriptors()
   return new SystemDisk()

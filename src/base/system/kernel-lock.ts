@@ -44,8 +44,9 @@ export function tryKernelLock(fd: number): KernelLockResult {
  * is that version 1.6.0 of the package crashes Node 20.
  */
 function loadBinding(): Binding | null {
-  // The native addon is skipped on Deno and Bun, because it needs Node's libuv (and glibc on Linux). Without these
-  // libraries the addon would still load, but would crash the process at the first call.
+  // The native addon needs Node's libuv, so it is skipped on Deno and Bun. On Linux it also needs glibc, so it is
+  // skipped with musl. Without these libraries the addon would still load, but would crash the process at the first
+  // call.
   if ('deno' in process.versions || 'bun' in process.versions) return null
   try {
     if (usesMusl()) return null

@@ -6,7 +6,9 @@ import { isMainThread } from 'node:worker_threads'
 
 interface Binding {
   open(library: { library: string; path: string }): void
-  /** Calls a C function. */
+  /**
+   * Despite its name, this method of ffi-rs calls a C function. `call` holds the function's name, types and arguments.
+   */
   load(call: object): unknown
 }
 

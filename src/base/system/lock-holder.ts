@@ -19,7 +19,10 @@ export interface Holder {
    * A random id that identifies the process. The pid is not enough for that, because in a container it is usually 1.
    */
   id?: string
-  /** True if the process also has a kernel lock on the file. */
+  /**
+   * True if the process that wrote this lock file took an operating system lock on the file. False if such locks were
+   * not available.
+   */
   kernel?: boolean
 }
 
@@ -64,13 +67,14 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   if (isHere && lockIsFree && holder.kernel) return 'gone'
   if (isHere && (holder.pids ?? self.pids) === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
-    // A process with the holder's pid is alive, but it may be another program that has reused the pid. If the holder's
-    // start time is known, the comparison above has ruled that out. If the lock file has no `id` field, no other check
-    // is possible, so the pid alone is trusted.
+    // The pid in the lock file is alive, but another program may have reused the pid. A matching start time rules that
+    // out. Without a start time, the caller has to watch whether the holder still refreshes the lock file. Odradek
+    // 0.1.0 (which writes no `id`) never refreshes the file, so for that version a live pid has to be enough.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
-  // A lock file without an id was written by Odradek 0.1.0, which never updates the file's modification time. Waiting
-  // for an update could not show whether that process is alive, so it is assumed to have ended.
+  // The lock's holder cannot be checked from here. The result 'unknown' makes the caller watch whether the holder still
+  // refreshes the lock file's modification time. Odradek 0.1.0 (which writes no `id`) never refreshes it. Watching such
+  // a holder would always end in 'gone', so that result is returned at once.
   return holder.id === undefined ? 'gone' : 'unknown'
 }
 

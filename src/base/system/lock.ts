@@ -25,9 +25,9 @@ const REFRESH_MS = 2000
 export const HOLDER_GONE_AFTER_MS = 10_000
 
 /**
- * The clocks of machines that share a volume are assumed to differ by at most this much. If a lock file's modification
- * time is further in the past, a clock difference cannot explain its age, so the lock's holder is assumed to have
- * ended.
+ * The clocks of machines that share a volume are assumed to differ by at most this much. A running process keeps
+ * refreshing the modification time of its lock file. So if that time lies further in the past than this limit, a holder
+ * that cannot be checked by its pid is assumed to have ended.
  */
 const MAX_CLOCK_DIFFERENCE_MS = 5 * 60_000
 
@@ -78,7 +78,10 @@ export async function awaitLockState(
 /** Reason why a lock was not taken. */
 interface Refusal {
   holder: string
-  /** True if the process named in the lock file may have ended, and the file must be watched for longer to find out. */
+  /**
+   * True if it is not yet known whether the lock's holder is alive. A live holder regularly refreshes the lock file's
+   * modification time, so the caller must wait and see whether that time changes.
+   */
   isUnsure: boolean
 }
 
@@ -119,8 +122,9 @@ function refusalOf(file: string, content: string, modifiedMs: number, kernel: Ke
 }
 
 /**
- * Tracks lock files whose owning process cannot be checked directly: each file's modification time, and when that time
- * was first seen.
+ * The lock files that are being watched, by path. A holder on another machine or in another container cannot be checked
+ * by its pid, so its only sign of life is that the file's modification time keeps changing. `modifiedMs` is the latest
+ * value seen, and `sinceMs` is when this process first saw that value.
  */
 const watched = new Map<string, { modifiedMs: number; sinceMs: number }>()
 
@@ -151,8 +155,9 @@ function writeInPlace(file: string, fd: number, text: string): boolean {
 }
 
 /**
- * Replaces the lock file without holding a kernel lock. Returns false if the file's content is no longer `seen`, the
- * content that the caller has read.
+ * Takes the lock where the operating system's file locks are not available, by replacing the lock file with a new file
+ * that contains `text`. `seen` is the content that the caller has read earlier. Returns false if the content has
+ * changed since then, which means that another process was faster.
  */
 function replace(file: string, seen: string, text: string): boolean {
   const [mine, aside] = [`${file}.${process.pid}`, `${file}.${process.pid}.stale`]

@@ -35,8 +35,8 @@ export class SystemNetwork implements Network {
   #usesHandles = false
 
   /**
-   * Creates the network. `prove` is a self-test that runs once, before the first listener starts. It returns whether
-   * this runtime supports direct access to Node's private socket handles.
+   * Socket I/O is faster through Node's private socket handles than through its streams, but not every runtime supports
+   * these handles. `prove` tests whether they work here. It is called once, before the first listener starts.
    */
   constructor(prove: () => Promise<boolean>) {
     this.#prove = prove

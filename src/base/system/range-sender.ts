@@ -44,9 +44,9 @@ export async function sendRange(
       const sent = await sendDirectly(fd, range, position, length)
       advance(sent)
       if (sent === length || !hasMore()) continue
-      // sendfile has sent fewer bytes than requested, because the socket's send buffer is full or because of an error.
-      // Copying a small part through memory handles both cases. `read` throws if the file cannot be read. `write`
-      // reports a socket error, or waits until the send buffer has room.
+      // sendfile has stopped early: either the socket's send buffer is full, or there was an error. To find out which,
+      // send the next few bytes of the file with an ordinary read and write. A file error makes `read` throw, and a
+      // socket error shows up in `write`. If the buffer was only full, `write` waits until there is room again.
       const piece = await read(range, position, Math.min(COPIED_BYTES, end - position))
       advance(piece.length)
       await write(socket, piece)

@@ -70,7 +70,11 @@ function openIfLarge(file: string): number | undefined {
   }
 }
 
-/** Closes the removed files one at a time, so that the other threads of the pool stay free for reads and syncs. */
+/**
+ * Closes the descriptors of large files that were deleted while still open. Each close is slow, because only then does
+ * the file system free the file's space. The closes run one at a time, so that they occupy only one thread of Node's
+ * thread pool.
+ */
 function closeNext(): void {
   const [fd] = waiting
   if (fd === undefined) return

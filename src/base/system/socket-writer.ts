@@ -6,12 +6,15 @@ import { hasSendfile } from './sendfile.ts'
 import { MIN_STEP_BYTES } from './steps.ts'
 
 /**
- * Data up to this size is sent in a single write. Larger data may be split so that other connections wait less for the
- * event loop, but splitting into only two writes would not shorten their wait.
+ * A socket write above this size counts as large. A large write may be split into pieces, so that the event loop can
+ * serve other connections in between. A smaller write would make at most two pieces, which is not worth splitting.
  */
 const WHOLE_BYTES = 2 * MIN_STEP_BYTES
 
-/** Records below this size are sent in buffers, because copying them costs less than the system calls of sendfile. */
+/**
+ * The smallest range of a log file that is sent with sendfile. A smaller range is read into memory and then written to
+ * the socket, because that copy costs less than the system calls that sendfile needs.
+ */
 const MIN_RANGE_BYTES = 128 * 1024
 
 /**
@@ -136,8 +139,9 @@ export class SocketWriter {
     await sendRange(this.#socket, this.#fd, range, (bytes) => {
       this.#backlogBytes -= bytes
     })
-    // Replace the sent range by an empty callback instead of removing the range. `#step` does nothing if the queue is
-    // empty, but `#step` must run once more to call `onDrain` or to close the socket.
+    // The file range at the front of `#backlog` has now been sent. `#step` sends the next entry, and after the last
+    // entry it calls `onDrain` or closes the socket. But `#step` does nothing if `#backlog` is already empty, so a
+    // no-op entry takes the place of the range.
     this.#backlog[0] = () => {}
     this.#step(MIN_STEP_BYTES)
   }

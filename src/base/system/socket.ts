@@ -11,9 +11,9 @@ const SCRATCH_BYTES = 96 * 1024
 let scratch: Buffer | undefined
 
 /**
- * Receives a socket's data through the `onread` option of net.Socket, which avoids allocating 64 KiB for each read.
- * Data is read into the receiver's own buffer if it offers one. Otherwise it is read into a buffer that all sockets
- * share, and is valid only during the data callback.
+ * Receives a socket's data through the `onread` option of net.Socket, which avoids allocating 64 KiB for each read. If
+ * `handlers.space` returns a buffer, the data is read into that buffer. Otherwise it is read into a buffer that all
+ * sockets share, and is valid only during the call of `handlers.onData`.
  */
 export class ReadTarget {
   handlers: Pick<SocketHandlers, 'onData' | 'space'> | undefined

@@ -6,9 +6,9 @@
 
 export const MIN_STEP_BYTES = 64 * 1024
 /**
- * A large read or write is split into steps. A step may copy this many bytes for each millisecond that has passed since
- * the previous step. Memory is copied faster than this rate, so a step takes less time than has passed since the
- * previous step.
+ * A large read or write is split into steps, with other work in between. A step may copy this many bytes for each
+ * millisecond that it has had to wait. The rate is lower than the speed of a memory copy, so that the steps take less
+ * of the time than the other work does.
  */
 const BYTES_PER_MS = 512 * 1024
 /**
@@ -31,36 +31,38 @@ let sharedMs = Number.NEGATIVE_INFINITY
 export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
 
 /**
- * Notes that a connection has received data. `connection` is a number that identifies it.
+ * Detects whether several clients are active. Call this function whenever data arrives on a connection.
  *
- * @param isBulk true if the last write to this connection was large. A client that receives large responses has to
- *   wait for its own large copies anyway, so the copies for other clients are not split for its sake.
+ * @param connection a number that identifies the connection
+ * @param isBulk true if the last response on this connection was large
  */
 export function noteReceived(connection: number, isBulk: boolean): void {
+  // Data from two different connections in a row means that several clients are active, so large responses should be
+  // sent in pieces. The exception is if both clients receive large responses, because neither would gain from it.
   if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
   lastConnection = connection
   wasBulk = isBulk
 }
 
 /**
- * Large reads and writes are split into steps. This function returns how many bytes the next step may copy. The limit
- * grows with the time since the previous step, so that consumers and followers keep up when producers keep the event
- * loop busy.
+ * Returns how many bytes the next step of a large read or write may copy, `waitedMs` after the previous step. When
+ * producers keep the event loop busy, steps run less often. Each step may then copy more, so that consumers and
+ * followers still keep up. "Always" means that the limit applies even if no other client is active.
  */
 export const stepBytesAlways = (waitedMs: number): number =>
   Math.max(MIN_STEP_BYTES, Math.floor(waitedMs * BYTES_PER_MS))
 
 /**
- * Returns the same limit as `stepBytesAlways` while a large copy could delay another connection, and Infinity
- * otherwise.
+ * Returns how many bytes the next step of a large read or write may copy. The limit grows with `waitedMs`, the time
+ * since the previous step. There is no limit while only one client is active, because a long step then delays nobody.
  */
 export const stepBytes = (waitedMs: number): number =>
   isShared() ? stepBytesAlways(waitedMs) : Number.POSITIVE_INFINITY
 
 /**
- * Calls `next` after a read from a file, with a short pause first if the read was large and other clients are active.
- * Without the pause, one consumer would keep the event loop, a thread and the disk driver busy. This load can exhaust
- * the CPU quota of a container or virtual machine. The whole process is then suspended until the next quota period.
+ * Calls `next` after a read from a file. If the read was large and other clients are active, it pauses briefly first.
+ * Without the pause, one fast consumer could use up the CPU quota of a container or virtual machine. The whole process
+ * would then be suspended until the next quota period, and the other clients would have to wait.
  */
 export function afterRead(bytes: number, next: () => void): void {
   if (bytes >= LONG_READ_BYTES && isShared()) setTimeout(next, REST_MS)

@@ -135,8 +135,10 @@ const questions = new Map<number, (answer: Answer) => void>()
 let lastAsked = 0
 
 /**
- * Sends a question from a worker thread to the thread that started it, and resolves with the answer. The worker must
- * have called `answerCalls`. Rejects with an ExpectedError if the parent's `answer` option throws.
+ * Sends a question from a worker thread to its parent thread, and resolves with the answer. The parent computes the
+ * answer with the callback `ThreadOptions.answer`. If that callback throws, the promise rejects with an ExpectedError.
+ * The worker must call `answerCalls` first, because that function installs the listener for all messages from the
+ * parent.
  */
 export async function askParent<T>(question: unknown): Promise<T> {
   const asked = ++lastAsked
@@ -157,8 +159,8 @@ function findProgram({ name, unbundled }: ThreadOptions): string {
 }
 
 /**
- * Describes the function that Yarn's Plug'n'Play adds to `node:module`. The function returns null for a file outside a
- * Yarn project.
+ * Yarn's Plug'n'Play adds the function `findPnpApi` to `node:module`. It returns the package resolver of the Yarn
+ * project that contains `file`, or null if the file is in no such project.
  */
 interface YarnModule {
   findPnpApi?(file: string): { resolveRequest(request: 'pnpapi', issuer: null): string } | null

@@ -66,14 +66,18 @@ class SystemTimers implements Timers {
 
 export const systemTimers: Timers = new SystemTimers()
 
-/** Resolves after a full iteration of the event loop, when every promise that could settle has settled. */
+/**
+ * Resolves when the event loop next runs its setImmediate callbacks. All promise callbacks that are pending now have
+ * run by then.
+ */
 export function loopTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
 
 /**
- * Resolves when all pending promise callbacks have run, including those that they schedule. The event loop does not
- * advance in that time, so no I/O event or timer is handled.
+ * Resolves when all pending promise callbacks have run. If this function is itself called from a promise callback, such
+ * as after an `await`, it also waits for the callbacks that those schedule. The event loop does not advance in that
+ * time, so no I/O event or timer is handled.
  */
 export function reactionsDone(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve))

@@ -22,8 +22,9 @@ export interface Link {
 }
 
 /**
- * Returns whether a client id belongs to a cluster node, the web console or `odradek doctor`. These clients are not
- * part of the application under test.
+ * Returns whether a client id belongs to a cluster node or to one of Odradek's own tools, such as the web console,
+ * `odradek doctor` or `odradek dump`. These clients are not part of the application under test. The id `odradek-cli`,
+ * which the other commands use, does count as part of the application.
  */
 export const isOwnClient = (clientId: string): boolean => /^(odradek-(?!cli$)|broker-\d+-|raft-client-)/.test(clientId)
 

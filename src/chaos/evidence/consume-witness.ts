@@ -127,9 +127,8 @@ export class ConsumeWitness {
   }
 
   /**
-   * Returns the recorded data of a consumer group, in which the caller will store the group's read position for
-   * `partition`. If the group has no position for `partition` yet, this method counts one more object towards
-   * MAX_OBJECTS. That limit bounds the memory of the recorded data.
+   * Returns the `GroupHistory` of a consumer group that uses `partition`. Tracking a group in a further partition takes
+   * memory, so the first use of each partition counts towards the memory limit of the recording (MAX_OBJECTS).
    */
   #groupIn(partition: PartitionHistory, groupId: string) {
     const group = this.#history.group(groupId)

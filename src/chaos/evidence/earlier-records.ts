@@ -4,8 +4,8 @@ import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
 /**
- * A chaos run tracks a limited number of records. At most this fraction of that number may be records that were
- * produced before the run began to observe the clients.
+ * A chaos run can track only `History.maxRecords` records. The records that were already in the logs when the run began
+ * may fill at most this fraction of that capacity. The rest stays free for new records.
  */
 const MAX_SHARE = 0.5
 

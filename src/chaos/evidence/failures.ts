@@ -65,10 +65,9 @@ export class Failures {
   }
 
   /**
-   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. If `causeOf` finds no
-   * failure for `sentMs`, returns the first failure that began within AFTERMATH_MS after `sentMs`. Such a later failure
-   * can be the cause because, on a slow machine, the batch may still have been unanswered or unreplicated when the
-   * failure began.
+   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. The first choice is a
+   * failure around the time of sending. The second choice is the first failure in the following AFTERMATH_MS: on a slow
+   * machine, the batch may still have been unanswered or unreplicated when that failure began.
    */
   causeOfSend(sentMs: number, partition: PartitionHistory): Failure | undefined {
     return (

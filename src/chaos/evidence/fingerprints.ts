@@ -113,8 +113,8 @@ export class Fingerprints {
   }
 
   /**
-   * Stores the value and header hashes of the most recently added record. This is a separate step, because the record's
-   * value and headers are read only after the record has been added.
+   * Stores the content hash and the header hash of the record that was parsed last. `#beginRecord` cannot do this,
+   * because the parser announces a record before it has read the record's value and headers.
    */
   #finishRecord(): void {
     if (this.contents.length === this.length) return

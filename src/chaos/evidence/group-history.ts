@@ -80,7 +80,10 @@ export class GroupHistory {
     }
   }
 
-  /** Moves the group to an offset without counting records as skipped, as after an OffsetFetch or an offset reset. */
+  /**
+   * Notes that the group's consumers will continue at `offset`, as an OffsetFetch response or an offset reset has told
+   * them. If this passes over records that the group never fetched, the chaos report does not blame the group for them.
+   */
   resumeAt(partition: PartitionHistory, offset: number): void {
     this.#positionIn(partition, () => offset).base = offset
   }
@@ -99,9 +102,9 @@ export class GroupHistory {
     const readers = partition.readersFor(this.groupId)
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
-      // If no known member of the group has fetched from the partition, `readers` may hold clients that are unrelated
-      // to the group. The group is then assumed to start at the highest offset at which any of the `readers` began to
-      // read, so that no record is wrongly reported as skipped.
+      // Estimate the offset at which the group began to read. Only records from that offset on can be reported as
+      // skipped, so a high estimate avoids false reports. If no known member has fetched from the partition, any client
+      // without a known group could be a member, so take the highest start offset among those clients.
       if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
       return Math.max(...own.map(({ start }) => start))
     })
@@ -117,7 +120,8 @@ export class GroupHistory {
 
   /**
    * Returns whether a commit is an administrator's offset reset. A non-transactional commit without a member id counts
-   * as a reset, unless it comes from a consumer that assigns its own partitions.
+   * as a reset, unless it comes from a consumer that assigns its own partitions. The client is taken to be such a
+   * consumer if it has fetched from the partition, and no member of the group has ever been seen.
    */
   #isReset(partition: PartitionHistory, { client, memberId, isTransactional }: Commit): boolean {
     return memberId === '' && !isTransactional && (this.#hasHadMembers || !partition.readers.has(client))

@@ -10,14 +10,13 @@ import { PartitionHistory } from './partition-history.ts'
 import { Sends, type Source } from './sends.ts'
 
 /**
- * The maximum number of objects in the recorded data of a chaos run. A client, a group, a client's reads of one
- * partition, and a group's position in one partition each count as one object. One more object is counted for each
- * partition that a producer writes to over each connection.
+ * Limits the memory that a chaos run uses to track clients, groups, partitions and the like. Each tracked item adds to
+ * a counter (see `countObject`), and recording stops when the counter reaches this value.
  */
 export const MAX_OBJECTS = 100_000
 /**
- * Each partition counts as this many objects towards MAX_OBJECTS, because 16 KiB are allocated up front for its list of
- * appended batches.
+ * Each partition counts as this many objects towards MAX_OBJECTS, because its list of appended batches allocates 16 KiB
+ * for the very first batch.
  */
 const PARTITION_WEIGHT = 40
 
@@ -30,7 +29,11 @@ export interface Exit {
   readonly output?: string | undefined
 }
 
-/** The side effects that the application has reported for the records of one topic, as hashes. */
+/**
+ * The application can report each side effect of processing a record, such as a database write. For one input topic,
+ * this holds one hash per reported effect. The hash identifies the processed record, either by its partition and offset
+ * or by its key.
+ */
 export interface Effects {
   readonly byPosition: Column
   readonly byKey: Column
@@ -55,8 +58,8 @@ export class History {
   /** The times at which the application was killed. */
   readonly killsMs: number[] = []
   /**
-   * The moment that the report of a chaos run shows as 0 s. Like all times in this class, it is given in milliseconds
-   * since the recording of client traffic began.
+   * All times in this class are milliseconds since the recording began. The chaos report counts from a later moment:
+   * the application's first traffic. This field is the time of that moment.
    */
   originMs = 0
   healedMs: number | undefined
@@ -90,8 +93,8 @@ export class History {
   }
 
   /**
-   * Converts a time since the recording of client traffic began into the time that the report shows, which counts from
-   * `originMs`.
+   * Converts a recorded timestamp for display in the chaos report. Recorded timestamps count from the start of the
+   * recording. The report counts from the application's first traffic (`originMs`), and shows earlier times as 0.
    */
   shownMs(atMs: number): number {
     return Math.max(Math.round(atMs - this.originMs), 0)

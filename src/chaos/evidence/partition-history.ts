@@ -5,7 +5,9 @@ import { Column } from './column.ts'
 import { hashOfText } from './hasher.ts'
 import { Ranges } from './ranges.ts'
 
-/** Records which offsets the client with one client id has fetched from one partition. */
+/**
+ * The offsets that one client has fetched from one partition. Connections with the same client id count as one client.
+ */
 export interface Reader {
   readonly client: Client
   /**
@@ -41,8 +43,8 @@ export class PartitionHistory {
    */
   readonly appends = new Column(Uint32Array)
   /**
-   * The committed batches that were written before the recording began and have been read from the log so far. Each
-   * batch is given by its index in `History.sends`.
+   * The batches that were already in the partition's log when the recording began, as indexes into `History.sends`. The
+   * recorder fills this list gradually by reading the log, and sees only what a read_committed consumer would see.
    */
   readonly earlierSends: number[] = []
   readonly readers = new Map<Client, Reader>()
@@ -52,9 +54,15 @@ export class PartitionHistory {
    * undefined until a leader of the partition has been seen.
    */
   earlierEnd: number | undefined
-  /** The offset up to which the log has been read in order to add its pre-existing batches to `earlierSends`. */
+  /**
+   * The recorder has not seen the Produce requests from before the chaos run, so it reads those older batches from the
+   * log. This is the offset that it has reached.
+   */
   earlierReadTo = 0
-  /** True if records were deleted from the log before the recorder could read them. */
+  /**
+   * True if some records from before the chaos run are missing from the recorded data. They were deleted from the log
+   * before the recorder could read them, or they were malformed, or there was no room for them.
+   */
   hasUnknownRecords = false
   /**
    * The log end offset at the time when the cluster had recovered from the final injected failure. The application has
@@ -112,9 +120,9 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns whether a batch has escaped truncation in all leader changes. An offset and a leader epoch identify a batch
-   * (KIP-101), so this method looks only at the leader's list of epochs. Compaction and retention therefore do not
-   * affect the answer.
+   * Returns false if a batch was lost to log truncation after a leader change. The batch was appended at `offset` in
+   * `leaderEpoch`. It was lost if the latest leader's list of epochs assigns that offset to a different epoch
+   * (KIP-101). A batch that only compaction or retention has removed still counts as kept.
    */
   hasKept(offset: number, leaderEpoch: number): boolean {
     const inForce = this.#epochs.findLast(({ startOffset }) => startOffset <= offset)
@@ -127,9 +135,10 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the offset from which a consumer without a committed offset is expected to read. `position` is the offset
-   * at which the consumer actually started. If a recent ListOffsets response contained that offset, as happens with
-   * auto.offset.reset=latest, the start counts as deliberate and the result is `position`. Otherwise the result is 0.
+   * Returns the lowest offset that the chaos report may accuse a consumer of having skipped. The consumer has no
+   * committed offset, and began to read at `position`. If a recent ListOffsets response contained `position`, as with
+   * auto.offset.reset=latest, the consumer started there on purpose, and the result is `position`. Otherwise the
+   * consumer should have read the whole partition, and the result is 0.
    */
   startFor(position: number): number {
     return this.#listedOffsets.includes(position) ? position : 0

@@ -96,8 +96,8 @@ export class ProduceWitness {
   }
 
   /**
-   * Takes a batch that the leader has discarded as a duplicate of an earlier batch, and returns whether the two batches
-   * in fact have different content. Only the first record of each batch is compared.
+   * Returns whether a batch that the leader has discarded as a duplicate in fact differs from the original batch.
+   * `send` is the index of the discarded batch in `History.sends`. Only the first record of each batch is compared.
    */
   #differsFromOriginal(send: number, { appends }: PartitionHistory): boolean {
     const { sends, records } = this.#history

@@ -56,7 +56,7 @@ const DEFAULT_MAX_RECORDS = 2_000_000
 const DEFAULT_STALL_MS = 50_000
 const CONSUMER_APIS = ['Fetch', 'ListOffsets', 'OffsetFetch']
 const SAMPLE_MS = 200
-/** How long `judge` waits for every partition to have a leader. */
+/** How long `judge` waits for every partition to have a leader. It is also the time limit for a read from a node. */
 const LEADERS_MS = 15_000
 
 /**
@@ -180,7 +180,10 @@ export class Recorder implements Recording {
     return this.#catchUp.pending()
   }
 
-  /** A number that rises whenever `pending` finds that the application has less left to do. */
+  /**
+   * A counter that shows whether the application is still catching up. A call of `pending()` increments it if the
+   * application's remaining work, such as records to consume, has shrunk since the previous check.
+   */
   get progress(): number {
     return this.#catchUp.progress
   }
@@ -204,8 +207,9 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Records the side effects that the application reports. Throws a TypeError if an effect does not identify its input
-   * record.
+   * Notes side effects, such as database writes, that the application has carried out while processing consumed
+   * records. Each effect must name its consumed record: by topic, partition and offset, or by topic and key. Otherwise
+   * this method throws a TypeError.
    */
   processed(effects: readonly Effect[]): void {
     addEffects(this.#history, effects)
@@ -227,8 +231,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Stops recording and frees the recorded data. If `judge` was called, the web console can still show the timeline of
-   * the chaos run.
+   * Stops recording, and lets the recorded data be garbage-collected. The cluster keeps only the timeline that
+   * `judge()` has computed, if there is one, so that the web console can still show it.
    */
   stop(): void {
     this.#isStopped = true
@@ -247,12 +251,13 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Updates the recorded data of each tracked partition from the log of the partition's current leader. Before the
-   * update, this method adds to the tracked topics every topic that is named in the `expect` option or in a side effect
-   * that the application has reported.
+   * Copies the leader epochs of each tracked partition from the log of its current leader. Once the injected failures
+   * are over, also notes the log end offset that the application has to reach.
    */
   #followLeaders(): void {
     const history = this.#history
+    // Start tracking the partitions of the topics that the final checks need, even if no client has used them yet.
+    // Looking a partition up with `history.find` is enough to track it.
     for (const topic of [
       ...this.#rules.expect.flatMap(({ input, output }) => [input, output]),
       ...history.effects.keys(),

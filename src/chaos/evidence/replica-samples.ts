@@ -13,8 +13,8 @@ interface Series {
   readonly replicas: readonly number[]
   samples: PartitionSample[]
   /**
-   * The minimum time between two samples that differ only in their offsets. This interval grows as the chaos run goes
-   * on.
+   * The minimum time between two stored samples of a partition's state. It grows as the chaos run goes on, to bound the
+   * memory used. A sample is stored sooner if the leader, the ISR or the set of running replicas has changed.
    */
   stepMs: number
 }

@@ -47,8 +47,8 @@ export class Sends {
   /** For each batch that was sent, the error code in the response, or NO_ANSWER if the client received no response. */
   readonly answers = new Column(Int16Array)
   /**
-   * For each attempt to write a batch, the offset that the leader gave the first record, or -1 if the batch was not
-   * appended.
+   * For each attempt to write a batch, the offset that the leader gave the first record, or -1 if it gave none. A batch
+   * that the leader discarded as a duplicate has the offset of the original batch.
    */
   readonly offsets = new Column(Float64Array)
   readonly leaderEpochs = new Column(Int32Array)
@@ -63,8 +63,9 @@ export class Sends {
   }
 
   /**
-   * Records one attempt to write a batch, and returns the index of that attempt. The records of all attempts are
-   * numbered consecutively. `recordEnd` is the number of this batch's last record, plus one.
+   * Adds one attempt to write a batch, and returns the index of the attempt. `recordEnd` is the total number of records
+   * in all attempts so far, including this one. For example, it is 3 for a first batch of 3 records, and 5 if a batch
+   * of 2 follows.
    */
   add(sourceIndex: number, recordEnd: number, atMs: number, producerEpoch = -1, sequence = -1): number {
     this.#sourceIndexes.push(sourceIndex)
@@ -100,7 +101,10 @@ export class Sends {
     return this.recordEnd(send) - this.firstRecord(send)
   }
 
-  /** Returns the number of the send (one attempt to write one batch) that contained the record with this number. */
+  /**
+   * Returns the index of the send (one attempt to write one batch) that contained a record. `record` is an index into
+   * the records of all sends, in order of arrival.
+   */
   sendOf(record: number): number {
     return firstIndex(this.length, (send) => this.#recordEnds.get(send) > record)
   }

@@ -29,10 +29,9 @@ const FINAL_ERRORS: readonly number[] = [
 ]
 
 /**
- * The shortest and the longest time that a chaos run allows a producer for retrying a failed record. This time is
- * counted from the producer's first successful write to the same partition after the failed attempt. Within these
- * bounds, the allowed time grows like a retry backoff: the longer the producer has already been trying to write the
- * record, the more time it gets.
+ * The lower and upper bound of the time that a producer gets to retry a failed record, before the record counts as
+ * given up. The time starts when the producer next writes another batch to the same partition successfully, because
+ * that shows that a retry could succeed too.
  */
 const PATIENCE_MS = [10_000, 35_000] as const
 const BACKOFF_GROWTH = 3
@@ -63,6 +62,7 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
     const killedMs = killsMs.find((atMs) => atMs >= sentMs - 1000)
     if (killedMs === undefined && exit?.code === 0 && exit.atMs >= sentMs && !history.isFull) return 'given up'
     const endMs = Math.min(killedMs ?? Number.POSITIVE_INFINITY, observedUntilMs(history))
+    // Retry backoffs grow, so a producer that has already been retrying for longer gets more time for its next retry.
     const backoffMs = BACKOFF_GROWTH * (sentMs - sends.sentMs.get(first.send))
     const patienceMs = Math.min(Math.max(backoffMs, PATIENCE_MS[0]), PATIENCE_MS[1], stallMs)
     if (endMs - (nextSuccessMs.get(send) ?? endMs) >= patienceMs) return 'given up'
@@ -136,8 +136,9 @@ const keyInTopic = ({ sends, records }: History, send: number, record: number): 
   records.keys.get(record) + sends.sourceOf(send).partition.topicHash
 
 /**
- * For the key of each given attempt, finds the first batch that stored a record with this key. Only keys are compared,
- * because an application that rebuilds a failed record may give it another value, such as one with a new time in it.
+ * Helps to find out whether failed records were replaced by new records with the same key. `attempts` are the failed
+ * writes. The result maps the hash of each one's topic and key to the first stored batch with that key, as an index
+ * into `History.sends`. Values are not compared, because a rebuilt record may have another value, such as a new time.
  */
 function firstStoredByKey({ history, fates }: ProducerCase, attempts: readonly Attempt[]): Map<number, number> {
   const { sends } = history

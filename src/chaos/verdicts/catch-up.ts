@@ -13,8 +13,8 @@ import type { Rules } from './verdict.ts'
  */
 const RESULTS_MS = 10_000
 /**
- * After each check of the application's progress, the chaos run pauses for this multiple of the check's duration. The
- * pause leaves CPU time for the brokers.
+ * Limits how often the application's remaining work is computed, to leave CPU time for the brokers. If a computation
+ * finds remaining work, `pending` reuses its result for this multiple of the time that the computation took.
  */
 const REST_FACTOR = 5
 

@@ -9,7 +9,10 @@ import { Flag, NO_ANSWER } from '../evidence/sends.ts'
 export const Fate = {
   /** No leader has appended the records, or a truncation has removed them. */
   ABSENT: 0,
-  /** A consumer with read_committed can receive the records, unless retention or compaction has removed them since. */
+  /**
+   * The batch was appended to the log, either outside a transaction or in a committed one. A batch keeps this outcome
+   * even if retention or compaction removes it later.
+   */
   STORED: 1,
   /** The leader recognized the batch as a retry of a batch that it had already stored, and did not append it again. */
   DUPLICATE: 2,
@@ -71,8 +74,9 @@ export class Fates {
   }
 
   /**
-   * Calls `visit`, in offset order, for each record of a partition whose batch has one of the given outcomes (`Fate`
-   * values).
+   * Calls `visit` for the records of `partition` in the given offset range, in offset order. `fates` selects which
+   * batches are included, such as those of aborted transactions. The default includes only non-transactional and
+   * committed batches.
    */
   eachRecord(
     partition: PartitionHistory,
@@ -99,8 +103,10 @@ export class Fates {
   }
 
   /**
-   * Determines for each batch of a partition whether it is stored, aborted or in an open transaction. The appends are
-   * visited backwards, so that a transaction's marker is seen before its records.
+   * Sets the outcome of each appended batch that was not truncated. A non-transactional batch is STORED. A
+   * transactional batch is STORED after a commit marker, ABORTED after an abort marker, and otherwise
+   * IN_OPEN_TRANSACTION. The batches are visited newest first, so that a transaction's marker is seen before its
+   * records.
    */
   #settle(partition: PartitionHistory): void {
     const { sends } = this.#history

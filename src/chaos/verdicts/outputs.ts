@@ -14,8 +14,9 @@ import { type Charge, nameOf, type Report } from './report.ts'
 import type { Rules } from './verdict.ts'
 
 /**
- * A callback for an input record that has led to no result. `output` names the topic in which the result was expected.
- * It is undefined if the expected result is a side effect that the application reports.
+ * A callback for an input record that the application under test has failed to process. Processing should leave either
+ * a record in the topic `output`, or a side effect such as a database row, which the application reports to the chaos
+ * run. `output` is undefined for a side effect.
  */
 type OnMissing = (partition: PartitionHistory, record: number, offset: number, send: number, output?: string) => void
 
@@ -128,7 +129,10 @@ export class Outputs {
     }
   }
 
-  /** Calls `visit` for each input record that the application has not finished with, and that is therefore not checked. */
+  /**
+   * Calls `visit` once per input record that the application has not finished processing, and passes the record's
+   * partition. The check for missing output skips these records.
+   */
   #eachUnfinished(visit: (partition: PartitionHistory) => void): void {
     const inputs = new Set([...this.#rules.expect.map(({ input }) => input), ...this.#history.effects.keys()])
     for (const partition of this.#fates.partitions.filter(({ topic }) => inputs.has(topic)))
@@ -136,9 +140,10 @@ export class Outputs {
   }
 
   /**
-   * Returns the offsets of the records that were written before the injected failures ended, and whose offsets at least
-   * one consumer group has not committed yet. That group would receive these records again after a restart, so their
-   * outputs do not count as missing.
+   * Returns the offset range of an input partition that the application has not finished processing. The range starts
+   * at the lowest offset that the consumer groups have committed. It ends where the log ended when the cluster
+   * recovered from the last injected failure. The application may still process these records, so it is no error if
+   * they have no output yet.
    */
   #unfinishedIn(partition: PartitionHistory): Range {
     const history = this.#history
@@ -150,22 +155,25 @@ export class Outputs {
     )
     const readTo = Math.max(0, ...[...partition.readers.values()].map(({ delivered }) => delivered.end))
     const committedTo = Math.min(...groups.map(({ committed }) => committed.get(partition)?.offset ?? 0))
-    // A consumer without a group never commits offsets. The records that it has received therefore count as processed
-    // once the injected failures have ended.
+    // A consumer without a group commits no offsets, so its progress is measured by the records delivered to it
+    // (`readTo`). This measure is used only after the injected failures have ended. Until then, all of its records
+    // count as unfinished.
     const mayCommit = [...partition.readers.keys()].some(({ groupIds }) => groupIds.size > 0)
     const finishedTo = groups.length > 0 ? committedTo : mayCommit || history.healedMs === undefined ? 0 : readTo
     return { from: Math.min(finishedTo, end), to: end }
   }
 
   /**
-   * Returns whether a topic has no consumers left, which means that the cluster has recovered and yet no client has
-   * fetched from the topic for `stallMs`. There is one exception: the result is false if a group stopped reading after
-   * the injected failures began. The report lists such a group as `stalled` instead.
+   * Returns whether the application has stopped reading a topic for good. The cluster must have recovered from the
+   * injected failures, and the topic's consumers must then have sent no Fetch for `stallMs`, the time that an
+   * application may go without progress.
    */
   #isUnread(topic: string): boolean {
     const { failures, healedMs, hasShareConsumers } = this.#history
     const silentSinceMs = observedUntilMs(this.#history) - this.#rules.stallMs
     if (hasShareConsumers || healedMs === undefined || healedMs > silentSinceMs) return false
+    // A group member that fell silent after the injected failures began is probably stuck because of them. It does not
+    // count as gone, and the report lists its group as `stalled` instead.
     const isGone = ({ lastFetchMs, groupIds }: Client) =>
       lastFetchMs <= silentSinceMs && (groupIds.size === 0 || !failures.hadBegunBy(lastFetchMs))
     return this.#partitionsOf(topic).every(({ readers }) => [...readers.keys()].every(isGone))
@@ -266,8 +274,9 @@ export class Outputs {
   }
 
   /**
-   * Returns the client and the group that consume a partition. The client or the group is left out if it is ambiguous.
-   * For example, no group is returned if several groups read the partition.
+   * Returns the client and the group that consume a partition. If exactly one group reads the partition, the result has
+   * that group and the first of its clients that fetched from the partition. Otherwise the result has no group, and has
+   * a client only if exactly one client has fetched from the partition.
    */
   #consumerOf(partition: PartitionHistory): { client?: Client | undefined; groupId?: string | undefined } {
     const groups = [...this.#history.groups.values()].filter(

@@ -38,11 +38,12 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
 }
 
 /**
- * Takes all attempts to write one record, and returns the attempts that must not be reported as lost. Normally these
- * are all attempts but the last, because the producer retried them. The last attempt is included if one of the other
- * attempts is stored in the log and was certainly retried.
+ * Takes all attempts to write one record, and returns the attempts that must not be reported as lost. Only the last
+ * attempt can count as lost, because the producer retried the others.
  */
 function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
+  // If an earlier attempt is in the log, the record is not lost at all. The attempt after it must be a definite retry,
+  // though. A doubtful retry could be a separate record with the same content.
   const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)
   return isStored ? attempts : attempts.slice(0, -1)
 }

@@ -1,8 +1,9 @@
 import { type Client, likelyLibrary } from '../evidence/clients.ts'
 
 /**
- * Maps each client library to advice for fixing one fault, written in terms of that library's settings. The entry
- * `other` covers all remaining libraries, and uses the setting names of Apache Kafka's clients.
+ * Advice on how to fix one mistake in an application, such as producing without idempotence. Each key is a client
+ * library, and its text uses that library's setting names. The key `other` covers all remaining libraries, and uses the
+ * setting names of Apache Kafka's clients.
  */
 type Remedies = { readonly other: string } & Readonly<Record<string, string>>
 

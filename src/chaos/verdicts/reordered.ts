@@ -51,9 +51,10 @@ function isOvertaken(
 }
 
 /**
- * Returns whether one producer first created the record that `attempts` tried to write, and later created the record of
- * `other`. The order of creation is taken from the sequence numbers or the timestamps. The order of arrival does not
- * prove the order of creation, because a record's very first attempt may never have reached a broker.
+ * Compares two records, and returns true if the same producer created both and `other` is the newer one. `attempts`
+ * holds all attempts to write the record that `other` is compared with. Sequence numbers or timestamps decide which
+ * record is newer. The order of arrival is not enough, because a record's first attempt may never have reached a
+ * broker.
  */
 function isLater({ sends, records }: History, other: Attempt, attempts: readonly Attempt[]): boolean {
   const first = attempts[0]!

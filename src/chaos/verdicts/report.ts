@@ -5,14 +5,15 @@ import type { PartitionHistory } from '../evidence/partition-history.ts'
 import type { JudgedRecord, Verdict } from './verdict.ts'
 
 /**
- * Describes one problem in the report of a chaos run. All records that are listed under the problem share its kind of
- * fault, its client, its cause and its remedy.
+ * Describes one problem that a chaos run has found in the application, such as "client shop lost records when a broker
+ * crashed". The report lists the affected Kafka records under this description.
  */
 export interface Charge {
   readonly kind: Verdict['kind']
   readonly client: Client | undefined
   readonly groupId?: string | undefined
   readonly atMs: number | undefined
+  /** The injected failure, such as a broker crash, that triggered the problem. */
   readonly cause: Failure | undefined
   /**
    * The phrase that describes the affected records in the message about a problem, such as "that client shop sent with
@@ -57,8 +58,8 @@ export class Report {
   }
 
   /**
-   * Returns the report's entry for the problem that `charge` describes. Charges with the same kind, text, remedy and
-   * cause share one entry. If the entry does not exist yet, this method creates it with an empty list of records.
+   * Adds a problem to the report, and returns the entry that collects the affected records. If the report already has a
+   * problem with the same `kind`, `what`, `remedy` and `cause`, the existing entry is returned.
    */
   charge(charge: Charge): Entry {
     const key = [charge.kind, charge.what, charge.remedy, charge.cause?.atMs].join('\n')

@@ -39,15 +39,12 @@ const MAX_CANDIDATES = 16
 const KEEP_TIMESTAMPS: readonly (string | null)[] = ['Java', 'librdkafka']
 
 /**
- * Finds the records that a producer had reason to send again. Returns the attempts to write each record, oldest first.
+ * Finds the records that a producer sent more than once, or that were never acknowledged. Returns one list per record,
+ * with the attempts to write that record, oldest first.
  *
- * Retries must be inferred, because a request does not say that it is a retry. These rules apply:
- * - A record with the same content as an earlier record counts as a retry only if the producer could not know that the
- *   earlier record was stored.
- * - An application may also send the same content several times on purpose. A retry is then certain only if both
- *   attempts have the same sequence number, or share a timestamp that no other record with that content has.
- * - Some client libraries keep a record's timestamp when they retry. With such a library, the same content with a new
- *   timestamp means that the application itself has sent the record again, for an unknown reason.
+ * A Produce request does not say that it is a retry, so retries are inferred. A record counts as a retry if it repeats
+ * an earlier record whose acknowledgement the producer may not have received. The application could also have sent the
+ * same content twice on purpose. If that cannot be ruled out, the retry is marked `isDoubtful`.
  */
 export const findRetries = (history: History, fates: Fates): Attempt[][] => new RetryFinder(history, fates).find()
 
@@ -153,11 +150,14 @@ class RetryFinder {
 
     const originals = attempts.filter(({ previous }) => previous === undefined)
     const originalsByStamp = groupBy(originals, stampOf)
+    // A shared timestamp proves a retry only if no other record with the same content has that timestamp.
     for (const retry of byStamp) {
       const alike = originalsByStamp.get(stampOf(retry))
       const isUnique = alike === undefined ? originals.length === 1 : alike[0]!.send === alike.at(-1)!.send
       retry.isDoubtful = !isUnique || this.#isKilledBefore(retry)
     }
+    // These retries match by content alone. If the client's library keeps timestamps when it retries (`isStampKept`),
+    // such a record was probably sent again by the application itself, so the retry is doubtful.
     for (const retry of byContent) {
       const previous = retry.previous!
       retry.isInferred = true
@@ -172,9 +172,12 @@ class RetryFinder {
   }
 
   /**
-   * For each attempt, finds the earlier attempts that it could be repeating, and links it to the oldest of those. Two
-   * attempts are linked only if `signOf` returns the same string for both. Returns the attempts that were found to be
-   * retries.
+   * Finds retries among attempts to write records with the same content. Links each retry to the oldest attempt that it
+   * can be repeating, and returns the retries.
+   *
+   * @param signOf returns what a retry must share with the earlier attempt, such as the sequence number or the
+   *   timestamp. An attempt for which it returns undefined is skipped.
+   * @param mayBeRepeated returns whether the producer may have retried an attempt, for example after an error.
    */
   #pair(
     attempts: readonly Attempt[],

@@ -49,8 +49,8 @@ function backlogIn(
   if (!readers.some(({ client }) => history.failures.hadBegunBy(client.lastFetchMs))) return undefined
   const { client } = readers.reduce((one, other) => (other.lastFetchMs > one.lastFetchMs ? other : one))
   const commit = group.committed.get(partition)
-  // A client id that is in several groups may have fetched this partition for another group. Without a committed
-  // offset, nothing then shows that this group consumes the partition, so no backlog is reported.
+  // A Fetch request does not name a consumer group. If a client id is used in several groups, only a committed offset
+  // proves that `group` consumes this partition. Without that proof, no backlog is reported.
   if (commit === undefined && client.groupIds.size > 1) return undefined
   const deliveredTo = Math.max(...readers.map(({ delivered, firstOffset }) => Math.max(delivered.end, firstOffset)))
   const { log, lastStableOffset } = history.leaderOf(partition)!

@@ -3,12 +3,14 @@ export interface JudgedRecord {
   readonly topic: string
   readonly partition: number
   /**
-   * The record's offset, or the offset that a lost record had. It is null for a record that was never stored. If
-   * `Verdict.kind` is `doubled` or `twice`, the offset is that of an extra copy of the record. If `Verdict.kind` is
-   * `missing`, the offset is that of the application's input record for which the output is missing.
+   * The record's offset, or null if the record was never stored. For a lost record, this is the offset that the record
+   * had before it was lost.
    */
   readonly offset: number | null
-  /** The first 64 bytes of the key as text, or null if the record has no key. */
+  /**
+   * The first 64 bytes of the key as text. It is null if the record has no key, or if the chaos run had no more room to
+   * keep keys.
+   */
   readonly key: string | null
 }
 
@@ -26,12 +28,23 @@ export interface Verdict {
   /** The client's library, such as `Java`, `librdkafka` or `kafkajs`, or null if it is unknown. */
   readonly library: string | null
   readonly groupId: string | null
-  /** The time at which the fault first affected a record, in milliseconds since the chaos run began. */
+  /**
+   * The approximate time of the reported problem, in milliseconds since the application's first traffic, or null if
+   * unknown.
+   */
   readonly atMs: number | null
-  /** The injected failure that caused the fault, or null if no failure was injected around the time of the fault. */
+  /**
+   * The injected failure, such as a broker crash, that triggered the application's problem. It is null if no failure
+   * was injected around that time.
+   */
   readonly cause: { readonly kind: string; readonly text: string; readonly atMs: number } | null
-  /** The number of records that the fault affects. `records` lists at most 10,000 of them. */
+  /** The total number of affected records, for example of lost records. `records` lists at most 10,000 of them. */
   readonly count: number
+  /**
+   * The affected records. If a producer stored a record again (`doubled`), the extra copy is listed. If the application
+   * processed an input record again (`twice`), the extra output record is listed, or the input record if there is no
+   * output topic. If an input record led to no output (`missing`), that input record is listed.
+   */
   readonly records: readonly JudgedRecord[]
 }
 

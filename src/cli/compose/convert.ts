@@ -22,7 +22,10 @@ export class Conversion {
   readonly #file: Mapping
   readonly #image: string
   readonly #roles: ReadonlyMap<Service, Role>
-  /** For each removed service, the name of the broker that has taken its place. */
+  /**
+   * The services that the conversion removes from the Compose file. Each service name maps to the name of the broker
+   * that takes over the service's work, or to undefined if nothing replaces the service, as with ZooKeeper.
+   */
   readonly #successors = new Map<string, string | undefined>()
 
   constructor(file: Value, image: string) {
@@ -94,9 +97,9 @@ export class Conversion {
   }
 
   /**
-   * Replaces --zookeeper by --bootstrap-server in a service's calls of kafka-topics and kafka-configs. The value of
-   * --bootstrap-server is an address that `broker` advertises and that other containers can reach. If `broker` has no
-   * such address, the service is left unchanged.
+   * Replaces every --zookeeper flag in a service's entrypoint and command by --bootstrap-server, as kafka-topics and
+   * kafka-configs need. The value of --bootstrap-server is an address that `broker` advertises and that other
+   * containers can reach. If `broker` has no such address, the service is left unchanged.
    */
   #askBroker({ name, definition }: Service, broker: Service): void {
     const advertised = (broker.setting('advertised.listeners') ?? '')
@@ -184,7 +187,8 @@ const usesZooKeeper = (broker: Service): boolean =>
 
 /**
  * Returns a key that identifies the cluster of `broker`. Two brokers get the same key if they name the same ZooKeeper
- * servers or the same controllers, in any order.
+ * servers or the same controllers, in any order. A broker that names no server, or names localhost first, is a cluster
+ * of its own.
  */
 function clusterKeyOf(broker: Service): string {
   const key = usesZooKeeper(broker) ? 'zookeeper.connect' : 'controller.quorum.voters'

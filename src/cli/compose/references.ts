@@ -12,8 +12,8 @@ export function followSuccessors(
   successors: Successors,
   brokers: ReadonlySet<string>,
 ): void {
-  // If the service being updated is a broker, its dependencies on removed services are dropped instead of redirected.
-  // Redirecting them would make a broker depend on a broker, which could create a dependency cycle.
+  // A dependency on a removed service normally becomes a dependency on the broker that replaces the service. A broker
+  // drops such a dependency instead, because a broker that depends on a broker could create a cycle.
   const successorOf = (old: string) =>
     !successors.has(old) ? old : brokers.has(name) ? undefined : successors.get(old)
   const { depends_on: dependencies, links } = definition
@@ -33,15 +33,15 @@ function renamed(dependencies: Value, successorOf: (name: string) => string | un
   const merged: Mapping = {}
   for (const [old, condition] of Object.entries(dependencies)) {
     const successor = successorOf(old)
-    // Two `depends_on` entries may now name the same broker. If either has the condition `service_healthy`, that
-    // condition is kept.
+    // If one broker replaces several services, their `depends_on` entries merge into one entry. The condition
+    // `service_healthy` wins over other conditions.
     if (successor !== undefined && !allText(merged[successor]).includes('service_healthy'))
       merged[successor] = condition
   }
   return merged
 }
 
-/** Removes the named volumes that only removed services have used. */
+/** Deletes each named volume that is used by a service in `removed` and by no service in `kept`. */
 export function removeUnusedVolumes(file: Mapping, removed: readonly Service[], kept: readonly Service[]): void {
   if (!isMapping(file.volumes)) return
   const [before, after] = [volumesOf(removed), volumesOf(kept)]

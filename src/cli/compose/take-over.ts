@@ -49,8 +49,9 @@ export function reasonToKeep(service: Service, part: Part, brokers: readonly Ser
 }
 
 /**
- * Moves the work of schema registry and web UI services into the brokers of one cluster. Every broker runs the registry
- * and the console, so that both survive the loss of a single broker.
+ * Replaces the schema registry and web UI services of a Compose file with the registry and web console that are built
+ * into Odradek's brokers. Each replacement runs on every broker of the cluster, so that it survives the loss of a
+ * single broker.
  */
 export class TakeOver {
   readonly #brokers: readonly Service[]

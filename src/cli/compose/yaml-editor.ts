@@ -100,8 +100,8 @@ export class Editor {
 
   /**
    * Returns the node to put in the place of a YAML alias, so that the document has the wanted content there. If the
-   * alias refers to a map and `wanted` adds or changes entries, the result is a new map. The new map lists the added
-   * and changed entries, and inherits the other entries from the alias through a merge key (`<<`).
+   * alias refers to a map and `wanted` only adds or changes entries, the result is a new map that lists just those
+   * entries. It inherits the other entries from the alias through a merge key (`<<`).
    */
   #updateAlias(alias: Alias, wanted: Value): Node | null {
     const current = this.#current(alias)
@@ -138,8 +138,8 @@ export class Editor {
   #updateMap(map: YAMLMap, wanted: Mapping): void {
     const merge = map.items.find((pair) => keyOf(pair) === MERGE_KEY)
     const merged = merge && this.#current(merge.value)
-    // A merge key (`<<`) makes this map inherit all entries of another map. If any inherited key is not in `wanted`,
-    // the merge key must therefore be removed.
+    // A YAML merge key (`<<`) makes this map inherit all entries of another map. The merge key can stay only if every
+    // inherited key also occurs in `wanted`, the map's new content.
     const keepsMerge =
       merged !== undefined && Object.keys(inheritedFrom(merged)).every((key) => Object.hasOwn(wanted, key))
     const inherited = keepsMerge ? inheritedFrom(merged) : {}

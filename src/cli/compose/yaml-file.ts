@@ -51,9 +51,9 @@ export class YamlFile {
     this.#document.contents = root
     const text = this.#document.toString({ ...style, lineWidth: 0, nullStr: '' })
     const restored = withOriginalParts(text, root, this.#text, editor.changed)
-    // `restored` is a copy of `text` in which each unchanged entry is replaced by its text from the original file. The
-    // original text can mean something else at another indentation, so `restored` is used only if it still parses to
-    // `content`.
+    // `text` is freshly formatted YAML. `restored` keeps the user's formatting, by copying the unchanged parts from the
+    // original file. Copied YAML can change its meaning at another indentation, so `restored` is used only if it still
+    // parses to `content`.
     return isDocumentOf(restored, content) ? restored : text
   }
 

@@ -61,7 +61,10 @@ export async function copyRecords(client: Client, options: CopyOptions): Promise
  */
 type Answer = CommittedBatches & { readonly copy: PartitionCopy }
 
-/** Advances a partition's fetch offset past the fetched batches. Returns false if the response has no batches. */
+/**
+ * Advances a partition's fetch offset past the fetched batches. Returns false if the response has an error or no
+ * batches for that partition.
+ */
 function advance({ copy, errorCode, next }: Answer): boolean {
   if (errorCode !== ErrorCode.NONE || next === undefined) return false
   if (next <= copy.offset)
@@ -148,8 +151,9 @@ class Fetcher {
     const advanced = answers.filter(advance)
     const held = advanced.flatMap(({ batches }) => batches[0]?.buffer ?? [])
     for (const buffer of held) hold(buffer)
-    // Wait for two iterations of the event loop, so that the next Fetch is sent before the write. One is not enough,
-    // because the client sends its requests only at the end of the current iteration.
+    // Let the next Fetch go out before these batches are written to disk, so that the broker works on it in the
+    // meantime. This takes two iterations of the event loop, because the client sends its requests only at the end of
+    // the current iteration.
     await nextIteration()
     await nextIteration()
     for (const answer of advanced) this.#write(answer)

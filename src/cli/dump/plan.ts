@@ -23,9 +23,14 @@ import { startPositions } from '../consume-range.ts'
  */
 const INHERITED = ['cleanup.policy', 'max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms']
 
-/** The user's choice of what `odradek dump` copies. An empty list means that the user gave no names of that kind. */
+/** The user's choice of what `odradek dump` copies. */
 export interface Selection {
+  /**
+   * The topics to copy. An empty list means all topics that are not internal. If `groups` names any groups, an empty
+   * list means only the topics for which those groups have committed offsets.
+   */
   readonly topics: readonly string[]
+  /** The groups whose committed offsets are copied. An empty list means all groups. */
   readonly groups: readonly string[]
   readonly sinceMs: number | undefined
   readonly untilMs: number | undefined

@@ -10,9 +10,9 @@ import { type RegistryClient, subjectPath } from '../../registry/records/registr
 import { warn } from '../progress.ts'
 
 /**
- * The largest number of schemas that `odradek dump` requests individually. If records refer to more schemas, the
- * command copies the whole registry, which is cheaper. Even a small registry needs this limit: binary keys that begin
- * with a zero byte look like schema ids, so records can seem to refer to millions of schemas.
+ * The maximum number of schema ids that `odradek dump` looks up one by one. If the records contain more ids, the
+ * command copies the whole registry, which is cheaper. There can be millions of apparent ids, because any binary key
+ * that begins with a zero byte looks as if it held a schema id.
  */
 const MAX_NAMED = 1000
 const REQUESTS_AT_ONCE = 8
@@ -50,7 +50,8 @@ export class NamedSchemas {
       const name = read()
       if (name !== undefined && ('guid' in name || name.id > 0)) this.names!.add('id' in name ? name.id : name.guid)
     } catch (error) {
-      // A ValueError is ignored: it means that the data is too short to contain a schema id.
+      // A ValueError is ignored. It means that the data is too short to contain a schema id, or that the header with
+      // the schema id is malformed.
       if (!(error instanceof ValueError)) throw error
     }
   }

@@ -48,15 +48,17 @@ export class Source {
     this.#bootstrap = { ...bootstrap, slabs: new SlabPool() }
   }
 
-  /** Records that the copying has made progress. This resets the timeout for retrying after failures. */
+  /**
+   * Notes that the dump has made progress. After the next failure, `run` again has the full timeout for its retries.
+   */
   progressed(): void {
     this.#failingSinceMs = undefined
   }
 
   /**
-   * Calls `step` with a connected client. If a connection fails or a leader moves, `step` is called again with a new
-   * client. The client's timeout limits these retries. It is counted from the first failure since the copying last made
-   * progress, and a failure after the timeout throws a CommandError.
+   * Calls `step` with a connected client. If a connection fails or a leader moves, `step` is retried with a new client.
+   * If the failures go on for the length of the client's timeout, this method throws a CommandError. A call to
+   * `progressed` resets that time limit.
    */
   async run<T>(step: (client: Client) => Promise<T>): Promise<T> {
     for (this.progressed(); ; await sleep(RETRY_MS)) {
@@ -69,8 +71,8 @@ export class Source {
         const servers = [this.#bootstrap.servers, ...this.#brokers].join()
         return await withClient({ ...this.#bootstrap, servers }, attempt, CLIENT_ID)
       } catch (error) {
-        // If the cluster has never answered, the error is thrown without a retry, since the address or the credentials
-        // are probably wrong.
+        // Two cases are not retried. First, `#timeoutMs` is still undefined if the cluster has never answered, so the
+        // address or the credentials are probably wrong. Second, `step` has failed with an error that is not temporary.
         if (this.#timeoutMs === undefined || (isConnected && !isPassing(error as Error))) throw error
         this.#failingSinceMs ??= performance.now()
         if (performance.now() - this.#failingSinceMs < this.#timeoutMs) continue

@@ -8,7 +8,7 @@ import { columns, widest } from './java.ts'
 import { print, printError } from './tool.ts'
 
 const MISSING = '-'
-/** Marks a column that is as wide as its widest cell. */
+/** Marks a column that is as wide as its widest cell, but at least 15 characters wide. */
 const FIT = -1
 
 type Row = readonly (string | number)[]

@@ -39,8 +39,9 @@ export function exceptionText(errorCode: number, fromBroker?: string | null): st
 }
 
 /**
- * Formats an error that has a broker's error code as the Java client would. `word` does the formatting, and is either
- * `exceptionText` or `exceptionMessage`. For an error without such a code, the result is `error.message`.
+ * Returns the text that Kafka's Java client would show for an error. By default, the text is the exception's class name
+ * and message. To get only the message, pass `exceptionMessage` as the second argument. An error without a Kafka error
+ * code keeps its own message.
  */
 export const javaText = (error: Error, word = exceptionText): string =>
   error instanceof ClientError && error.errorCode !== undefined

@@ -167,7 +167,7 @@ function assignmentsOf(line: CommandLine): number[][] | undefined {
 async function alter(client: Client, line: CommandLine): Promise<void> {
   const count = line.integer('partitions')!
   const topics = await existingTopics(client, line)
-  // All topics are checked before the first topic is changed.
+  // Refuse internal topics up front, so that a refusal does not leave some of the topics changed.
   guardInternalTopics('addPartitions', namesOf(topics), guardOptions(line))
   for (const { name, partitions } of topics) {
     const assignments = assignmentsOf(line)?.slice(partitions.length)

@@ -10,8 +10,8 @@ import type { Pace } from './pace.ts'
 const LARGE_BYTES = 4 * 1024 * 1024
 
 /**
- * HTTP requests take turns to process large batches. This promise resolves when the request whose turn it is and all
- * requests now waiting for a turn have ended.
+ * Only one HTTP request at a time may process large batches, so the requests form a queue. This promise resolves when
+ * the last request in the queue has ended.
  */
 let largeBatchesDone: Promise<unknown> = Promise.resolve()
 

@@ -22,8 +22,8 @@ export interface FoundRecord extends Pick<ReadBatch, 'transaction'> {
 }
 
 /**
- * Yields the records at the given partitions and offsets, in that order. @throws HttpError 404 if a record does not
- * exist
+ * Yields the records at the given partitions and offsets, in that order. Throws an HttpError with status 404 if a
+ * record does not exist.
  */
 export async function* recordsAt(
   client: Client,

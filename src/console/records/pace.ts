@@ -8,7 +8,7 @@ export const RECORDS_PER_STEP = 256
  * Splits the reading of records into time slices, so that other tasks on the event loop are not kept waiting for long.
  */
 export interface Pace {
-  /** Whether the current slice of time is used up. */
+  /** True if the loop that reads records has run for its allowed time, and should call `rest` to yield. */
   readonly isDue: boolean
   /** Lets the event loop do other work if the current slice of time is used up. */
   rest(): Promise<void>

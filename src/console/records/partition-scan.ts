@@ -130,8 +130,8 @@ export class PartitionScan {
       for (const each of read.filter(({ batch }) => batch.baseOffset < this.high)) {
         found.push(...(await this.#matches(each, limit)))
         found.splice(0, found.length - limit)
-        // The first batch of a Fetch response may begin before the requested offset. That batch has been searched in
-        // full, so `start`, the first offset searched in this step, moves back to the batch's base offset.
+        // `start` tracks the lowest offset that this call has searched. It can drop below the offset that was fetched,
+        // because a Fetch returns whole batches and `#matches` also searches their earlier records.
         start = Math.max(this.low, Math.min(start, each.batch.baseOffset))
         bytes += each.batch.bytes.length
       }

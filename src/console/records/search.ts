@@ -20,15 +20,16 @@ import { PartitionScan } from './partition-scan.ts'
  */
 const FILTERED_MS = 250
 /**
- * The time limit for a search request without a filter. It is longer than for a filtered search, since the returned
- * records are in the right order only if all partitions were read.
+ * The time limit for a search request without a filter. Records are merged by timestamp, so a response is in the right
+ * order only if all partitions were read. Without a filter, a few records from each partition are enough for that, so
+ * it is worth waiting longer than FILTERED_MS.
  */
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * The `after` parameter of a search request lists end offsets by partition, and may include partitions that are not
- * being searched. This constant is the allowance for those other partitions. The console reads as many entries as there
- * are searched partitions plus this allowance, and ignores the rest.
+ * A client that polls for new records sends `after`, a list of the end offsets that it has already seen, one per
+ * partition. The list can hold more partitions than the current request searches. At most this many extra entries are
+ * decoded, and the rest are ignored.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
@@ -185,9 +186,12 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
     }
     const last = seen.get(partition.partition) ?? 0
     seen.set(partition.partition, end)
-    // `low` is the first offset to search. A `start` of -1 means that the requested time is after all records, so the
-    // search starts at `end`. The search also skips the offsets below `last`, the end offset that the previous request
-    // saw. But if `last` is above `end`, the topic has been recreated, and `last` is ignored.
+    // The search begins at the highest of three offsets:
+    // - The log start offset, or the offset for the requested time. If no record is that new, `start` is -1 and `end`
+    //   is used.
+    // - The offset that the user asked for, if any.
+    // - The end offset that a polling client has already seen (`last`). It is ignored if it lies beyond `end`, which
+    //   means that the topic has been recreated.
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })

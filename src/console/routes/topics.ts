@@ -16,7 +16,7 @@ import { HEALTH_ORDER, judgeHealth, knownOffsets, withoutDeadBrokers } from '../
 import { sum } from '../sum.ts'
 import { topicUses } from '../topic-use.ts'
 
-/** Returns the metadata of the topic that the URL path names. Throws a ClientError if the topic does not exist. */
+/** Returns the metadata of a topic. Throws a ClientError if the topic does not exist. */
 export const topicOf = async ({ client, topic }: Pick<Call, 'client' | 'topic'>): Promise<TopicMetadata> =>
   (await client.topics([topic]))[0]!
 

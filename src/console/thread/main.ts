@@ -49,11 +49,10 @@ const tlsClient: TlsClient = {
 const { listener, hasTls, hasRegistry } = workerData as ThreadData
 const target = ownTarget(listener, hasTls ? tlsClient : undefined)
 const ownServers = new Set(target.servers.map(formatHostPort))
-// A Kafka client can cache a server's metadata if `metadataVersion` returns a version for that server. The version is
-// known only for the nodes in this process. If a client has fallen back to a broker outside this process, the function
-// returns undefined, because that broker's metadata may be older or newer than this process's metadata.
 const sessions = new Sessions({
   ...target,
+  // A Kafka client caches the list of topics until this version number changes. The number tracks only the metadata of
+  // the brokers in this process. For any other broker, return undefined, which turns the cache off.
   metadataVersion: (server) => (ownServers.has(formatHostPort(server)) ? last.metadataVersion : undefined),
 })
 

@@ -11,8 +11,8 @@ export interface ThreadData {
 }
 
 /**
- * An HTTP request that the main thread passes to the worker thread. The main thread has already checked the user's
- * access rights and validated the request's input.
+ * An HTTP request that the main thread passes to the worker thread. The main thread has already authenticated the user
+ * and validated the request's input. The brokers check the user's ACLs when the worker thread sends its Kafka requests.
  */
 export interface RouteRequest {
   readonly path: string

@@ -7,9 +7,10 @@ export type InSync = (index: number, brokerId: number) => boolean
 
 /**
  * Plans the reassignments that give every partition of a topic `factor` replicas. New replicas go to brokers with few
- * replicas, in racks that the partition does not use yet. Replicas are removed in this order: those out of sync, those
- * that share a rack, those on brokers with many replicas, and last the preferred leader. No remaining replica is moved.
- * Returns undefined if too few brokers are available.
+ * replicas, if possible in racks that the partition does not use yet. When the factor falls, replicas that are out of
+ * sync are removed first, and the preferred leader stays if it is in sync. Among the other replicas, those that share a
+ * rack go first, and then those on brokers with many replicas. No remaining replica is moved. Returns undefined if too
+ * few brokers are available.
  */
 export function planFactor(view: PlanView, topic: string, factor: number, inSync: InSync): Move[] | undefined {
   const layout = new Layout(view)
@@ -23,8 +24,8 @@ export function planFactor(view: PlanView, topic: string, factor: number, inSync
 }
 
 /**
- * Evens out the number of replicas per broker after the replication factor has changed, using only moves that copy no
- * additional data.
+ * Evens out the number of replicas per broker in a plan that changes a topic's replication factor. It changes only
+ * which brokers gain a new replica or lose an existing one, so the amount of data to copy stays the same.
  */
 function even(layout: Layout, topic: string, inSync: InSync): void {
   const changed = layout.partitions.filter((one) => one.topic === topic && one.replicas.length !== one.original.length)

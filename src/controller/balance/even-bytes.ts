@@ -7,8 +7,8 @@ const SMALL_GAP = 64 * 1024 * 1024
 /** The smallest improvement that is worth copying data for, as a fraction of the average bytes per broker. */
 const MIN_IMPROVEMENT = 0.02
 /**
- * When replicas are swapped between two brokers, only this many partitions of the broker with more data are considered.
- * The largest partitions are considered first.
+ * Limits the search for a swap between two brokers. On the broker with more data, only this many leader replicas and
+ * this many follower replicas are considered, the largest of each kind.
  */
 const MAX_CANDIDATES = 200
 const MAX_STEPS = 10_000

@@ -13,8 +13,9 @@ export function evenLeaders(layout: Layout): void {
 }
 
 /**
- * A drained broker keeps a replica if the plan could not move that replica. If such a replica is the preferred leader,
- * this function makes a replica on a `member` broker the preferred leader instead, where possible.
+ * Moves preferred leadership away from brokers that are being drained of their replicas. Such a broker may still hold a
+ * replica that the plan could not move. The new preferred leader must be a broker that takes part in the balancing
+ * (role 'member'). If no such broker holds a replica of the partition, the preferred leader does not change.
  */
 function demoteDrained(layout: Layout): void {
   for (const partition of layout.partitions) {

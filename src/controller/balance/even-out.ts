@@ -9,7 +9,9 @@ export interface EvenOutOptions {
   readonly members: readonly PlannedBroker[]
   /** Returns the load of a broker, such as its number of replicas. */
   load(member: PlannedBroker): number
-  /** Returns whether one unit of load can move from one broker to the other. */
+  /**
+   * Returns whether broker `from` can hand one replica or one leadership, whichever is being balanced, to broker `to`.
+   */
   canMove(from: PlannedBroker, to: PlannedBroker): boolean
   /**
    * Moves one unit of load, such as a replica, from broker `step.from` to broker `step.to`. Returns false if earlier
@@ -27,8 +29,8 @@ export interface EvenOutOptions {
 /**
  * Evens out the loads of the brokers, until they differ by at most one or cannot be improved. Each step moves one unit
  * of load, such as a replica, between two brokers. If no direct step is possible, the load is passed along a path of
- * intermediate brokers. A path is used only if its last broker has at least two units less than its first. Paths to the
- * least loaded broker are tried first, which keeps the number of steps small.
+ * intermediate brokers. A path is used only if its last broker has at least two units less than its first. Shorter
+ * paths are tried first. Among paths of equal length, the one that ends at the least loaded broker is preferred.
  */
 export function evenOut(work: EvenOutOptions): void {
   const blocked = new Set<string>()

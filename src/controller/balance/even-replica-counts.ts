@@ -14,7 +14,10 @@ export interface Choice {
   choose(from: PlannedBroker, to: PlannedBroker): PlannedPartition | undefined
 }
 
-/** Evens out the number of replicas per broker. If a chain of moves cannot be completed, its moves are undone. */
+/**
+ * Evens out the number of replicas per broker. If broker A cannot give a replica directly to broker C, A may give one
+ * to B while B gives another to C. If one move in such a chain is impossible, the chain's earlier moves are undone.
+ */
 export function evenReplicaCounts(layout: Layout, { canMove, choose }: Choice): void {
   let taken: { from: PlannedBroker; to: PlannedBroker; partition: PlannedPartition }[] = []
   evenOut({

@@ -13,9 +13,9 @@ export function evenReplicas(layout: Layout): void {
 }
 
 /**
- * Chooses the partition whose replica should move from broker `from` to broker `to`. It prefers the move that adds the
- * fewest replica copies to the plan. Among equal moves, it prefers the one that spreads the topic most evenly, and then
- * the one that brings the disk usage of the two brokers closest together.
+ * Chooses the partition whose replica should move from broker `from` to broker `to`. The first aim is to copy few
+ * replicas. For example, redirecting a replica that the plan already moves needs no extra copy. The second aim is to
+ * spread each topic evenly, and the third is to even out the disk usage of the two brokers.
  */
 function bestPartition(layout: Layout, from: PlannedBroker, to: PlannedBroker): PlannedPartition | undefined {
   const gap = from.bytes - to.bytes

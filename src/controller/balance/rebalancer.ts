@@ -54,7 +54,10 @@ export interface RebalancerOptions {
 export class Rebalancer {
   readonly #options: RebalancerOptions
   readonly #presence: Presence
-  /** Whether partitions may have to be reassigned. */
+  /**
+   * Whether a rebalance is wanted. It is set when brokers join or leave, or when the previous controller seems to have
+   * left a rebalance unfinished. It is cleared when no reassignment is running or left to start.
+   */
   #wanted = false
   #queue: Move[] = []
   /** The unfinished reassignments that this rebalancer has started, keyed by partition. */

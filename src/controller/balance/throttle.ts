@@ -63,9 +63,10 @@ export function unthrottleOf(brokers: readonly number[], topics: readonly string
 }
 
 /**
- * Returns the config changes that remove replication throttles, including throttles that an earlier controller has set.
- * The changes remove the throttle rates from each broker whose leader and follower rates both equal `bytesPerSecond`.
- * They also remove the lists of throttled replicas from all topics. Returns no changes if there is no such broker.
+ * Returns the config changes that remove the rebalancer's replication throttles, even those set under an earlier
+ * controller. A broker's throttle is recognized as the rebalancer's if its leader and follower rates both equal
+ * `bytesPerSecond`. If any broker has such a throttle, the lists of throttled replicas are also removed from all
+ * topics.
  */
 export function unthrottle(image: MetadataImage, bytesPerSecond: number): ConfigChange[] {
   const rate = String(bytesPerSecond)

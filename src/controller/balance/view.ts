@@ -36,7 +36,7 @@ export interface PlanPartition {
  * a client builds it from a broker's responses.
  */
 export interface PlanView {
-  /** The brokers and their roles. A broker that has replicas but is not listed neither gets nor loses replicas. */
+  /** The brokers that the plan takes into account. Replicas on any other broker stay where they are. */
   readonly brokers: readonly PlanBroker[]
   readonly partitions: readonly PlanPartition[]
 }

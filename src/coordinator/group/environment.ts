@@ -8,8 +8,8 @@ import type { GroupEvent, TopicDirectory } from './ports.ts'
 import type { GroupRecord } from './records.ts'
 
 /**
- * The result of a group operation that may write records but returns no response. Such operations are timer callbacks,
- * and request handlers that send their response through a `reply` callback.
+ * The result of a group operation: the records to write, without a response. It is used by timers, which have no client
+ * to answer, and by request handlers that answer separately through a `reply` callback.
  */
 export type Decision = Outcome<GroupRecord, void>
 

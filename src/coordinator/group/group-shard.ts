@@ -189,9 +189,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return new Set([...this.#live.keys(), ...this.#modern.keys(), ...this.offsets.groupIds()])
   }
 
-  /**
-   * Yields the id of each group, together with the group as the committed records of `__consumer_offsets` describe it.
-   */
+  /** Yields each group with its id. Records above the high watermark of `__consumer_offsets` are ignored. */
   *committedGroups(): Iterable<readonly [string, Group]> {
     for (const groupId of this.groupIds()) {
       const group = this.committedGroup(groupId)
@@ -206,22 +204,22 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {
     if (value !== null) {
       this.#stored.set(groupId, value)
-      // Drop any leftover consumer group with this id. An Odradek release that does not support consumer groups may
-      // have replaced the consumer group with a classic group. Such a release does not delete the records of the
-      // consumer group's regular expressions.
+      // A classic group replaces any consumer group with the same id. Both can be in the log if the broker was
+      // downgraded for a while to a release without consumer groups. When such a release replaces a consumer group, it
+      // leaves the group's regular expression records behind. Replaying those records creates the consumer group again.
       if (this.consumer(groupId)) this.#modern.delete(groupId)
       return
     }
     this.#stored.delete(groupId)
     const group = this.#live.get(groupId)
-    // A classic group that is deleted while it still has members is being converted to a consumer group, so its members
-    // must rejoin.
+    // The record is a tombstone, so remove the classic group. The group can still have members only if it is being
+    // converted to a consumer group. REBALANCE_IN_PROGRESS tells those members to rejoin.
     if (group) this.#fail(group, ErrorCode.REBALANCE_IN_PROGRESS)
   }
 
   /**
-   * Replays a record of a consumer, share or streams group. If no group has both the record's type and the record's
-   * group id, a record with a value creates that group, and a tombstone is ignored.
+   * Replays a record of a consumer, share or streams group. A record with a value creates its group if necessary,
+   * replacing any group of the other two types that has the same id. A tombstone for an unknown group is ignored.
    */
   #replayModern(record: ModernRecord): void {
     const { type, groupId, part, value } = record

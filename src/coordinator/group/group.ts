@@ -19,7 +19,7 @@ export interface Group {
   /** Checks that the client may commit offsets. */
   checkCommit(command: CommitCommand): ErrorCode
   /**
-   * Checks the member id and epoch of an OffsetFetch request. Group types that have no member epochs omit this method.
+   * Checks the member id and epoch of an OffsetFetch request. Only consumer groups and streams groups have this method.
    */
   checkFetch?(command: FetchCommand): ErrorCode
   /**

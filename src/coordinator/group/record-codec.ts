@@ -53,8 +53,8 @@ function encode(record: GroupRecord): EncodedRecord {
 }
 
 /**
- * Decodes a record, or returns undefined for an unknown record type. @throws DecodeError for a damaged record, or a
- * value version that is too new
+ * Decodes a record, or returns undefined for an unknown record type.
+ * @throws DecodeError for a damaged record, or a value version that is too new
  */
 function decode(key: Buffer, value: Buffer | null): GroupRecord | undefined {
   const record = decodeGroupRecord(key, value)

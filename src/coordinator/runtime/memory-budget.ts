@@ -4,11 +4,14 @@ import type { Clock } from '../../base/time.ts'
 const MIB = 1024 * 1024
 const WARNING_INTERVAL_MS = 60_000
 /**
- * The fraction of a coordinator's memory limit that only small requests may use, so that one client with large requests
- * cannot lock out the other clients.
+ * The fraction of a coordinator's memory limit that is reserved, so that one client cannot lock out the others. The
+ * group coordinator reserves it for small requests, and the transaction coordinator for existing transactional ids.
  */
 const RESERVE = 1 / 4
-/** A request that adds more than this many bytes cannot use the memory that is reserved for small requests. */
+/**
+ * By default, a request that adds more than this many bytes cannot use the reserved memory (see RESERVE). A caller of
+ * `admits` can decide this itself, by passing `mayUseReserve`.
+ */
 const LARGE_GROWTH_BYTES = 64 * 1024
 
 export interface MemoryBudgetOptions {

@@ -3,17 +3,15 @@ import type { ErrorCode } from '../../../protocol/errors.ts'
 /** The internal topic in which a coordinator stores its state. `src/node` implements it with the replica manager. */
 export interface CoordinatorLog {
   /**
-   * Appends one v2 batch as leader, with the semantics of acks=all. The batch is in the log when this method returns, so
-   * the next one can follow at once. Resolves when the high watermark has passed the batch.
+   * Appends one v2 batch as leader, like a produce request with acks=all but without a timeout. The batch is in the log
+   * as soon as this method returns. The promise resolves when the high watermark has passed the batch.
    *
-   * The promise has no time limit, because the coordinator runtime times out its responses itself. If the batch cannot
-   * be committed, the promise rejects with a ProtocolError. After REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND
-   * or an error without a code, it is unknown whether the batch remains in the log, so the coordinator reloads the
-   * partition. A rejection with any other code means that this node no longer leads the partition, and that all the
-   * uncommitted batches of the partition are lost.
+   * If the promise rejects, the error code normally means that this node has lost the leadership, and with it all
+   * uncommitted batches. But after REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND or an unexpected exception, the
+   * batch may still be in the log, so the coordinator must reload the partition.
    *
-   * @param proof required for batches of clients' transactions
-   * @throws ProtocolError if the log refuses the batch, which is then not in the log
+   * @param proof for a transactional batch, shows that this partition is part of the transaction (see `verify`).
+   * @throws ProtocolError synchronously, if the log refuses to append the batch.
    */
   append(partition: number, batch: Buffer, proof?: TransactionProof): Promise<void>
   /**
@@ -51,8 +49,10 @@ export interface TransactionalWrite {
   readonly producerId: number
   readonly producerEpoch: number
   /**
-   * Whether the transaction coordinator only verifies that the client has added the partition to the transaction, or
-   * adds the partition itself.
+   * What the transaction coordinator is asked to do before the write (KIP-890):
+   * - `verify` checks that the client has added the partition to the transaction.
+   * - `verify abortable` does the same, for clients that understand the error TRANSACTION_ABORTABLE.
+   * - `add` adds the partition to the transaction.
    */
   readonly operation: 'verify' | 'verify abortable' | 'add'
 }
@@ -65,8 +65,8 @@ interface Verified {
 /** The extra data that the log needs to validate a transactional batch before it appends it. */
 export interface TransactionProof {
   /**
-   * The proof that the partition was added to the transaction. Data batches have such a proof, and end markers do not.
-   * Only the `CoordinatorLog` interprets the value.
+   * An opaque token from `CoordinatorLog.verify`. It shows that the client's transaction includes the partition to
+   * which the batch is appended. It is not set for a commit or abort marker.
    */
   readonly verification?: unknown
   /** The transaction version (KIP-1228). It is set if the batch is an end marker. */
@@ -162,8 +162,8 @@ export interface CoordinatorState<Record> {
    */
   loaded(): void
   /**
-   * Called each time that this node is elected leader of the partition, including a re-election in which it keeps this
-   * state.
+   * Called each time that this node is elected leader of the partition. This includes the re-election of a node that is
+   * already the leader, in which case the partition is not loaded again.
    */
   elected?(): void
   /**

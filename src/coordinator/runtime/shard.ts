@@ -33,8 +33,8 @@ import { WriteQueue } from './write-queue.ts'
 export type ShardStatus = 'initial' | 'loading' | 'active' | 'failed' | 'closed'
 
 /**
- * The services that the coordinator runtime provides to the in-memory state of one partition of the coordinator's
- * topic.
+ * A coordinator has one `CoordinatorState` object for each partition of its internal topic that it leads. That object
+ * gets this context when it is created, and uses it to set timers and to write records.
  */
 export interface ShardContext<Record> {
   readonly partition: number

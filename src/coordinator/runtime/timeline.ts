@@ -13,8 +13,8 @@ interface Restorable {
 
 /**
  * An undo log for a coordinator's in-memory maps. A coordinator applies records to its state before they are committed,
- * so it needs two views of that state. Operations use the newest view. Reads by clients use the committed view, which
- * is also restored after a failed append.
+ * so it needs two views of that state. Operations use the newest view. Reads by clients use the committed view. After
+ * a failed append, the changes of the failed batch and of all later batches are undone.
  *
  * For each uncommitted batch, the undo log keeps the previous value of every key that the batch has changed. Committing
  * the oldest batch drops its saved values. Reverting restores the saved values, newest batch first. If no batch is
@@ -146,7 +146,7 @@ export class TimelineMap<K, V extends NonNullable<unknown>> implements Restorabl
   }
 }
 
-/** A two-level map whose inner maps each have a newest and a committed view. */
+/** A map of maps. Each inner map is a TimelineMap, which can be read with or without its uncommitted changes. */
 export class TimelineMaps<Key, K, V extends NonNullable<unknown>> {
   readonly #timeline: Timeline
   readonly #maps = new Map<Key, TimelineMap<K, V>>()

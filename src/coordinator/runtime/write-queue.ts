@@ -38,7 +38,10 @@ interface Batch {
   readonly records: TimedRecord[]
   /** An already encoded transactional batch. If it is set, it is appended instead of the collected records. */
   readonly transactional: { readonly bytes: Buffer; readonly proof: TransactionProof } | undefined
-  /** The size in bytes, including the batch header. */
+  /**
+   * The size in bytes, including the batch header. Unless the batch is transactional, this is an upper bound for its
+   * size before compression.
+   */
   bytes: number
   waiting: Settle[]
   /**
@@ -107,7 +110,11 @@ export class WriteQueue {
     return records.length - start
   }
 
-  /** Adds records to one batch. The state changes that `replay` makes are undone if that batch fails. */
+  /**
+   * Queues records for appending. They all join the newest queued batch if possible, and otherwise start a new batch.
+   * The `replay` callback is called at once to apply the records to the in-memory state. Its changes are undone if the
+   * batch fails.
+   */
   write(records: readonly EncodedRecord[], settle: Settle | undefined, replay: () => void): void {
     const bytes = sizeOf(records)
     const batch = this.#batchFor(bytes)
@@ -164,8 +171,9 @@ export class WriteQueue {
   #startTimeout(batch: Batch): Timer {
     return this.#options.timers.after(this.#options.writeTimeoutMs, () => {
       if (!this.#queued.includes(batch)) settleAll(batch, ErrorCode.REQUEST_TIMED_OUT)
-      // If the batch could be appended now, it was only waiting for more records, so restart the timer instead of
-      // failing the batch. This case occurs if the clock has jumped, or if the linger time is very long.
+      // The timeout has fired while the batch is still queued. If nothing blocks appending, a flush is already
+      // scheduled, so restart the timeout instead of failing the batch. This happens if the clock has jumped, or if
+      // `lingerMs` is very long.
       else if (this.#canAppend) batch.timeout = this.#startTimeout(batch)
       else this.#revert(this.#takeQueued(), ErrorCode.REQUEST_TIMED_OUT)
     })
@@ -256,7 +264,9 @@ export class WriteQueue {
    */
   #revert(batches: readonly Batch[], code: ErrorCode): void {
     this.#timeline.revert(batches.length)
-    // If the error concerns only the first batch's producer, the later batches get an error that clients retry.
+    // Only `batches[0]` has failed. The other batches are reverted because they may depend on it. An error such as
+    // INVALID_PRODUCER_EPOCH applies only to the producer of the failed batch, so the others get a retriable error
+    // instead.
     const others = OF_PRODUCER.has(code) ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : code
     this.#options.onReverted(others)
     for (const [index, batch] of batches.entries()) settleAll(batch, index === 0 ? code : others)

@@ -115,8 +115,9 @@ const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
 function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress): StateResult | undefined {
   const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
   const count = value.stateBatches.length
-  // Compute an upper bound for the number of state batches after the write. Each new batch increases that number by at
-  // most two: one for itself, and one more if it splits a stored batch.
+  // Estimate the number of state batches after the write, so that most writes need no exact count. Each new batch is
+  // counted twice: once for itself, and once because it may split a stored batch. The true number can be higher if a
+  // new batch fills several gaps between stored batches.
   const most = count + 2 * change.stateBatches.length
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))

@@ -37,9 +37,10 @@ export function addPartitions(
 }
 
 /**
- * Returns an error code for each partition. The code is NONE if the partition is in the open transaction. The caller
- * may ignore state changes that are not yet committed in `__transaction_state`. Ignoring them is safe, because the
- * partition leader checks the producer's epoch again when it appends.
+ * Checks that the requested partitions are part of the open transaction. Returns an error code for each partition,
+ * which is NONE if the check passes. The `transaction` argument may be slightly out of date, since it omits changes
+ * that are still being replicated in `__transaction_state`. This is safe, because the partition leader checks the
+ * producer's epoch again when it appends.
  */
 export function verifyPartitions(transaction: Transaction | undefined, request: AddPartitionsRequest): ErrorCode[] {
   const refusal = refusalOf(transaction, request)

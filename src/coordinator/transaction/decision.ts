@@ -12,7 +12,7 @@ export interface Situation {
    * transactional id is unknown.
    */
   readonly transaction: Transaction | undefined
-  /** Whether a change of the transaction is written but not committed yet. */
+  /** Whether a newer state of the transaction has been written to `__transaction_state`, but is not replicated yet. */
   readonly isChanging: boolean
   readonly nowMs: number
   /**

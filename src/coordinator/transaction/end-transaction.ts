@@ -42,9 +42,9 @@ function endWithoutBump(situation: Situation, request: EndTransactionRequest): D
 }
 
 /**
- * Ends a transaction by the rules of KIP-890, under which each EndTxn bumps the producer epoch. A request with the
- * previous epoch is therefore a retry of the last EndTxn. A request with the current epoch is not a retry, and ends a
- * new transaction. If the state is not Ongoing, that new transaction has no partitions.
+ * Handles EndTxn under transaction version 2 (KIP-890), in which every commit or abort bumps the producer epoch. The
+ * epoch therefore identifies retries: a request with the previous epoch repeats the last EndTxn, and a request with the
+ * current epoch is a new one.
  */
 function endWithBump(situation: Situation, request: EndTransactionRequest): EndDecision {
   const { transaction, isChanging } = situation
@@ -58,10 +58,12 @@ function endWithBump(situation: Situation, request: EndTransactionRequest): EndD
     return retried(transaction, request)
   }
   if (transaction.producerEpoch !== request.producerEpoch) return refused(ErrorCode.PRODUCER_FENCED)
-  // The client is ending its next, empty transaction while the markers of the previous one are still being written.
-  // Tell it to retry. (Apache Kafka fences the producer in this case.)
+  // The previous EndTxn has been answered, but its markers are still being written. Meanwhile the client has begun
+  // another transaction, and is ending it without having added a partition. Tell the client to retry. (Apache Kafka
+  // fences the producer in this case.)
   if (isPrepared(transaction)) return refused(ErrorCode.CONCURRENT_TRANSACTIONS)
-  // A transaction without partitions cannot be committed. It can be aborted, which only bumps the producer epoch.
+  // The state becomes Ongoing only when a partition is added. A transaction without partitions cannot be committed. It
+  // can be aborted, which only bumps the producer epoch.
   if (transaction.state !== 'Ongoing' && request.isCommit) return refused(ErrorCode.INVALID_TXN_STATE)
   const next = bumped(situation, transaction, preparedState(request))
   if (next === PRODUCER_ID_NEEDED) return next

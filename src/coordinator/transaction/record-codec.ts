@@ -104,8 +104,8 @@ function transactionOf(transactionalId: string, value: TransactionLogValue): Tra
  */
 function lastEpochOf(state: StoredState, producerEpoch: number, clientVersion: ClientTransactionVersion): number {
   if (clientVersion !== 2 || state === 'Ongoing') return NONE
-  // Epoch 0 means that the producer id was replaced. An id is replaced when it has reached MAX_EPOCH - 1, the highest
-  // epoch that a client can get.
+  // The previous epoch is normally one less than the current epoch. But a producer at epoch MAX_EPOCH - 1 has run out
+  // of epochs, so its next bump gives it a new producer id with epoch 0.
   return producerEpoch === 0 ? MAX_EPOCH - 1 : producerEpoch - 1
 }
 

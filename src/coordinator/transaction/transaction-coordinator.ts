@@ -182,8 +182,9 @@ export class TransactionCoordinator implements TransactionRequests {
   }
 
   /**
-   * Works out the state change and the response for a request, and writes the change. Resolves with the response once
-   * the change is committed. After an error it resolves with the result of `refused`.
+   * Handles a request that may change a transaction. The `decide` callback computes the transaction's next state and
+   * the response. This method writes that state to the log, and resolves with the response once the write is
+   * replicated. If an error occurs, the `refused` callback builds the response from the error code.
    */
   async #decide<Response>(
     transactionalId: string,

@@ -15,8 +15,9 @@ export interface Transaction {
   readonly producerEpoch: number
   /**
    * The producer epoch before the last bump. A request with this epoch is a retry after a lost response. The value is
-   * -1 if no such retry is possible. The field is stored in the log only after InitProducerId (KAFKA-20357). In other
-   * cases a new coordinator derives it, provided that the last transaction ended by the rules of KIP-890.
+   * -1 if no such retry is possible. Only the log records of the Empty state, which InitProducerId writes, store this
+   * field (KAFKA-20357). When a record of another state is loaded, `lastEpochOf` derives the value from `producerEpoch`
+   * if it can.
    */
   readonly lastProducerEpoch: number
   /**

@@ -20,9 +20,9 @@ interface Gap extends TopicPartition {
 /** Finds groups whose next records were deleted, by retention or by DeleteRecords, before the group had read them. */
 export async function deletedRecords(survey: Survey): Promise<Finding[]> {
   const ahead = (await survey.offsets()).map(({ groupId, topic, partition, offset }): Gap => {
-    // Compare the committed offset with the log start offset only if the group is empty, or if the brokers have not
-    // recorded the group's fetches. A group with members may have read further than it has committed, so for such a
-    // group `passedGaps` finds the unread records from the fetches instead.
+    // A committed offset below the log start offset suggests that unread records were deleted. But running consumers
+    // may have read further than they have committed. So rely on the committed offset only if the group is empty, or if
+    // there is no better evidence because some broker does not report what its consumers have fetched.
     const isEmpty = survey.groups.get(groupId)?.members.length === 0 || !survey.hasAllHistory
     const start = survey.spans.get(partitionKey({ topic, partition }))?.start ?? 0
     return { groupId, topic, partition, from: offset, to: isEmpty && offset >= 0 ? start : offset }

@@ -20,9 +20,9 @@ const MAX_KEY_BYTES = 60
 const sizeOf = ({ start, end }: Span): number => end - start
 
 /**
- * Finds partitions in which a single key has caused far more records than the topic's other partitions have. Uneven
- * partition sizes do not prove that one key is the cause: a burst of records without keys, or adding partitions, also
- * makes the sizes uneven. So the check samples the records' keys too.
+ * Finds partitions that are far larger than the topic's other partitions because most of their records have the same
+ * key. Size alone does not prove this: a burst of records without keys, or adding partitions, also makes the sizes
+ * uneven. So the check also samples the keys of recent records.
  */
 export async function hotPartitions(survey: Survey): Promise<Finding[]> {
   const uneven = [...groupBy([...survey.spans.values()], ({ topic }) => topic)].flatMap(([topic, spans]) => {

@@ -13,8 +13,8 @@ const MIN_DROPOUTS = 3
  */
 const MIN_REBALANCE_MINUTES = 20
 /**
- * Idle members are reported only after this time, since a rolling restart starts new members before it stops old
- * members.
+ * How long a group must have been stable before members that have no partitions are reported. A rolling restart briefly
+ * leaves such members, because it starts new consumers before it stops the old ones.
  */
 const SURPLUS_MS = 60_000
 /**

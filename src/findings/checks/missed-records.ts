@@ -5,11 +5,14 @@ import type { Survey } from '../survey.ts'
 import { count, duration, listed, shellWord } from '../words.ts'
 
 /**
- * Only records younger than this many milliseconds count as missed. If a new consumer skips older records, it probably
- * does so on purpose.
+ * Skipped records are reported only if the first of them was at most this many milliseconds old when it was skipped. If
+ * a new consumer skips older records, it probably does so on purpose.
  */
 const YOUNG_MS = 60 * 60_000
-/** The maximum number of topics whose first records this check reads. */
+/**
+ * To learn how old the skipped records are, the check fetches from the start of the topic. This constant limits how
+ * many pairs of group and topic are examined in that way.
+ */
 const MAX_READ = 20
 
 /**

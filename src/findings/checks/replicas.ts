@@ -89,9 +89,8 @@ export async function tooFewInSync(
 }
 
 /**
- * Finds brokers that are running, but whose replicas stay out of the ISR. The callback `moves` fetches the
- * reassignments that are in progress. `moves` is called only if some partition leader does not record how long its
- * replicas have been out of sync.
+ * Finds brokers that are running, but whose replicas stay out of the ISR. The `moves` callback lists the reassignments
+ * in progress, so that replicas that are still being added are not reported.
  */
 export async function replicasOutOfSync(
   topics: readonly TopicMetadata[],
@@ -107,9 +106,9 @@ export async function replicasOutOfSync(
     return recorded ?? outOfSyncNow(topics, leader)
   })
   const onRunning = lagging.filter(({ replica }) => !down.includes(replica))
-  // Ignore replicas that a reassignment is adding, since they are expected to be out of the ISR. A leader that records
-  // its out-of-sync replicas already omits such replicas. So fetch the reassignments only if some entry has a `forMs`
-  // of 0, which means that the partition's leader keeps no such record.
+  // Ignore replicas that a reassignment is adding, since they are expected to be out of the ISR. Leaders that report
+  // out-of-sync times have already left those replicas out. So the reassignments are needed only if a replica's
+  // out-of-sync time is unknown (`forMs` is 0).
   const pending = onRunning.some(({ forMs }) => forMs === 0) ? await moves() : []
   const adding = new Map(pending.map((move) => [reassignmentKey(move), move.addingReplicas]))
   const unexpected = onRunning.filter(
@@ -170,7 +169,7 @@ function noSpareReplica(
 ): Finding[] {
   const factor = partitions.reduce((least, { replicaNodes }) => Math.min(least, replicaNodes.length), Infinity)
   // Internal topics with two replicas are not reported, because the user has made no mistake there: min.insync.replicas
-  // defaults to 2 for internal topics, even in a cluster of two brokers.
+  // defaults to 2 for `__transaction_state` and `__share_group_state`, even in a cluster of two brokers.
   if (factor === 1 || minIsr < factor || (isInternal && factor === 2)) return []
   const lower = `odradek topics alter ${shellWord(topic)} --config ${MIN_ISR}=${factor - 1}`
   return [

@@ -21,8 +21,9 @@ interface Watch {
 }
 
 /**
- * A committed offset that has not moved for `forMs` milliseconds. During all that time, the partition's end offset was
- * at least `end`.
+ * A committed offset that has not moved for `forMs` milliseconds. `end` is the partition's last stable offset at an
+ * earlier time: at the earlier snapshot (see `Watch`), or STALL_MS ago if the broker has recorded the stall. So the
+ * records below `end` have been readable at least since then.
  */
 interface Stall extends GroupOffset {
   readonly forMs: number
@@ -39,9 +40,8 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
   if (stalls.length === 0) return []
   const current = new Set((await survey.offsets()).map(keyOf))
   const unchanged = [...new Map(stalls.map((stall) => [keyOf(stall), stall]))].filter(([key]) => current.has(key))
-  // Check the partitions with the largest lag first, because at most MAX_READ partitions are read. A small lag often
-  // means that only a transaction marker is left at the end of the partition. Some clients never commit past that
-  // marker.
+  // At most MAX_READ partitions are checked, so start with the largest lag. A group with a small lag is less likely to
+  // be stuck: often only a transaction marker is left, and some clients never commit an offset past that marker.
   const longestFirst = unchanged
     .map(([, stall]) => stall)
     .sort((one, other) => other.end - other.offset - (one.end - one.offset))

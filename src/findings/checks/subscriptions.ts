@@ -54,13 +54,15 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
       topic,
     }
   })
-  // A client's request for a missing topic is reported only if a topic with a similar name exists. Otherwise the client
-  // may simply have been checking whether the topic exists.
+  // Next, look at the unknown topics that clients have asked for. Skip the topics in `missing`, which have already been
+  // reported above as subscriptions of a group.
   const byTopic = new Map(asked.filter(({ topic }) => !missing.has(topic)).map((one) => [one.topic, one]))
   const ofClients = survey
     .firstOf([...byTopic.values()], MAX_COMPARED, 'missing topic')
     .flatMap(({ clientId, topic, sinceMs }): Finding | [] => {
       const [twin] = similarNames.of(topic)
+      // Report the unknown topic only if an existing topic has a similar name, which suggests a typo. Otherwise the
+      // client may simply have been checking whether the topic exists.
       if (twin === undefined) return []
       return {
         kind: 'missing-topic',

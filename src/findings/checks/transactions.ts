@@ -12,8 +12,8 @@ import { count, duration, listed } from '../words.ts'
  */
 const LONG_MS = 2 * 60_000
 /**
- * A transaction that is open for longer than this counts as hanging. The value is the default of
- * transaction.max.timeout.ms, so the coordinator should have aborted the transaction by then.
+ * An open transaction that no coordinator lists counts as hanging once its last record is this old. The value is the
+ * default of transaction.max.timeout.ms, so a coordinator should have aborted the transaction by then.
  */
 const HANGING_MS = 15 * 60_000
 /** This check asks the transaction coordinators for the details of at most this many transactions. */

@@ -54,9 +54,9 @@ export class LoadRecord {
   }
 
   /**
-   * If an earlier import of this `odradek dump` directory was interrupted, returns the topics that the import had begun
-   * to create. Returns undefined if no import was interrupted. Throws a ConfigError if the interrupted import was
-   * reading a different dump.
+   * Checks whether an earlier import into this data directory was interrupted. If so, returns the topics that it had
+   * begun to create, and otherwise undefined. Throws a ConfigError if the interrupted import and the current import
+   * read different dumps (outputs of `odradek dump`).
    */
   unfinishedTopics(): readonly TopicToCreate[] | undefined {
     if (!this.#disk.exists(this.unfinishedFile)) return undefined

@@ -31,8 +31,8 @@ export interface LoadOptions {
   readonly system: System
   readonly dump: Dump
   /**
-   * The broker's data directory, in which a marker file records the progress of the import. A test's `reset()` leaves
-   * `dataDir` undefined. In that case the import always runs, and the imported records are not synced to disk.
+   * The broker's data directory, in which a marker file records the progress of the import. If no directory is given,
+   * the import always runs, and the imported records are not synced to disk.
    */
   readonly dataDir?: string | undefined
   readonly logger: Logger
@@ -78,8 +78,8 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
 }
 
 /**
- * Imports one directory written by `odradek dump`. It calls the brokers of this process directly, and connects to other
- * brokers in the same way as a node does.
+ * Imports one directory written by `odradek dump`. Requests to brokers in this process are direct calls. Requests to
+ * other brokers go to their inter-broker listener, with the credentials of a local broker.
  */
 class Load {
   readonly #view: ClusterView

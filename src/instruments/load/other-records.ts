@@ -47,8 +47,8 @@ export function usedPartitions(view: ClusterView, client: Client, topics: readon
 
 /**
  * Returns whether all records in a partition come from an interrupted import of `dump`, the output of `odradek dump`.
- * It is enough to check the partition's final batch, because an import appends nothing to a partition after a client
- * has written to it.
+ * An import stops as soon as a client writes to the partition, so imported batches never follow a client's batch.
+ * Checking the last batch is therefore enough.
  */
 export async function hasOnlyDumpedRecords(client: Client, dump: Dump, used: UsedPartition): Promise<boolean> {
   const [start] = (await offsetsAt(client, [used], OFFSET_OF.EARLIEST)).values()

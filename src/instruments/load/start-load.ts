@@ -7,7 +7,7 @@ import { ConfigError } from '../../node/config/config-sources.ts'
 
 /**
  * Returns the path of the marker file which shows that an import of `odradek dump` files is unfinished. The marker is
- * created before the import changes anything, and exists until the import is complete.
+ * created before the import changes any of the dump's topics, and exists until the import is complete.
  */
 export const unfinishedLoadFile = (dataDir: string): string => join(dataDir, 'unfinished-load.json')
 

@@ -15,7 +15,7 @@ export interface FilterOptions {
   readonly transactions: TransactionTracker
   readonly producers: ReadonlyMap<number, ProducerEntry>
   /**
-   * The end offset of the range to compact. The last batch below this offset is always kept, even if it loses all its
+   * The end offset of the range to compact. A v2 batch that ends at this offset is kept even if it loses all its
    * records, so that the range has no gap at its end.
    */
   readonly end: number

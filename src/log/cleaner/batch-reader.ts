@@ -23,8 +23,8 @@ export interface Pace {
 }
 
 /**
- * The number of bytes per read while the cleaner has no backlog of data to compact. With a backlog it uses larger
- * reads, because every read has to wait for an iteration of the event loop.
+ * The size of one read from a segment during compaction. When compaction falls behind the producers, it reads a
+ * multiple of this size to catch up. Fewer, larger reads are faster, because each read waits for the event loop.
  */
 const READ_BYTES = 128 * 1024
 const MAX_READ_BYTES = 8 * 1024 * 1024
@@ -36,8 +36,9 @@ const BACKLOG_STEP_BYTES = 1024 * 1024
 const MAX_URGENCY = 64
 
 /**
- * Reads segments for a compaction, and pauses less often as the backlog grows. Cancels the compaction if the log is
- * truncated, moved or closed meanwhile.
+ * Reads the batches of a log's segments for a compaction. The reader pauses regularly, so that the broker can serve
+ * clients. The more data is waiting to be compacted, the less often the reader pauses. If the log is truncated, moved
+ * or closed meanwhile, the reader cancels the compaction.
  */
 export class BatchReader {
   readonly #log: LogState
@@ -59,9 +60,11 @@ export class BatchReader {
   }
 
   /**
-   * Runs the generator `visit` for each batch of a segment from `position` on, until `visit` returns false.
+   * Reads a segment from the file position `position` on, and passes each batch to `visit`.
    *
-   * @param write writes out what `visit` has collected, before the read buffer is reused; returns the bytes written
+   * @param visit processes one batch, and yields wherever the work may pause. A final result of false ends the read.
+   * @param write called after each buffer of batches has been visited, before the buffer is reused. It writes the
+   *   batches that compaction keeps to the new segment, and returns the number of bytes written.
    * @returns whether the segment was read to its end
    */
   async read(
@@ -83,8 +86,9 @@ export class BatchReader {
       } finally {
         release(window)
       }
-      // Pause only if the cleaner has no backlog, or if its I/O limit requires a pause. Skipping the pause does not
-      // block the event loop, because other work can run while the cleaner awaits its next read.
+      // Pause between reads to leave time for client requests, or to stay below the cleaner's I/O limit. An urgency
+      // above 1 means that compaction has fallen behind, so only the I/O limit causes a pause here. Clients are still
+      // served while the next read is awaited.
       if (this.#pace.slices.urgency === 1 || this.#owedMs >= 1) await this.#rest()
     }
     return true

@@ -22,7 +22,7 @@ export interface CompactionPlan {
   readonly from: number
   /** The end of the range to compact, which is the base offset of the first segment that is left unchanged. */
   readonly to: number
-  /** Bytes below `to` that have not been compacted. */
+  /** The total size of the segments in the planned offset range that have not been compacted yet. */
   readonly dirtyBytes: number
   /** `dirtyBytes` divided by the total number of bytes below the offset `to`. */
   readonly dirtyRatio: number
@@ -48,8 +48,9 @@ const MAX_OFFSETS = 2 ** 31 - 1
  */
 export class Compaction {
   /**
-   * Returns whether the tombstones and transaction markers below `end` may be removed now. A leader may remove a
-   * tombstone or a marker only after the followers have replicated that record.
+   * Returns whether the tombstones and transaction markers below `end` may be removed now. A leader removes them only
+   * after its followers have replicated the log up to `end`. It does not wait for a follower that has not fetched for a
+   * long time.
    */
   mayPurge: (end: number) => boolean = () => true
   readonly #log: LogState
@@ -100,9 +101,9 @@ export class Compaction {
     reader.ensureUnchanged()
     const keysEnd = await this.#readKeys(reader, keys, from, to)
     await this.#copy(reader, { keys, keysEnd, end: to })
-    // Sync the directory before the checkpoint marks this range as compacted. Otherwise a power failure could bring the
-    // old segments back while the range counts as compacted. The next compaction would then remove the tombstones in
-    // those segments, but keep the values that the tombstones were meant to delete.
+    // Sync the directory before marking this range as compacted. Otherwise a power failure could bring back the old
+    // segments but keep the mark. Compaction never collects the keys of a marked range again, so a tombstone there
+    // would no longer remove its key's old value. Once the tombstone expired, the deleted value would reappear.
     await this.#flusher.flushNames()
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd

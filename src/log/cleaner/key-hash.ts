@@ -11,7 +11,10 @@ export class KeyHash {
   /** The hash from the most recent call to `compute`, as four 32-bit words. */
   readonly words = new Int32Array(4)
   readonly #secret: Int32Array
-  /** The subkey that is used if the last block of the message needs no padding. */
+  /**
+   * The Chaskey hash reads its input in blocks of 16 bytes, and XORs the last block with a value derived from the
+   * secret. This is the value for a full last block. `#padded` is the value for a shorter one.
+   */
   readonly #whole: Int32Array
   readonly #padded: Int32Array
 

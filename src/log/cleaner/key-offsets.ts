@@ -83,9 +83,9 @@ export class KeyOffsets {
   }
 
   /**
-   * Returns false only if every record with an offset in [first, last] has been superseded by a newer record with the
-   * same key. The caller can then drop those records without decoding them. Precondition: `set` was called for every
-   * record in the range, or the range starts before the first offset passed to `set`.
+   * Returns whether the offsets [first, last] may contain the newest record of some key. The check is approximate, and
+   * answers true when in doubt. After a false answer, compaction can drop the records at those offsets without decoding
+   * them. Call it only after the log's keys up to offset `last` have been added to this table.
    */
   mayHaveNewest(first: number, last: number): boolean {
     if (this.#firstOffset < 0 || first < this.#firstOffset) return true

@@ -60,8 +60,9 @@ export class LogCleaner {
   readonly #damaged = new WeakSet<Log>()
   metrics = noMetrics()
   /**
-   * The cleaner's backlog in bytes, which is updated whenever the cleaner searches for a log to compact. Each log that
-   * needs compaction contributes its uncompacted bytes, minus the size of one segment.
+   * How far compaction has fallen behind: the uncompacted bytes of all logs that are due for compaction. One segment's
+   * worth of bytes per log is not counted, because that much becomes due at once whenever a segment is rolled. The
+   * value is updated each time the cleaner searches for a log to compact.
    */
   #backlogBytes = 0
   readonly #passes = new OrderedTasks<'all'>()

@@ -13,11 +13,15 @@ export class TransactionTracker {
   readonly #later: AbortedTxn[]
   #next = 0
   /**
-   * Maps a producer id to its aborted transaction that is open at the offset which compaction has reached. `hasBatches`
-   * is true once a data batch of that transaction has been seen.
+   * The aborted transactions that compaction is in the middle of, by producer id. An entry is added when compaction
+   * reaches the transaction's first offset, and removed at the abort marker. `hasBatches` becomes true when compaction
+   * sees a data batch of the transaction.
    */
   readonly #aborted = new Map<number, { readonly transaction: AbortedTxn; hasBatches: boolean }>()
-  /** The ids of the producers that have batches in a transaction whose commit marker has not been reached yet. */
+  /**
+   * The ids of the producers whose next commit marker must be kept, because compaction has seen a data batch of the
+   * transaction. A transactional batch counts as committed if it belongs to none of the log's aborted transactions.
+   */
   readonly #committed = new Set<number>()
   readonly #onKept: (transaction: AbortedTxn) => void
 

@@ -11,19 +11,24 @@ import type { OpenListener } from '../../net/server.ts'
 import type { ControllerChannel } from '../controller-channel.ts'
 import { registeredFeatures, registeredListeners } from '../registration-fields.ts'
 
-/** The interval between heartbeats until the broker is unfenced. Apache Kafka uses the same interval. */
+/**
+ * The interval between heartbeats until the broker is first unfenced. Apache Kafka uses the same interval, but only
+ * until the broker has caught up with the metadata.
+ */
 const STARTING_HEARTBEAT_MS = 10
 const FIRST_REGISTRATION_RETRY_MS = 100
 const LAST_REGISTRATION_RETRY_MS = 1000
 /** A controlled shutdown is given up if no controller answers for this long. */
 const NO_CONTROLLER_MS = 3000
 /**
- * The initial and the maximum heartbeat interval during a controlled shutdown. With a short interval, the broker learns
- * quickly that it may stop. But each heartbeat during a shutdown makes the controller scan all partitions, so the
- * interval doubles after each heartbeat. For comparison, Apache Kafka waits 50 ms once, and then returns to
- * broker.heartbeat.interval.ms.
+ * The first heartbeat interval of a controlled shutdown. It is short, so that the broker learns quickly that it may
+ * stop. Apache Kafka also waits 50 ms once, and then returns to broker.heartbeat.interval.ms.
  */
 const FIRST_SHUTDOWN_INTERVAL_MS = 50
+/**
+ * During a controlled shutdown, the heartbeat interval doubles after each heartbeat, up to this maximum. It grows
+ * because each of these heartbeats makes the controller scan all partitions.
+ */
 const LAST_SHUTDOWN_INTERVAL_MS = 500
 
 /**
@@ -263,8 +268,8 @@ export class BrokerLifecycle {
           wantFence: !this.#isReady,
           wantShutDown,
           offlineLogDirs: [...this.#options.offlineLogDirs()],
-          // Report null until the broker has caught up with the metadata. The dynamic config cordoned.log.dirs may have
-          // changed while the broker was down, so the broker's value may be stale (KIP-1066).
+          // Report null until the broker is first unfenced. The dynamic config cordoned.log.dirs may have changed while
+          // the broker was down, so the broker's value may be stale until it has applied the metadata (KIP-1066).
           cordonedLogDirs: this.#state === BROKER_STATE.STARTING ? null : [...this.#options.cordonedLogDirs()],
         },
         { timeoutMs: config['broker.session.timeout.ms'] / 2 },

@@ -78,7 +78,10 @@ export class BrokerPart {
   /** The client that sends transaction requests, such as WriteTxnMarkers, to other brokers. */
   readonly #peers: BrokerClient
   readonly #transactionCoordinators: TransactionCoordinators
-  /** Whether metadata images are applied to the replicas of this broker. */
+  /**
+   * False during startup, until this broker has registered and begins to host the partitions that the cluster metadata
+   * assigns to it.
+   */
   #isHosting = false
 
   constructor({ resources, services, client, measurements }: BrokerPartOptions) {
@@ -305,7 +308,7 @@ export class BrokerPart {
     return image?.replicas.includes(live.values['node.id']) ? image : undefined
   }
 
-  /** Returns whether the cluster metadata assigns the replica that `log` stores to the log directory `dirId`. */
+  /** Returns whether, according to the cluster metadata, this partition log belongs in the log directory `dirId`. */
   #isAssignedDirectory(log: Log, dirId: string | undefined): boolean {
     const { logs, live, setup } = this.#resources
     const image = this.#placed(log)

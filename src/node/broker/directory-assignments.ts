@@ -45,7 +45,7 @@ export class DirectoryAssignments {
     this.#options = options
   }
 
-  /** Number of assignments that the controller has not accepted yet. */
+  /** The number of directory assignments that do not appear in the metadata image yet. */
   get queued(): number {
     return this.#queued.size
   }

@@ -80,7 +80,7 @@ export interface NodeSetup {
    * The size limit, in bytes, of the node's in-memory cache of recently written batches. The default is MAX_TAIL_BYTES.
    */
   readonly maxTailBytes?: number | undefined
-  /** Runs when the broker has created `topics`, before it serves clients. */
+  /** A hook that runs during startup, after the broker has created its initial topics and before it serves clients. */
   beforeServing?(node: NodeComponents): Promise<void>
 }
 

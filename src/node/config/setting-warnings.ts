@@ -8,8 +8,8 @@ import { isProviderSetting } from './providers.ts'
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * The limit for reporting an unknown key as a typo when the key might instead be meant for a plug-in or another
- * program. Such a key counts as a typo only if at most this many character edits turn it into a known key.
+ * The maximum edit distance between an unknown config key and a known key for a "did you mean" warning. This strict
+ * limit applies where the unknown key could be intentional, for example as a setting for a plug-in.
  */
 const MAX_TYPO_EDITS = 2
 

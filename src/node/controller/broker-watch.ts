@@ -14,9 +14,9 @@ const LAST_RETRY_MS = 30_000
 /** After a connection has lasted this long, the reconnect delay starts again at FIRST_RETRY_MS. */
 const STABLE_MS = 1000
 /**
- * For this long after a broker first refuses a connection, each refusal is reported as a crash of the broker. If the
- * active controller has crashed too, this is enough time to elect a new controller that can fence the broker. Later
- * refusals are ignored: a broker that is still unfenced by then must be alive and sending heartbeats.
+ * For how long after the first refused connection a refusal counts as evidence that the broker has crashed. The period
+ * leaves time to elect a new active controller, in case the old one crashed together with the broker. If the broker is
+ * still unfenced after this period, it is assumed to be alive, and further refusals are ignored.
  */
 const REFUSAL_COUNTS_MS = 2000
 
@@ -24,8 +24,9 @@ export interface BrokerWatchOptions {
   readonly system: Pick<System, 'network' | 'timers' | 'clock'>
   readonly nodeId: number
   /**
-   * Name of the inter-broker listener; undefined if this node does not know it. A broker with several listeners is
-   * watched only on the listener of this name, because a listener for clients may be behind a proxy.
+   * The name of the inter-broker listener, or undefined if this node does not know it. The controller detects a
+   * broker's crash by connecting to the broker. If the broker has several listeners, the controller connects to this
+   * one. A client listener may be behind a proxy, which would accept connections even after the broker has crashed.
    */
   readonly listener: string | undefined
   /** Called if a broker's address refuses connections. `askedMs` is the monotonic time at which the attempt began. */

@@ -14,7 +14,7 @@ export interface ControllerRoleOptions {
    * Starts the task that rebalances replicas across brokers. It runs until this node stops being the active controller.
    */
   startRebalancing(controller: Controller): { stop(): void }
-  /** Called if the metadata log has failed, so that the node must stop. */
+  /** Called if a controller's activation fails for a reason other than lost leadership. The node must then stop. */
   onFault(cause: unknown): void
 }
 

@@ -14,7 +14,10 @@ export interface ControllerState {
   readonly committedOffset: number
 }
 
-/** Returns the metrics of a controller. The counts of brokers, topics and partitions are equal on all controllers. */
+/**
+ * Returns the metrics of a controller. The counts of brokers, topics and partitions come from this node's metadata
+ * image, so standby controllers report them too.
+ */
 export function controllerMetrics({ isActive, claims, counters, image, committedOffset }: ControllerState): Metric[] {
   const counts = clusterCounts(image)
   return [

@@ -76,8 +76,8 @@ export class RequestMetrics {
 const newCounts = (request: string): Counts => ({ request, byVersion: [], times: new DurationHistogram() })
 
 /**
- * Requests with an API version above this are not counted. No API has such a version, but a client could send any
- * number.
+ * Requests with an API version above this are left out of the counts by version, but are still timed. No API has such a
+ * version, but a client could send any number.
  */
 const MAX_VERSION = 100
 

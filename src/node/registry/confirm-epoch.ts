@@ -1,16 +1,16 @@
 import type { PartitionImage } from '../../metadata/image.ts'
 
-/** The result of asking a follower whether it knows a newer leader epoch than the epoch that is being confirmed. */
+/**
+ * A follower's answer to the question "Do you know a newer leader epoch for this partition than this node does?". The
+ * value is 'unknown' if there was no usable answer.
+ */
 export type EpochAnswer = 'newer' | 'notNewer' | 'unknown'
 
 /**
- * Checks that a partition's leader has not been replaced, by asking each follower whether it knows a newer leader
- * epoch. The caller must ask the leader separately. A follower "confirms" by answering that it knows no newer epoch.
- * The promise resolves as soon as it is certain that no newer leader acknowledged a write before this call. Either of
- * two conditions makes that certain. The first is that fewer than `minIsr` followers have yet to confirm, because an
- * acknowledged write needs `minIsr` replicas. The second is that every follower in the ISR and every eligible leader
- * replica has confirmed, because a new leader would be one of those replicas. The promise rejects if a follower knows a
- * newer epoch, or if too few followers confirm.
+ * Checks that a partition's leader has not been replaced without this node's knowledge. It asks each follower whether
+ * it knows a newer leader epoch. The caller must ask the leader separately. The promise resolves once enough followers
+ * have said no to prove that no newer leader acknowledged a write before this call. It rejects if a follower says yes,
+ * or if too few followers answer.
  */
 export function confirmEpoch(
   { leader, replicas, isr, elr }: Pick<PartitionImage, 'leader' | 'replicas' | 'isr' | 'elr'>,
@@ -20,6 +20,10 @@ export function confirmEpoch(
   const followers = replicas.filter((id) => id !== leader)
   const unconfirmed = new Set(followers)
   const isEnough = () =>
+    // A follower is unconfirmed until it says that it knows no newer leader epoch. Only unconfirmed followers can have
+    // stored a write from a newer leader. No such write was acknowledged if they are fewer than the `minIsr` replicas
+    // that it needs. There is also no newer leader if none of them could be elected, that is, if none is in the ISR or
+    // is an eligible leader replica (ELR).
     unconfirmed.size < Math.min(minIsr, replicas.length) || ![...isr, ...elr].some((id) => unconfirmed.has(id))
   if (isEnough()) return Promise.resolve()
   return new Promise((resolve, reject) => {

@@ -41,7 +41,7 @@ export interface NodeRegistry {
   prepare(schemas: readonly StartSchema[], isComplete: boolean): Promise<void>
   /**
    * Imports schemas that `odradek dump` has exported, and keeps their ids. Rejects with a RegistryError if an id or a
-   * version is already in use.
+   * version is already used by a different schema.
    */
   readonly importVersions: Registry['importVersions']
   /** Begins to read the `_schemas` topic in the background, so that the first request does not have to wait for it. */

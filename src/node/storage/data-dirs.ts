@@ -53,10 +53,12 @@ function namesIn(dir: string): string[] {
 }
 
 /**
- * Waits until the data directories are free, since a node on another machine may still be using them. A directory that
- * was locked from another machine counts as free once its lock file has not changed for some seconds.
+ * Waits until it is known whether another process holds the lock of each data directory. It does not wait for a running
+ * process to release a lock. A process on another machine cannot be checked directly, so it counts as ended once its
+ * lock file has not changed for some seconds.
  *
- * @throws LogDirError if a directory holds the subdirectories of several nodes
+ * @throws LogDirError if a directory belongs to a whole local cluster, which keeps each node's data in a subdirectory
+ *   such as `node-1`
  */
 export async function awaitDataDirs(dirs: readonly string[], logger: Logger): Promise<void> {
   dirs.forEach(refuseShared)
@@ -105,8 +107,8 @@ export class SeparateMetadataDir {
       throw new LogDirError(`${path} belongs to cluster ${meta.clusterId}, not to ${clusterId}`)
     if (meta && meta.nodeId !== null && meta.nodeId !== nodeId)
       throw new LogDirError(`${path} belongs to node ${meta.nodeId}, not to ${nodeId}`)
-    // Only log directories need a clean-shutdown file. If this directory has one, the file is left over from a time
-    // when the directory was in log.dirs, so the file is removed.
+    // This directory holds only the metadata log, so it needs no clean-shutdown file. Remove any such file that is left
+    // over from a time when the directory was listed in log.dirs.
     if (this.#dir.clean) this.#dir.removeCleanShutdownMarker().catch(onFailure)
     if (meta?.version === 1 && meta.directoryId !== null) return meta.directoryId
     const directoryId = meta?.directoryId ?? randomUuid(random)

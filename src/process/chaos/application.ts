@@ -18,7 +18,7 @@ const KILLED_WITHIN_MS = 5000
  */
 const KEPT_OUTPUT = 10_000
 
-/** Describes how the user's command ended, when it exited without having been sent a signal. */
+/** Describes how the user's command ended, when `odradek chaos` had not stopped or killed it. */
 export interface Exit {
   readonly code: number | null
   readonly signal: string | null
@@ -38,7 +38,8 @@ export class Application implements KillableApplication {
   #isSignalled = false
 
   /**
-   * Stores the command without starting it. `onExit` is called if the command exits without having been sent a signal.
+   * Stores the command without starting it. `onExit` is called if the command exits, unless `stop` or `kill` was
+   * called.
    */
   constructor(command: readonly string[], variables: Readonly<Record<string, string>>, onExit: (exit: Exit) => void) {
     this.name = command.join(' ')

@@ -12,7 +12,7 @@ import type { NodeAddresses } from '../ready-line.ts'
 import { Application, type Exit } from './application.ts'
 import { CHAOS_TAIL_BYTES, collectGarbageEarly } from './memory.ts'
 
-/** How long the command has to end after SIGTERM, before it is killed. */
+/** How long `odradek chaos` waits for the application under test to exit after SIGTERM, before killing it. */
 const GRACE_MS = 10_000
 const EXIT_CODE = { nothingFound: 0, noVerdict: 1, verdict: 2 } as const
 

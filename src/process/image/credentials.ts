@@ -16,15 +16,17 @@ const LOGIN_MODULES = 'org.apache.kafka.common.security'
 export interface Credentials {
   readonly settings: Settings
   /**
-   * Environment variables, such as KAFKA_OPTS, whose values replace the values with which the container was started.
+   * Overrides for the container's environment variables, applied before the broker reads its configuration. For
+   * example, KAFKA_OPTS is extended to name a mounted JAAS file.
    */
   readonly environment?: Environment
   readonly scramUsers?: Settings
 }
 
 /**
- * Returns the TLS and SASL settings that follow from the environment variables and mounted files of other Kafka Docker
- * images. Throws a ConfigError if they are invalid.
+ * Lets users configure TLS and SASL in the same way as for the Kafka Docker images of Apache, Confluent and Bitnami.
+ * Translates this container's environment variables and mounted files into broker settings. Throws a ConfigError if the
+ * variables or files are invalid.
  */
 export function imageCredentials(environment: Environment, setting: Setting, files: ContainerFiles): Credentials {
   const protocols = setting('listener.security.protocol.map') ?? DEFAULT_PROTOCOLS

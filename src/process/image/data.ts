@@ -67,8 +67,8 @@ function isOfZooKeeper(dir: string, files: ContainerFiles): boolean {
   try {
     return decodeMetaProperties(files.read(metaFile(dir))).version === 0
   } catch {
-    // meta.properties is missing or damaged. A new directory does not have it yet, and the node reports a damaged file
-    // when it opens the directory.
+    // Without a readable meta.properties, nothing shows that the data is from a ZooKeeper cluster. A missing file is
+    // normal in a new directory. A damaged file is reported later, when the node opens the directory.
     return false
   }
 }

@@ -128,14 +128,15 @@ function withConsoleDefault<T extends StartOptions>(options: T): T {
 }
 
 /**
- * Binds the schema registry to all network interfaces if only its port is configured, since a published Docker port
- * does not reach loopback. If every Kafka client may write directly to the `_schemas` topic, a login would not protect
- * the schemas, so by default the registry then requires none.
+ * Applies the Docker image's defaults to a schema registry for which only a port is configured. The registry then
+ * listens on all network interfaces, because a published Docker port does not reach loopback.
  */
 function withRegistryDefaults<T extends StartOptions>(options: T): T {
   const key = 'odradek.schema.registry.listener'
   const { values } = resolveConfig(options)
   if (!/^\d+$/.test(values[key] ?? '')) return options
+  // By default, the registry requires no login if anyone can write to Kafka without one. A login would not protect the
+  // schemas then, because anyone could change them directly in the `_schemas` topic.
   const isOpen =
     values['authorizer.class.name'] === '' &&
     isWildcard(options.host ?? '') &&

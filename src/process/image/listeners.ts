@@ -4,7 +4,10 @@ import { entriesOf, type Setting } from './variables.ts'
 
 export interface DerivedListeners {
   readonly settings: Readonly<Record<string, string>>
-  /** An additional port on which the listener at the default port 9092 also accepts connections. */
+  /**
+   * The advertised port, if the broker must listen on it in addition to 9092. The broker listens on both when it cannot
+   * tell whether Docker forwards the advertised port to 9092.
+   */
   readonly secondPort?: number
 }
 

@@ -46,9 +46,9 @@ export function noteListener(
 }
 
 /**
- * Returns log lines that look like Apache Kafka's startup messages. Testcontainers waits for these lines to learn that
- * the broker is ready. Testcontainers launches the program through a script that imitates another Kafka image's start
- * script. If the program was launched in any other way, the result is empty.
+ * Returns imitations of Apache Kafka's startup log lines, which Testcontainers waits for to learn that the broker is
+ * ready. Testcontainers starts a broker by running the start script of a Kafka image, and Odradek's image provides
+ * docker/launch in place of those scripts. Returns an empty string if that script did not start the broker.
  */
 export const awaitedLogLines = (nodeId: number): string =>
   isStartedByScript()

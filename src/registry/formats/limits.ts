@@ -32,8 +32,8 @@ export const MAX_JSON_LENGTH = 32 * 1024 * 1024
 export const MAX_INCOMPATIBILITIES = 20
 
 /**
- * The maximum recursion depth while parsing, comparing or validating. It is higher than the nesting limit for schema
- * text, because following named types and `$ref` adds levels.
+ * The maximum recursion depth while comparing schemas or processing a value. It is higher than the nesting limit for
+ * schema text, because following named types and `$ref` adds levels.
  */
 const MAX_RECURSION = 3 * MAX_DEPTH
 
@@ -48,8 +48,9 @@ export class Budget {
   #depth = 0
 
   /**
-   * Creates a budget of `steps`. When a limit is exceeded, `error` is called with the end of a sentence, such as "takes
-   * more than 1000 steps", and returns the error to throw.
+   * @param steps how many units of work the task may do
+   * @param error creates the error to throw if the task does too much work or recurses too deeply. It receives a phrase
+   *   for the error message, such as "takes more than 1000 steps".
    */
   constructor(steps: number, error: (excess: string) => Error) {
     this.#limit = steps

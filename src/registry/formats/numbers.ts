@@ -45,7 +45,7 @@ export const narrowed = (whole: bigint): number | bigint =>
 
 /**
  * Returns the value of a whole number, however it is written, such as `10.0` or `1e3`. Returns undefined for any other
- * JSON value.
+ * JSON value, and for a number such as `1e200` that would expand to more than `MAX_DIGITS` digits.
  */
 export function wholeOf(json: Json | undefined): number | bigint | undefined {
   if (typeof json === 'bigint' || Number.isSafeInteger(json)) return json as number | bigint

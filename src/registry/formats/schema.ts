@@ -52,8 +52,9 @@ export interface Schema {
    */
   readonly text: string
   /**
-   * True for a Protobuf schema in which the index of a nested message depends on whether the hidden entry types of
-   * `map` fields are counted (see `IndexCounting`).
+   * True if serializers can disagree on the index by which a record names a message type of this Protobuf schema. That
+   * happens if a nested message is declared after a `map` field. Protobuf generates a nested type for each `map` field,
+   * and only some serializers give that type an index (see `IndexCounting`).
    */
   readonly hasShiftedIndexes?: boolean
   /**
@@ -62,8 +63,9 @@ export interface Schema {
    */
   normalText(): string
   /**
-   * Returns a normalized schema text, as `normalText` does. In addition, the result is not affected by the changes that
-   * other schema registries make to a schema when they store it.
+   * Returns a text for comparing this schema with one that another registry implementation has stored. Such a registry
+   * may round number literals (`1.0` becomes `1`) or reorder Protobuf fields. This method works like `normalText`, but
+   * also removes those differences.
    */
   looseText(): string
   /**

@@ -7,7 +7,7 @@ import { describeIncompatibility, type Schema, SchemaError, SchemaTooLargeError 
 
 /** The result of parsing a schema and printing it again in the registry's own formatting. */
 export interface Printed {
-  /** The text to store. */
+  /** The reformatted schema, as the registry writes it to the `_schemas` topic. */
   readonly text: string
   /**
    * The schema text with its numbers rounded to doubles. Older records in `_schemas` store schemas in this form. See

@@ -36,8 +36,8 @@ export function unframe(
   const guid = () => prefix.toString('hex', 1, end).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
   return {
     name: end === ID_END ? { id: prefix.readInt32BE(1) } : { guid: guid() },
-    // Protobuf's message indexes always follow the schema id, even if the id is in a record header. The payload must
-    // begin with the indexes, so the header's bytes after the id are put in front of the payload.
+    // For Protobuf, the schema id is followed by indexes that select the message type. If the id is in a record header,
+    // these indexes are in that header too. The decoder expects them at the start of the payload, so move them there.
     payload: header ? Buffer.concat([header.subarray(end), bytes]) : bytes.subarray(end),
   }
 }

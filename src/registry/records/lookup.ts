@@ -2,8 +2,9 @@ import type { IndexCounting, SchemaSource } from '../formats/schema.ts'
 
 export interface StoredSchema extends SchemaSource {
   /**
-   * How the clients that use this Protobuf schema number its nested messages. It is set only if the messages can be
-   * numbered in more than one way, and all of those clients use the same way.
+   * A Protobuf record names its message type by the type's position in the schema. This field says whether the
+   * positions include the types that Protobuf generates for `map` fields, a point on which serializers differ. The
+   * field is set only if that matters for this schema, and all clients that have sent the schema agree.
    */
   readonly messageIndexes?: IndexCounting | undefined
 }

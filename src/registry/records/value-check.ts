@@ -28,7 +28,9 @@ export class ValueCheck {
   readonly #codec: RecordCodec
   readonly #topics: readonly string[]
 
-  /** @param topics topic names, or prefixes of topic names followed by `*` */
+  /**
+   * @param topics the topics whose record values are validated. Each item is a name, or a pattern such as `shop-*`.
+   */
   constructor(system: Pick<System, 'clock' | 'timers'>, lookup: SchemaLookup, topics: readonly string[]) {
     this.#system = system
     this.#lookup = lookup
@@ -49,8 +51,8 @@ export class ValueCheck {
   }
 
   /**
-   * Returns whether the values of a topic are validated. The topic pattern `*` does not match internal topics, whose
-   * names begin with an underscore.
+   * Returns whether the values of a topic are validated. No pattern, not even `_*`, matches an internal topic, whose
+   * name begins with an underscore. Such a topic must be listed by its full name.
    */
   #covers(topic: string): boolean {
     const begins = (prefix: string) => topic.startsWith(prefix) && !topic.startsWith('_')

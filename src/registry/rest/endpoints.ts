@@ -120,8 +120,9 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
   })
-  // The registry stores how a client numbers nested Protobuf messages. It does so on a lookup too, because some
-  // producers only look their schema up and never register it. The response does not wait for this write.
+  // Protobuf records name their message type by a number, and clients differ in how they number the types (see
+  // index-counting.ts). The registry notes a client's numbering when the client registers a schema. Some producers only
+  // look their schema up, so note the numbering here too. The response does not wait for this write.
   if (note(state).records.length > 0) call.store.write(note).catch(() => {})
   return versionJson(await formatted(state, found, call))
 }
@@ -147,8 +148,8 @@ async function checkCompatibility(state: RegistryState, call: Call): Promise<Jso
 }
 
 /**
- * Wraps a function that computes a change to the registry. The wrapper returns the same records to write, but converts
- * the result with `json`.
+ * Adapts a change to the registry for a REST endpoint. `decide` returns the records to write to `_schemas` and a result
+ * for the caller. The function `json` turns that result into the response body.
  */
 const withResult =
   <T>(decide: Decide<T>, json: (result: T) => unknown): Decide<unknown> =>

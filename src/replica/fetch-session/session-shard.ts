@@ -59,17 +59,17 @@ export class SessionShard {
   }
 
   /**
-   * Tries to evict a session to make room for a new session. The first choice is the session that has been idle for
-   * longest, if it has been idle for more than `SESSION_IDLE_MS`. The second choice is the evictable session with the
-   * lowest priority, unless the new session's priority is lower still. Followers have priority over consumers, and
-   * large sessions over small sessions. A session is evictable once it has been in use for `SESSION_IDLE_MS`, but a
-   * follower may evict a consumer's session at any time.
+   * Tries to evict a fetch session to make room for a new one, and returns whether it did. It prefers a session that
+   * has been idle for too long. Failing that, it evicts an active session that is less valuable than the new one:
+   * followers rank above consumers, and large sessions above small ones.
    */
   #evict(privileged: boolean, size: number, nowMs: number): boolean {
     let idlest: Session | undefined
     let cheapest: Session | undefined
     for (const session of this.sessions.values()) {
       if (idlest === undefined || session.usedMs < idlest.usedMs) idlest = session
+      // An active session is protected until its last use is more than `SESSION_IDLE_MS` after its creation. The
+      // exception is that a follower (`privileged`) may evict a consumer's session at any time.
       const settled = session.usedMs - session.createdMs > SESSION_IDLE_MS
       if (!settled && !(privileged && !session.privileged)) continue
       if (cheapest === undefined || compareWorth(session, cheapest) < 0) cheapest = session

@@ -129,8 +129,9 @@ export function keyOf(of: { topic: string; topicId: string; partition: number })
 }
 
 /**
- * Returns how many extra partitions an entry counts as in the cache's size limit, because of the memory for its topic
- * name. A client can send a name of up to 32 kB for a topic that does not exist.
+ * Returns the extra cost of a cached partition's topic name. The size of the session cache is measured in partitions,
+ * and every 64 characters of a name cost as much as one more partition. Names must be charged for, because a client can
+ * send a name of up to 32 kB for a topic that does not exist.
  */
 const nameWeightOf = (of: { topic: string; topicId: string }): number =>
   of.topicId === ZERO_UUID ? of.topic.length >>> 6 : 0

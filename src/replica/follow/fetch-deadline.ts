@@ -1,6 +1,9 @@
 /** The minimum time that a follower waits for a Fetch response, in addition to the request's max_wait_ms. */
 const MIN_ANSWER_MS = 2000
-/** A response is overdue when it has taken this many times as long as the previous response. */
+/**
+ * A follower waits at least this many times as long for a Fetch response as the previous response took. Only the time
+ * beyond the request's max_wait_ms counts, in both cases.
+ */
 const SLOWDOWN = 4
 
 /**

@@ -1,6 +1,9 @@
 import type { Timer, Timers } from '../../base/time.ts'
 
-/** A leader that has records usually answers within this time. */
+/**
+ * How long a Fetch request may stay in flight after a partition is added, before the request is aborted. A leader that
+ * has records usually answers within this time.
+ */
 const ANSWER_MS = 50
 
 /**

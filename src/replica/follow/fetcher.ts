@@ -187,7 +187,10 @@ export class Fetcher {
     return waitMs
   }
 
-  /** Waits until a partition is added to this fetcher, or until the earliest backoff of any partition expires. */
+  /**
+   * Waits for `waitMs`. The wait ends early if a partition is added, if a partition's pending appends have been
+   * written, or if this fetcher is closed.
+   */
   #pause(waitMs: number): Promise<void> {
     const { timers } = this.#context
     return new Promise((resolve) => {
@@ -256,7 +259,10 @@ export class Fetcher {
     return link
   }
 
-  /** Closes the connection after an error. All partitions back off, and the next request starts a new session. */
+  /**
+   * Closes the connection after an error, so that the next request starts a new session. All partitions back off,
+   * unless the request was aborted on purpose to fetch a newly added partition.
+   */
   #connectionLost(error: unknown): void {
     this.#link?.close()
     this.#link = undefined
@@ -348,8 +354,9 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // A truncation to offset 0 need not mean that records are lost. The leader also requests such a truncation to make
-    // a follower copy the whole log again, for example if the follower lacks the beginning of the log.
+    // An Odradek leader can make a follower copy the whole log again, by reporting a diverging epoch that ends at
+    // offset 0 (ADR 14). It does so if the follower may have missed tombstones (`isCopiedAnew`), or has lost its first
+    // segments (`logStartOffset > 0`). The logs have not really diverged then, so `onDivergence` is not called.
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
     if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
       this.#context.onDivergence?.(partition, truncation.to)

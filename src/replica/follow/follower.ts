@@ -35,10 +35,10 @@ export function truncationAtStart(log: FollowerLog): Truncation {
 }
 
 /**
- * Returns how a follower must truncate its log when a Fetch response reports a diverging epoch. The response names the
- * newest epoch in the leader's log that is not newer than the last epoch in the follower's log, and the offset at which
- * the named epoch ends. The follower keeps those records of the named epoch that both logs have. If the follower lacks
- * that epoch, it truncates to the end of its previous epoch, and the next fetch continues the comparison.
+ * Returns how a follower must truncate its log when a Fetch response reports a diverging epoch. For example, the
+ * follower's log ends in epoch 5, but the leader has only epochs 3 and 6. The response then gives epoch 3 and the
+ * offset at which epoch 3 ends on the leader. The follower truncates to that offset, or to its own end of epoch 3 if
+ * that is lower.
  */
 export function truncationForDivergence(
   log: FollowerLog,
@@ -49,6 +49,8 @@ export function truncationForDivergence(
   if (leader.epoch < 0) return { kind: 'cut', to: Math.min(leader.endOffset, log.logEndOffset) }
   const own = log.endOffsetForEpoch(leader.epoch)
   if (own.endOffset < 0) return { kind: 'cut', to: Math.min(leader.endOffset, log.logEndOffset) }
+  // The follower has no records of the epoch in the response. It truncates to the end of the closest earlier epoch that
+  // it does have, and the next fetch compares the logs again.
   if (own.epoch !== leader.epoch) return { kind: 'cut', to: Math.min(own.endOffset, log.logEndOffset) }
   return { kind: 'cut', to: Math.min(leader.endOffset, own.endOffset, log.logEndOffset) }
 }

@@ -126,9 +126,9 @@ export class IsrUpdates {
       return
     }
     const isCommitted = partition.commitIsr(proposal, outcome)
-    // The controller has accepted the change. The metrics count a failure only if the response is for a leader epoch
-    // other than the current one. Otherwise they count an expansion or a shrink, even if the metadata with this change
-    // arrived before the response.
+    // The controller has accepted the ISR change. If the leader epoch has changed in the meantime, this broker cannot
+    // use the response, so the metrics count a failure. `isCommitted` is no test for that: it is also false if a
+    // successful change reached this broker through the metadata first.
     if (outcome.leaderEpoch !== partition.leaderEpoch) this.failures += 1
     else if (proposal.kind === 'expand') this.expands += 1
     else this.shrinks += 1

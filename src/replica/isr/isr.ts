@@ -10,7 +10,7 @@ export interface IsrProposal {
   readonly partitionEpoch: PartitionEpoch
 }
 
-/** The controller's answer to a proposal. */
+/** The state of a partition that the controller returns after accepting a leader's request to change the ISR. */
 export interface IsrDecision {
   readonly isr: readonly number[]
   readonly leaderEpoch: LeaderEpoch

@@ -20,7 +20,7 @@ export interface FollowerProgress {
   leaderEndOffset: Offset
 }
 
-/** A leader's view of one follower. Only that follower's fetches change it. */
+/** A leader's view of one follower. The offsets in it change only when that follower fetches. */
 export class RemoteReplica {
   readonly brokerId: number
   /** The follower's log end offset. It is UNKNOWN_OFFSET until the follower first fetches from this leader. */
@@ -30,9 +30,9 @@ export class RemoteReplica {
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
   /**
-   * Identifies the leader's latest compaction that removed tombstones, as of the moment when this follower began to
-   * copy the log from its start. If no later compaction has removed tombstones, the follower cannot have missed a
-   * tombstone.
+   * The value of the leader's `log.purge` when this follower began to fetch with an empty log. The leader replaces that
+   * object whenever compaction removes tombstones. So while `log.purge` is still the same object, the follower cannot
+   * have missed a tombstone.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY

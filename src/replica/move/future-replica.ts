@@ -46,9 +46,9 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     // If the copy has lost a range of records, it is truncated at the first missing offset, and all records from that
     // offset on are copied again.
     this.#truncatedTo = log.holeOffset ?? Number.POSITIVE_INFINITY
-    // A compacted log is always copied again from the beginning. The directory of an existing copy may have been
-    // offline, and meanwhile compaction of the current log may have removed tombstones or transaction markers that the
-    // copy needs.
+    // When an interrupted move of a compacted log resumes, discard the partial copy in the target directory. During the
+    // interruption, compaction may have removed tombstones or transaction markers from the source log. The copy would
+    // never get those, and would keep deleted or aborted records.
     if (isCompacted(log.config)) this.#truncatedTo = 0
   }
 
@@ -178,8 +178,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.#truncatedTo = Number.POSITIVE_INFINITY
     if (this.#state === undefined || this.#state.leaderEpoch !== this.leaderEpoch) this.#state = new FetchState(this)
     while (this.#truncate(this.#state)) {
-      // The loop body is empty because `#truncate` does the work. Each call removes at most one leader epoch from the
-      // end of the copy.
+      // The loop body is empty because `#truncate` does the work. One call may not be enough: a truncation can leave
+      // the copy ending in an earlier leader epoch, which must then be compared with the current log too.
     }
     return this.#state
   }

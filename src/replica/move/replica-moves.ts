@@ -100,7 +100,8 @@ export class ReplicaMoves {
   changed(partition: Partition): void {
     const move = this.#moves.get(partition)
     if (move === undefined) return
-    // The copy's files are not deleted here, so that the broker can resume the move after a restart.
+    // Stop the move, but leave the partial copy of the log in the target log directory. An offline replica can resume
+    // from that copy after a restart. For a deleted replica, the log manager removes the copy.
     if (partition.state === 'offline' || partition.state === 'deleted') this.#end(move)
     else move.wake()
   }

@@ -9,7 +9,10 @@ export interface TopicTraffic {
 
 const REJECTED: ReadonlySet<number> = new Set([ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE])
 
-/** Counts produce and fetch traffic of clients. As in Apache Kafka, a request counts once per partition. */
+/**
+ * Counts produce and fetch traffic of clients. As in Apache Kafka, a request counts once per partition. `fetchRequests`
+ * and `failedFetchRequests` also include the fetches of followers.
+ */
 export class ClientTraffic {
   messagesIn = 0
   bytesIn = 0

@@ -5,8 +5,8 @@ import type { EpochEndEntry, EpochEndResult } from '../types.ts'
 
 /**
  * Returns the offset at which each requested leader epoch ends (KIP-101, KIP-279). The latest epoch ends at the log end
- * offset, and an older epoch ends where the next one starts. An unknown epoch gets -1. This broker answers only for
- * partitions that it leads.
+ * offset, and an older epoch ends where the next known epoch starts. An epoch that is negative or newer than the latest
+ * gets -1. This broker answers only for partitions that it leads.
  */
 export function offsetForLeaderEpoch(manager: ReplicaManager, entries: readonly EpochEndEntry[]): EpochEndResult[] {
   return entries.map((entry) => {

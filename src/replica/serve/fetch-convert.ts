@@ -7,10 +7,8 @@ import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../type
 const MAGIC_1_SINCE = 2
 
 /**
- * Converts records to the old message format that clients below Fetch v4 need. If `result` holds only the beginning of
- * a batch, the client gets a truncated message of the same size as that beginning. A truncated message tells such a
- * client that the whole message exceeds the client's size limit. Once the request has used up `budget`, the remaining
- * partitions get no records.
+ * Converts a partition's records to the old message format that clients below Fetch v4 need. `budget` holds the number
+ * of bytes that may still be converted for this request. Once it is used up, the result has no records.
  */
 export function downConvertResult(
   result: FetchPartitionResult,
@@ -23,6 +21,8 @@ export function downConvertResult(
   try {
     const converted = downConvert(buffersOf(result.records), magic, { firstOffset: asked.fetchOffset, budget })
     if (converted.length > 0) return { ...result, records: [converted] }
+    // Nothing was converted, for example because the size limit cut off the first batch. Send an incomplete message
+    // with as many bytes as were read. An old client takes that to mean that its fetch size is too small.
     const fillToBytes = bytesOf(result.records)
     return { ...result, records: [downConvert([], magic, { fillToBytes })] }
   } catch (error) {

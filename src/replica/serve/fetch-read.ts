@@ -59,10 +59,9 @@ export interface ReadOutcome {
    */
   isUrgent: boolean
   /**
-   * Has an entry for each partition whose records were read from disk. `bytes` is the size of those records, and `upTo`
-   * is the offset up to which the client was allowed to read. A fetch that waits for min_bytes uses `bytes`, so that it
-   * need not read the records again just to count them. A partition has no entry if a limit lower than
-   * partition_max_bytes cut its read short, because more bytes may then be available.
+   * Remembers the reads from disk, so that a fetch that waits for min_bytes need not read the same records again just
+   * to count them. For each partition, `bytes` is the size of the records read, and `upTo` is the offset up to which
+   * the client was allowed to read.
    */
   fromDisk: Map<FetchPartition, { bytes: number; upTo: Offset }> | undefined
 }
@@ -91,7 +90,8 @@ export function readBound(partition: Partition, request: FetchRequest): Offset {
 
 /**
  * Returns the point at which the client's log diverges from this broker's log, or undefined if it does not diverge. The
- * check uses the leader epoch of the client's last record.
+ * check uses the leader epoch of the client's last record, and is skipped if the client sent none. The result is 'out
+ * of range' if that epoch is newer than all epochs of this log, or if the fetch offset is below the log start offset.
  */
 export function divergence(
   partition: Pick<Partition, 'log'>,
@@ -145,8 +145,9 @@ class ReadPass {
   }
 
   /**
-   * Reads all partitions. The memory reserved for disk reads is released after the last read, since the records then
-   * count as an unsent response.
+   * Reads all partitions. Each read from disk reserves bytes in `fetchMemory`, the broker's memory limit for Fetch
+   * responses. The reservations end after the last read. From then on, `fetchMemory` counts the records among the bytes
+   * that connections have yet to send.
    */
   run(): ReadOutcome | Promise<ReadOutcome> {
     const outcome = this.#from(0)
@@ -331,13 +332,15 @@ class ReadPass {
       this.#manager.fetchMemory.take(maxBytes)
       const { truncations } = partition
       const arrived = (slice: Slice): FetchPartitionResult => {
-        // If the log was truncated during the read, the records may have come from a new leader, so they are discarded.
-        // A truncation also invalidates the leader epoch and the highest readable offset, which were both determined
-        // before the read.
+        // Discard the records if the log was truncated during the read. This broker may have become a follower and
+        // refilled the same offsets with a new leader's records. The leader epoch check and the bound `upTo` date from
+        // before the read, and do not hold for those records.
         if (partition.truncations !== truncations) {
           giveBack(slice.records)
           return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
         }
+        // Do not remember the size of a read that the request's max_bytes or a shortage of memory cut short. The
+        // partition may have more bytes that count toward min_bytes.
         if (slice.bytes < maxBytes || maxBytes === asked.partitionMaxBytes) {
           this.#outcome.fromDisk ??= new Map()
           this.#outcome.fromDisk.set(asked, { bytes: slice.bytes, upTo })
@@ -356,8 +359,8 @@ class ReadPass {
 
   /**
    * Checks whether compaction may have removed tombstones or transaction markers that the fetching follower has not
-   * seen (ADR 14). If so, this method returns a result without records, which the caller sends in place of the records
-   * that it read. Otherwise the method returns undefined.
+   * seen (ADR 14). Returns undefined if the records are safe to send. Otherwise it returns a result to send instead,
+   * normally with a diverging epoch that makes the follower empty its log and copy it again.
    */
   #checkDeletions(
     partition: Partition,
@@ -366,9 +369,9 @@ class ReadPass {
     empty: FetchPartitionResult,
   ): FetchPartitionResult | undefined {
     if (!this.#mayMissDeletions(partition, asked)) return undefined
-    // A file range only refers to a segment file, so it cannot be checked for removed tombstones, and no records are
-    // sent. The read returns file ranges here only if a compaction ran during the read. The follower's next Fetch reads
-    // the records into memory, where they can be checked.
+    // Removed tombstones show up as gaps in the offsets, and finding gaps needs the batches in memory. If the need for
+    // this check arose only during the read, the records may be mere references to a segment file (file ranges). Send
+    // nothing then: the follower's next Fetch reads the batches into memory.
     if (records.some(isFileRange)) return empty
     return missesDeletions(asked, buffersOf(records))
       ? { ...empty, divergingEpoch: divergenceAtStart(asked) }
@@ -395,8 +398,9 @@ class ReadPass {
 }
 
 /**
- * Marks the file ranges in a response to a follower as urgent. A file range is sent directly from a segment file. An
- * urgent range that is in the page cache is sent at full speed, even while other clients are active.
+ * Speeds up a response to a follower. Records that are sent directly from a segment file (file ranges) normally go
+ * through the thread pool while other clients are active. A range that is marked as urgent avoids that delay if its
+ * bytes are in the page cache.
  */
 function markUrgent(records: FetchPartitionResult['records']): void {
   for (const part of records) if (isFileRange(part)) part.isUrgent = true

@@ -76,10 +76,10 @@ class ParkedFetch implements DelayedOperation<Partition> {
   readonly #partitions: readonly Partition[]
   readonly #resolve: (results: FetchPartitionResult[] | Promise<FetchPartitionResult[]>) => void
   /**
-   * The number of bytes that were found available so far for each partition, by its position in the request.
-   * `#countedTo` has the offsets up to which they were counted.
+   * How many bytes each partition contributes to min_bytes so far. The array has the order of the request's partitions.
    */
   readonly #counted: number[]
+  /** For each partition of the request, the offset up to which its records have been counted towards min_bytes. */
   readonly #countedTo: Offset[]
   #bytes = 0
   readonly #fromDisk: ReadOutcome['fromDisk']
@@ -161,7 +161,8 @@ class ParkedFetch implements DelayedOperation<Partition> {
       upTo,
       minOneBatch: false,
     })
-    // The new records are not all in memory. Respond now, rather than read from disk only to count their bytes.
+    // This read only measures the new records, to see whether the waiting fetch has reached min_bytes. A promise means
+    // that the read needs the disk. That is too costly for a measurement, so answer the fetch now.
     if (slice instanceof Promise) {
       slice.catch(() => {})
       return true

@@ -13,13 +13,14 @@ import type { Partition } from '../partition.ts'
 type Check = Steps<CheckedRecords>
 
 /**
- * The most bytes and milliseconds that the validation of a large batch may use in one turn of the event loop. A batch
- * counts as large if its validation did not finish in a first attempt, which has the higher limits of BROKER_LIMITS.
+ * A batch that is too large to validate in one go is validated in slices, one slice per turn of the event loop. These
+ * limits keep each slice short, so that other clients are served in between.
  */
 const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 1024, turnMs: 5 }
 
-/** Tracks the work that validating the batches of one Produce request has taken. */
+/** The cost of validating the batches of one Produce request, in bytes and in time. */
 export class RequestWork {
+  /** The bytes that validation has processed so far. Compressed records count with their decompressed size. */
   bytes = 0
   /**
    * Called after each piece of validation work that was deferred to a later turn of the event loop. `durationMs` is the
@@ -31,7 +32,10 @@ export class RequestWork {
 /** Thrown when the validation of a batch has to continue in a later turn of the event loop. */
 export class UnfinishedCheck {
   readonly start: () => Check
-  /** True if validation was tried, and needs more than one turn of the event loop. */
+  /**
+   * True if the batch proved too large to validate in one turn of the event loop. False if its validation has not
+   * started, because other batches had used up the time or bytes allowed for that turn.
+   */
   readonly isLarge: boolean
 
   constructor(start: () => Check, isLarge: boolean) {
@@ -44,9 +48,8 @@ export class UnfinishedCheck {
  * Schedules the validation of produced batches, so that decompressing them does not block other clients. Each turn of
  * the event loop has a budget of bytes and time. A batch is validated at once if budget is left, and otherwise in a
  * later turn. A batch that needs more than a whole budget is validated over several turns. Only one such batch is
- * validated at a time, which bounds the memory for decompression. Each request has at most one waiting batch, so the
- * requests are served in rotation, and there are never more waiting batches than requests in flight. Appends to a
- * partition keep their order.
+ * validated at a time, which bounds the memory for decompression. The postponed batches of one request join the
+ * broker-wide queues one at a time, so the requests are served in rotation. Appends to a partition keep their order.
  */
 export class LargeAppends {
   readonly #clock: Clock
@@ -81,8 +84,9 @@ export class LargeAppends {
   }
 
   /**
-   * Validates a batch at once, and throws if it is invalid. If the validation has to continue later, it throws an
-   * UnfinishedCheck, which the caller must pass to `finish`.
+   * Tries to validate a batch synchronously, and throws if the batch is invalid. Validation may block the event loop
+   * only briefly. If the batch is too large for that, or other batches have used up the current turn, this method
+   * throws an UnfinishedCheck. The caller must pass that object to `finish`, which validates the batch later.
    */
   checkNow(start: () => Check, request: RequestWork): CheckedRecords {
     if (this.#isTurnOver()) throw new UnfinishedCheck(start, false)
@@ -108,11 +112,12 @@ export class LargeAppends {
   }
 
   /**
-   * Tries to validate a deferred batch. If the budget of the current turn of the event loop is used up, it waits for
-   * the next turn. It waits only once, so that new requests cannot starve the batch. Returns undefined if the batch
-   * needs more than one turn.
+   * Tries to validate a batch that was postponed because the broker was busy validating other batches. Returns
+   * undefined if the batch proves too large to validate in one go.
    */
   async #attemptLater(start: () => Check, request: RequestWork): Promise<CheckedRecords | undefined> {
+    // If other batches have used up this turn of the event loop, wait for the next turn. Do not check again there: new
+    // requests could use up every turn, and this batch would wait forever.
     if (this.#isTurnOver()) await this.#nextTurn()
     return this.#later(request, () => this.#attempt(start, request))
   }

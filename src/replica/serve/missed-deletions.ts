@@ -8,9 +8,9 @@ import type { Partition } from '../partition.ts'
 import type { FetchPartition } from '../types.ts'
 
 /**
- * If the follower's log is empty, stores in the follower's state which compaction of the leader's log was the last to
- * remove tombstones. `mayMissDeletions` uses the stored value to detect removals that happen while the follower copies
- * the log. Call this function before the records are read.
+ * Notes that a follower with an empty log is starting to copy the leader's log. Such a follower holds no old values, so
+ * it does not need the tombstones that compaction has removed so far. `log.purge` identifies the latest removal, and is
+ * saved so that `mayMissDeletions` can detect a later one. Call this function before reading records for the follower.
  */
 export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: number, asked: FetchPartition): void {
   if (asked.fetchOffset > Math.max(0, asked.logStartOffset)) return

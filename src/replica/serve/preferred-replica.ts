@@ -6,8 +6,8 @@ import type { Partition } from '../partition.ts'
 export const NO_PREFERENCE = -1
 
 /**
- * The accepted values of `replica.selector.class`. They are the names of the selector classes that ship with Apache
- * Kafka (KIP-392).
+ * The accepted values of `replica.selector.class` (KIP-392). `RACK_AWARE` names the selector class that ships with
+ * Apache Kafka. `LEADER` leaves consumers reading from the leader, as if the config were not set.
  */
 export const REPLICA_SELECTOR = {
   LEADER: 'org.apache.kafka.common.replica.LeaderSelector',
@@ -15,9 +15,9 @@ export const REPLICA_SELECTOR = {
 } as const
 
 /**
- * Returns the replica from which a consumer should read. The leader is preferred if it is in the consumer's rack. The
- * next choice is the most caught-up ISR member in that rack that has the fetch offset. If there is none, the result is
- * NO_PREFERENCE.
+ * Returns the follower from which a consumer should read. That is the most caught-up ISR member that is in the
+ * consumer's rack and has the fetch offset. Returns NO_PREFERENCE if there is no such follower, or if the leader itself
+ * is in the consumer's rack.
  */
 export function preferredReadReplica(
   partition: Partition,

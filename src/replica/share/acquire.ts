@@ -75,8 +75,9 @@ class Acquisition {
   readonly #lockedUntilMs: number
   #count = 0
   /**
-   * The `delivery` field of the run that was locked last. It identifies the records that were first delivered together
-   * with that run. It is kept here so that those records are also redelivered together.
+   * Records that were first delivered together are also redelivered together, even if that exceeds a non-strict record
+   * limit. This field identifies the set of such records that is being acquired, by the offset range of their first
+   * delivery.
    */
   #delivery: OffsetRange | undefined
 
@@ -116,7 +117,7 @@ class Acquisition {
   }
 
   /**
-   * Returns whether the delivery of a run's records has failed so often that the records are suspected of crashing
+   * Returns whether the records in an offset range have failed delivery so often that they are suspected of crashing
    * their consumer. Suspect records are delivered separately. Otherwise each crash would also use up a delivery attempt
    * of the harmless records in the same response.
    */

@@ -11,7 +11,10 @@ import type { ShareContext } from './ports.ts'
 
 /** The largest batch that is written to a dead-letter topic, even if the topic allows larger batches. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024
-/** If a source batch is larger than this after decompression, its keys and values are not copied. */
+/**
+ * To copy a record's key and value to a dead-letter topic, the broker decompresses the batch that holds the record. If
+ * that batch decompresses to more than this limit, the dead-letter record is written without key and value.
+ */
 const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024
 /**
  * The most bytes that a record in a dead-letter topic needs in addition to its key, its value and its header values.

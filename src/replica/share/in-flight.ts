@@ -36,8 +36,9 @@ export interface Run {
    */
   readonly pending: number | undefined
   /**
-   * The offset range of the first delivery that included this run's records. The range may be larger than the run. All
-   * runs from that delivery refer to the same OffsetRange object.
+   * The offsets that were handed to a consumer together when these records were first delivered. For example, if
+   * offsets 0-9 were delivered and this object now covers only 5-9, `delivery` is still 0-9. All parts of one delivery
+   * share the same OffsetRange object, so they can be compared with `===`.
    */
   delivery: OffsetRange
 }
@@ -109,7 +110,10 @@ export class InFlightRecords {
     this.#count(stateOf(run), size)
   }
 
-  /** Returns the lowest offset that can be acquired; undefined if the group has `maxLocks` records in flight. */
+  /**
+   * Returns the lowest offset that can be acquired. Returns undefined if the group has at least `maxLocks` records in
+   * flight and none of them is available.
+   */
   nextOffset(maxLocks: number): number | undefined {
     const available = this.countOf(AVAILABLE) > 0 ? this.#runs.find(isAvailable) : undefined
     if (available) return available.firstOffset
@@ -215,8 +219,8 @@ export class InFlightRecords {
   }
 
   /**
-   * Returns the fields for a request that writes to the share coordinator: the start offset, the number of finished
-   * records, and the delivery states of the `changed` runs.
+   * Returns the state to store in the share coordinator: the start offset, the number of tracked records that are
+   * acknowledged or archived, and the delivery state of each offset range in `changed`.
    */
   progress(changed: readonly Run[]): Progress {
     return {

@@ -6,7 +6,10 @@ import type { ReplicaManager } from '../replica-manager.ts'
 /** The effective settings of a share group. A setting that the group does not override has the broker's value. */
 export interface ShareSettings {
   readonly lockMs: number
-  /** The most offsets that may lie between the first unfinished record and the last delivered record. */
+  /**
+   * The setting share.partition.max.record.locks, which limits the records in flight in a partition. Every offset
+   * counts, from the first record that is neither acknowledged nor archived to the last delivered record.
+   */
   readonly maxLocks: number
   readonly deliveryLimit: number
   readonly mayRenew: boolean
@@ -26,7 +29,10 @@ export interface ShareSettings {
  * error that gives the reason.
  */
 export interface DeadLetterTopics {
-  /** Checks that share groups may use the topic, and creates it if that is allowed. Returns its max.message.bytes. */
+  /**
+   * Checks that `topic` may be used as a dead-letter topic. A missing topic is created if automatic creation is
+   * enabled. Returns the topic's max.message.bytes, so that the caller can build batches that fit.
+   */
   prepare(topic: string): Promise<number>
   /**
    * Appends a batch to a dead-letter topic with acks=all. The partition to write to is derived from the index of the

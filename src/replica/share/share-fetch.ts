@@ -10,8 +10,9 @@ import { SharePartition } from './share-partition.ts'
 import type { ShareSession } from './share-sessions.ts'
 
 /**
- * The minimum for the estimated size of a read from the log. Without a minimum, an estimate of the record size that is
- * too low would cause many small reads.
+ * A share fetch estimates how many bytes to read from the log: the number of wanted records times the average record
+ * size. The estimate is raised to at least this value, so that an average that is too low does not cause many small
+ * reads.
  */
 const MIN_READ_BYTES = 16 * 1024
 
@@ -164,8 +165,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // If the read above stopped before the end of the readable records, the next batch must be larger than `missing`.
-      // With that batch, there is enough data to satisfy min_bytes.
+      // A read returns only whole batches. If it stopped before the end of the readable records, the next batch did not
+      // fit into the bytes still needed for min_bytes. So with that batch, the partition has enough data.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false

@@ -62,7 +62,7 @@ export class SharePartition {
   #lockTimer: { readonly dueMs: number; readonly timer: Timer } | undefined
   #isArchiving = false
   #isVerifying = false
-  /** Number of requests to the share coordinator that have no response yet. */
+  /** Number of writes to the share coordinator that have no response yet. */
   #writes = 0
   readonly #owner: SharePartitionOwner
 
@@ -143,9 +143,10 @@ export class SharePartition {
   }
 
   /**
-   * Asks the share coordinator whether an administrator has reset the group's offsets, and ends this share partition if
-   * so. No records are delivered until the answer arrives. The check is needed even though only an empty group can be
-   * reset: a hung member that is no longer in the group still has an open share session, which keeps this object alive.
+   * Asks the share coordinator whether an administrator has reset the group's offsets. If so, the state in this object
+   * is stale, and the object stops serving requests. No records are delivered until the answer arrives. Only an empty
+   * group can be reset, but this object can outlive the group's members: a hung member that was removed from the group
+   * still has an open share session, which keeps the object in memory.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return
@@ -228,9 +229,9 @@ export class SharePartition {
   }
 
   /**
-   * Returns whether `added` more runs (ranges of consecutive offsets in the same delivery state) can be tracked. The
-   * number of runs is limited per share partition and per broker. If necessary, the method first merges runs of
-   * finished records to make room.
+   * Delivery state is kept as ranges of consecutive offsets, and the number of ranges is limited per share partition
+   * and per broker. Returns whether there is room for more ranges; `added` says how many. If room is short, adjacent
+   * ranges of acknowledged or archived records are merged first.
    */
   #makeRoom(records: InFlightRecords, added: number): boolean {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES

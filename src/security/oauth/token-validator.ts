@@ -3,8 +3,8 @@ export interface AcceptedToken {
   /** The user name without a principal type, such as `alice` for the principal `User:alice`. */
   readonly user: string
   /**
-   * The time at which the client must authenticate again, as a Date or in milliseconds since 1970. By default the login
-   * never expires.
+   * The time at which the client must authenticate again, as a Date or in milliseconds since 1970. If it is not set,
+   * only connections.max.reauth.ms limits the session.
    */
   readonly expiresAt?: Date | number
 }

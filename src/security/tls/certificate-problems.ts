@@ -28,7 +28,8 @@ export const certificateName = ({ raw }: X509Certificate): string => `the certif
  * Returns a message that says which certificate of a chain has a weak signature or a short key, and how to fix that.
  * Returns undefined if no certificate has such a weakness.
  *
- * @param reason OpenSSL's reason for a refusal. If it is given, only the weakness that it speaks of is looked for.
+ * @param reason OpenSSL's error text, if OpenSSL has rejected the chain. The search is then limited to the kind of
+ * weakness that the text names, such as "key too small".
  */
 export function weaknessIn(chain: Certificates, reason?: string): string | undefined {
   const isAbout = (weakness: RegExp) => reason === undefined || weakness.test(reason)

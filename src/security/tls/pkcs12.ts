@@ -82,8 +82,9 @@ function bagsIn(bytes: Buffer, { kind, password }: StoreAccess): Bag[] {
 }
 
 /**
- * Splits an ASN.1 sequence into the object identifier of its type, its wrapped value, and the field after that. PKCS12
- * uses this layout for the sections of a store and for the items in them.
+ * Parses an ASN.1 sequence of the form `{ type OID, [0] EXPLICIT value, optional third field }`. PKCS12 uses this form
+ * for the sections of a key store (ContentInfo) and for the items in a section (SafeBag). The third field holds an
+ * item's attributes, and is returned as `rest`.
  */
 function contentOf(sequence: DerValue | undefined): { type: string; value: DerValue; rest: DerValue | undefined } {
   const [type, explicit, rest] = fieldsOf(sequence)

@@ -29,10 +29,7 @@ export interface StoreAccess {
   readonly keyPassword: string | null
 }
 
-/**
- * The maximum length of a certificate chain, which bounds the search for issuers. It excludes no usable chain, since
- * TLS implementations accept only far shorter chains.
- */
+/** The maximum length of a certificate chain, which bounds the search for issuers. Real chains are far shorter. */
 const MAX_CHAIN_LENGTH = 16
 
 /**

@@ -49,7 +49,7 @@ t.test('a broker remembers the history of up to 2,000 groups, with up to 40 even
 })
 
 t.test(
-  'a long JSON answer to a diagnostic query is split into strings of at most 32,767 bytes, the longest string that the protocol allows',
+  "long diagnostic JSON, which the broker returns as DescribeConfigs values, is split to fit the protocol's limit of 32,767 bytes per string",
   async (t) => {
     const answer = ['😀ü'.repeat(20_000)]
     const values = observationValues(answer)

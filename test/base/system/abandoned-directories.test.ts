@@ -102,7 +102,7 @@ t.test(
 )
 
 t.test(
-  'cleanup does not remove a copy of a temporary directory, even if the copy is named like a temporary directory',
+  'the cleanup of abandoned temporary directories removes such a directory, but keeps copies of it with names such as odradek-backup',
   async (t) => {
     const tmp = t.testdir()
     const dir = abandoned(tmp)
@@ -116,21 +116,24 @@ for (const [what, folder] of [
   ['a temporary directory', ''],
   ['a folder in a temporary directory', 'node-1'],
 ] as const) {
-  t.test(`cleanup never removes ${what} after a broker has used it as its data directory`, async (t) => {
-    const tmp = t.testdir()
-    const dataDir = join(abandoned(tmp), folder)
-    const broker = await startBroker({ dataDir })
-    t.teardown(() => broker.stop())
-    await removeAbandoned(tmp)
-    t.ok(existsSync(join(dataDir, 'meta.properties')), 'while the broker runs')
-    await broker.stop()
-    await removeAbandoned(tmp)
-    t.ok(existsSync(join(dataDir, 'meta.properties')), 'after it has stopped')
-  })
+  t.test(
+    `once a broker has been started with a data path that is ${what}, the cleanup of abandoned temporary directories keeps the data`,
+    async (t) => {
+      const tmp = t.testdir()
+      const dataDir = join(abandoned(tmp), folder)
+      const broker = await startBroker({ dataDir })
+      t.teardown(() => broker.stop())
+      await removeAbandoned(tmp)
+      t.ok(existsSync(join(dataDir, 'meta.properties')), 'while the broker runs')
+      await broker.stop()
+      await removeAbandoned(tmp)
+      t.ok(existsSync(join(dataDir, 'meta.properties')), 'after it has stopped')
+    },
+  )
 }
 
 t.test(
-  'locking a data directory deletes its old .odradek-temporary marker, so that Odradek 0.2.0 does not remove the directory',
+  'locking a data directory deletes any .odradek-temporary file in it, because Odradek 0.2.0 takes that file as permission to delete the directory',
   async (t) => {
     const dir = join(t.testdir({ 'odradek-keep': { '.odradek-temporary': '' } }), 'odradek-keep')
     createSystemDisk().lock(join(dir, '.lock')).release()
@@ -139,7 +142,7 @@ t.test(
 )
 
 t.test(
-  "a running process's temporary directory stays marked as temporary when a node uses a folder inside it",
+  'a temporary directory keeps the file that marks it for later cleanup if its owner is still running when a broker stores data there',
   async (t) => {
     const dir = abandoned(t.testdir())
     const owner = takeLock(markerOf(dir))

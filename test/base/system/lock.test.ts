@@ -127,21 +127,24 @@ for (const [name, kernelLock] of [
       },
     )
 
-    t.test('a starting node can wait to learn whether a lock holder on another machine is still alive', async (t) => {
-      const file = path.join(t.testdir(), '.lock')
-      const waits: string[] = []
-      const refresh = (holder: string) => {
-        waits.push(holder)
-        const now = new Date(Date.now() + 1000)
-        fs.utimesSync(file, now, now)
-      }
-      await awaitLockState(file, refresh, kernelLock)
-      t.notOk(fs.existsSync(file), 'no wait for a new directory')
-      write(file, { pid: 7, started: '1', boot: 'another', host: 'far', pids: 'pid:[1]', id: 'x' })
-      await awaitLockState(file, refresh, kernelLock)
-      t.same(waits, ['process 7 on far'])
-      t.throws(() => take(file), { code: 'ELOCKED' })
-    })
+    t.test(
+      'if a lock file names a process on another machine, awaitLockState() waits until that process touches the file, and taking the lock then fails',
+      async (t) => {
+        const file = path.join(t.testdir(), '.lock')
+        const waits: string[] = []
+        const refresh = (holder: string) => {
+          waits.push(holder)
+          const now = new Date(Date.now() + 1000)
+          fs.utimesSync(file, now, now)
+        }
+        await awaitLockState(file, refresh, kernelLock)
+        t.notOk(fs.existsSync(file), 'no wait for a new directory')
+        write(file, { pid: 7, started: '1', boot: 'another', host: 'far', pids: 'pid:[1]', id: 'x' })
+        await awaitLockState(file, refresh, kernelLock)
+        t.same(waits, ['process 7 on far'])
+        t.throws(() => take(file), { code: 'ELOCKED' })
+      },
+    )
 
     t.test(
       'a lock held by a container on the same machine cannot be taken, even though the container has its own host name and pid namespace',

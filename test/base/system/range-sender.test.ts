@@ -131,7 +131,7 @@ t.test(
 )
 
 t.test(
-  'file ranges that are marked isUrgent and are in the page cache are sent without a pause, even while other clients are active',
+  'the 1 ms pause that lets other clients run between large file sends is skipped for urgent data that is in the page cache',
   async (t) => {
     if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
     const fresh = join(t.testdir(), 'fresh')

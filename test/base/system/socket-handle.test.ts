@@ -22,7 +22,7 @@ const changes: Record<string, (options: object) => object> = {
 
 for (const [name, changed] of Object.entries(changes)) {
   t.test(
-    `the internal socket handles of Node.js are not used if the net.Socket constructor ${name}`,
+    `the check that the private net.Socket._handle is usable returns false if the Socket constructor is changed so that it ${name}`,
     { skip },
     async (t) => {
       const { Socket } = net
@@ -38,7 +38,7 @@ for (const [name, changed] of Object.entries(changes)) {
 }
 
 t.test(
-  'the probe of the internal socket handles of Node.js succeeds even if the event loop is blocked for over a second during the probe',
+  'the check that the private net.Socket._handle is usable does not time out when the event loop is blocked for over a second',
   { skip },
   async (t) => {
     const proof = provesHandleAccess()

@@ -2,7 +2,7 @@ import t from 'tap'
 import { MIN_STEP_BYTES, noteReceived, stepBytes } from '../../../src/base/system/steps.ts'
 
 t.test(
-  'bulk data, such as old records for a consumer, is sent in small chunks only while another connection has non-bulk traffic, such as Produce requests',
+  'large responses to a consumer are split into small writes only if they could delay another active client that gets small responses',
   async (t) => {
     let nowMs = performance.now()
     t.capture(performance, 'now', () => nowMs)

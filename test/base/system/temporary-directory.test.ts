@@ -41,7 +41,7 @@ t.test('removing a temporary directory does not follow links', async (t) => {
 })
 
 t.test(
-  'creating the directory of an empty __consumer_offsets partition is deferred only in a temporary directory',
+  'a broker with temporary storage does not create a folder on disk for a __consumer_offsets partition that is still empty',
   async (t) => {
     const { disk } = createSystem()
     const temporary = makeTemporaryDirectory()

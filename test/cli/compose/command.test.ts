@@ -34,7 +34,7 @@ t.test(
 )
 
 t.test(
-  'environment lists, links and the long syntax of ports keep their YAML form when they are converted',
+  'converting a Compose file from Kafka to Odradek preserves the YAML style of its `environment`, `links` and `ports` sections',
   async (t) => {
     t.equal((await compose(t, sample('list'))).stdout, sample('list.odradek'))
   },
@@ -132,7 +132,7 @@ t.test('a Kafka UI service is kept in the Compose file if it requires a login or
 })
 
 t.test(
-  'converting SASL brokers keeps the schema registry service, and warns that the controller listener is unsecured',
+  'if the brokers in a Compose file require SASL, the conversion to Odradek does not replace the schema registry service with the built-in registry',
   async (t) => {
     const environment = { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_LISTENERS: 'SASL_SSL://:9092' }
     const { services, stderr } = await servicesOf(t, {
@@ -147,7 +147,7 @@ t.test(
 )
 
 t.test(
-  'if a script starts the broker, odradek compose enables the built-in schema registry with an environment variable instead of a command-line flag',
+  'if the broker service in a Compose file runs a shell command, the conversion to Odradek enables the built-in schema registry through an environment variable',
   async (t) => {
     const { services } = await servicesOf(t, {
       kafka: { ...broker(), command: ['bash', '-c', '/etc/confluent/docker/run'] },
@@ -167,7 +167,7 @@ t.test('a set-up container that connected to ZooKeeper is changed to connect to 
 })
 
 t.test(
-  'the flags of a single Redpanda broker are converted to environment variables, and an rpk container is kept',
+  "converting a Compose file from Redpanda to Odradek turns the broker's flags into environment variables, and leaves a service that runs rpk unchanged",
   async (t) => {
     const image = 'redpandadata/redpanda:v24.2.7'
     const rpk = { image, entrypoint: 'rpk topic create orders' }

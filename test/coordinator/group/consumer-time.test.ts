@@ -37,7 +37,7 @@ t.test('a member that keeps revoked partitions is removed after its rebalance ti
 })
 
 t.test(
-  'a member gets a revoked partition back on confirming the revocation, if a newer target assignment returns the partition to that member',
+  'if the target assignment returns a partition to a member that is still revoking it, the member regains the partition after finishing the revocation',
   async (t) => {
     const g = await Harness.start({ config })
     await g.now(g.beat('a', 0))

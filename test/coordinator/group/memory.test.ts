@@ -69,7 +69,7 @@ t.test(
 )
 
 t.test(
-  'the coordinator counts no memory for a join that cannot be written, and counts no memory once all groups are gone',
+  "the coordinator's estimate of its memory use grows with joins and offset commits, and returns to zero once all groups are gone",
   async (t) => {
     const g = await Harness.start({ config: { 'offsets.retention.check.interval.ms': DAY_MS } })
     g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS

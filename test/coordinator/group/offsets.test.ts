@@ -125,7 +125,7 @@ t.test('the invalid offsets in an OffsetCommit request are refused, and its othe
 })
 
 t.test(
-  'an offset committed with a retention time is stored as value version 1 and expires after that time',
+  'if OffsetCommit specifies a retention time, the offset is stored with an expiry timestamp and is deleted after that time',
   async (t) => {
     const g = await Harness.start()
     await codesOf(g, 4, { groupId: 'g', retentionTimeMs: 3_600_000, topics: orders(commitOf(0, 1)) })

@@ -36,7 +36,7 @@ t.test(
 )
 
 t.test(
-  'start offsets that an admin client sets take effect in each partition whose state could be written',
+  'if a share group initializes its state partition by partition, a failure in one partition does not affect the other partitions',
   async (t) => {
     t.same(await initialized('partition'), { jobs: [0], mails: [0, 1] })
   },

@@ -73,8 +73,9 @@ const TOPOLOGY = '0:orders,@counts;1:payments'
 const config = { 'group.streams.assignment.interval.ms': 0, 'group.streams.initial.rebalance.delay.ms': 0 }
 
 /**
- * Simulates a thread of Kafka Streams. The thread keeps its revoked tasks until `release` is called. If a heartbeat
- * response assigns a new task, the thread calls `release` itself and owns the new task at once.
+ * Simulates a Kafka Streams thread that is slow to give up tasks. If a new assignment only takes tasks away, the thread
+ * keeps those tasks until the test calls `release`. If a new assignment adds a task, the thread switches to the whole
+ * new assignment at once.
  */
 class Thread {
   readonly id: string

@@ -26,22 +26,25 @@ t.test(
   },
 )
 
-t.test('a new coordinator loads the same streams group, and removes a member that sends no heartbeats', async (t) => {
-  const first = await Harness.start({ config })
-  await beat(first, 'a', 0, { instanceId: 'i' })
-  await beat(first, 'b', 0)
-  await beat(first, 'a', 2, { instanceId: 'i' })
-  const before = described(first)
-  const g = await first.restart({ config })
-  t.strictSame(described(g), before)
-  await beat(g, 'a', 2, owning('0:0,1'))
-  t.equal(described(g).groupEpoch, 3, 'no rebalance')
-  await g.time.run(44_000)
-  await beat(g, 'a', 3)
-  await g.time.run(1000)
-  t.same(memberIds(g), ['a'])
-  t.equal(g.events.at(-1)?.reason, 'member b sent no heartbeat for 45000 ms')
-})
+t.test(
+  'after a coordinator restart, a streams group is restored unchanged, and a member that sends no heartbeats still expires',
+  async (t) => {
+    const first = await Harness.start({ config })
+    await beat(first, 'a', 0, { instanceId: 'i' })
+    await beat(first, 'b', 0)
+    await beat(first, 'a', 2, { instanceId: 'i' })
+    const before = described(first)
+    const g = await first.restart({ config })
+    t.strictSame(described(g), before)
+    await beat(g, 'a', 2, owning('0:0,1'))
+    t.equal(described(g).groupEpoch, 3, 'no rebalance')
+    await g.time.run(44_000)
+    await beat(g, 'a', 3)
+    await g.time.run(1000)
+    t.same(memberIds(g), ['a'])
+    t.equal(g.events.at(-1)?.reason, 'member b sent no heartbeat for 45000 ms')
+  },
+)
 
 t.test('a static member can join again after a lost response, and after it was fenced', async (t) => {
   const g = await Harness.start({ config })
@@ -118,7 +121,7 @@ t.test('a join that cannot be written leaves no group and no topology', async (t
 })
 
 t.test(
-  'if a member asks to shut down the application while joining, but its join cannot be written, later members are not told to shut down',
+  'a request to shut down the application has no effect if it comes with a join that the coordinator fails to write to __consumer_offsets',
   async (t) => {
     const g = await Harness.start({ config })
     await beat(g, 'a', 0)
@@ -157,7 +160,7 @@ t.test('the state filter of ListGroups accepts both NotReady and not_ready', asy
 })
 
 t.test(
-  'if a topic gets more partitions during the initial rebalance delay, the first assignment is computed only after a heartbeat has bumped the group epoch, and includes the new partitions',
+  'the first assignment of a streams group includes partitions that were added to a topic during the initial rebalance delay',
   async (t) => {
     const g = await Harness.start()
     await beat(g, 'a', 0)

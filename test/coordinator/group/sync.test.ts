@@ -12,31 +12,34 @@ async function completing(config = {}) {
   return { g, leader, b, c }
 }
 
-t.test('followers get their assignments once the group assignment that the leader sent is committed', async (t) => {
-  const { g, leader, b, c } = await completing()
-  g.log.isHeld = true
-  const early = g.sync(5, { memberId: b })
-  t.equal(await g.now(early), undefined)
-  const assignments = [
-    { memberId: leader, assignment: Buffer.from('A') },
-    { memberId: b, assignment: Buffer.from('B') },
-    { memberId: 'stranger', assignment: Buffer.from('X') },
-  ]
-  const own = g.sync(5, { memberId: leader, assignments })
-  t.equal(await g.now(own), undefined)
-  t.match(await g.now(g.describe(5, 'g')), { groups: [{ groupState: 'CompletingRebalance' }] })
-  t.same(g.newRecords().map(summaryOf), ['group g gen=1 type=consumer [a:A,b:B,c:]'])
-  g.log.commitNext()
-  t.match(await g.now(own), {
-    errorCode: 0,
-    protocolType: 'consumer',
-    protocolName: 'range',
-    assignment: Buffer.from('A'),
-  })
-  t.match(early.value, { errorCode: 0, assignment: Buffer.from('B') })
-  t.match(await g.now(g.sync(5, { memberId: c })), { errorCode: 0, assignment: Buffer.alloc(0) })
-  t.match(await g.now(g.describe(5, 'g')), { groups: [{ groupState: 'Stable' }] })
-})
+t.test(
+  "group members get their SyncGroup responses only after the group leader's assignment has been committed to __consumer_offsets",
+  async (t) => {
+    const { g, leader, b, c } = await completing()
+    g.log.isHeld = true
+    const early = g.sync(5, { memberId: b })
+    t.equal(await g.now(early), undefined)
+    const assignments = [
+      { memberId: leader, assignment: Buffer.from('A') },
+      { memberId: b, assignment: Buffer.from('B') },
+      { memberId: 'stranger', assignment: Buffer.from('X') },
+    ]
+    const own = g.sync(5, { memberId: leader, assignments })
+    t.equal(await g.now(own), undefined)
+    t.match(await g.now(g.describe(5, 'g')), { groups: [{ groupState: 'CompletingRebalance' }] })
+    t.same(g.newRecords().map(summaryOf), ['group g gen=1 type=consumer [a:A,b:B,c:]'])
+    g.log.commitNext()
+    t.match(await g.now(own), {
+      errorCode: 0,
+      protocolType: 'consumer',
+      protocolName: 'range',
+      assignment: Buffer.from('A'),
+    })
+    t.match(early.value, { errorCode: 0, assignment: Buffer.from('B') })
+    t.match(await g.now(g.sync(5, { memberId: c })), { errorCode: 0, assignment: Buffer.alloc(0) })
+    t.match(await g.now(g.describe(5, 'g')), { groups: [{ groupState: 'Stable' }] })
+  },
+)
 
 t.test('the group record has the members with their timeouts, subscriptions and assignments', async (t) => {
   const g = await Harness.start()

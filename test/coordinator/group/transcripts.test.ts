@@ -6,17 +6,22 @@ import { commitOf, Harness, subscription, summaryOf, type Watched } from './harn
 /**
  * These tests play transcript files against the group coordinator. A line that begins with `> ` is a command. The lines
  * after it are the expected responses (`< `) and records (`+ `). If RECORD=1 is set in the environment, the files are
- * rewritten with the actual results, which can then be reviewed as a diff. These are the commands:
+ * rewritten with the actual results, which can then be reviewed as a diff.
  *
- *     > a join v9 instance=x topics=orders,payments   client a joins with its current member id
- *     > a sync v5 a=A b=B                             client a sends SyncGroup, with any listed assignments
- *     > a heartbeat | leave | restart                 `restart` makes client a forget its member id
- *     > a commit orders-0=5
- *     > wait 3000                                     advances the clock by 3000 ms
- *     > fail NOT_ENOUGH_REPLICAS                      makes the next append to the log fail
- *     > hold | release                                stops the high watermark, or lets it advance again
- *     > reload                                        restarts the coordinator on the same log
- *     > describe | list | offsets | delete
+ * A client's command begins with the client's name, which is `a` in these examples:
+ * - `a join v9 instance=x topics=orders,payments` sends JoinGroup v9 with the client's current member id.
+ * - `a sync v5 a=A b=B` sends SyncGroup v5, with the assignment "A" for client `a` and "B" for client `b`.
+ * - `a heartbeat` sends Heartbeat.
+ * - `a leave` sends LeaveGroup.
+ * - `a commit orders-0=5` commits offset 5 for the partition orders-0.
+ * - `a restart` makes the client forget its member id.
+ *
+ * The other commands belong to no client:
+ * - `wait 3000` advances the clock by 3000 ms.
+ * - `fail NOT_ENOUGH_REPLICAS` makes the next append to the log fail with that error.
+ * - `hold` stops the high watermark of the log, and `release` lets it advance again.
+ * - `reload` restarts the coordinator on the same log.
+ * - `describe`, `list`, `offsets` and `delete` send DescribeGroups, ListGroups, OffsetFetch and DeleteGroups.
  */
 
 interface Client {

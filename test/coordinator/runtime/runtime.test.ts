@@ -289,7 +289,7 @@ t.test('a batch does not time out while it only waits for the linger time to end
 })
 
 t.test(
-  'a write operation that produces no records times out while it waits for an earlier batch to commit, even if that batch timed out before the operation began',
+  'an operation that writes no records times out if an earlier batch stays uncommitted, even after the request that wrote that batch has timed out',
   async (t) => {
     const { log, time, runtime, write } = setUp()
     await runtime.onElection(0, 1)
@@ -433,7 +433,7 @@ t.test('a transaction marker is written and applied in order with the writes bef
 })
 
 t.test(
-  'if the log reports before the append that it refuses a transactional batch, the batch is not applied to the state, and other writes succeed',
+  "a transactional batch that fails the producer check is not applied to the coordinator's state, and does not affect other writes",
   async (t) => {
     const { log, time, runtime, write, events } = setUp()
     await runtime.onElection(0, 1)
@@ -556,7 +556,7 @@ t.test('onElection for a partition that is already loading resolves when the loa
   t.same(view(), { x: '1' })
 })
 
-t.test('a resignation during loading stops the load', async (t) => {
+t.test('a coordinator stops loading a partition when it loses the leadership of that partition', async (t) => {
   const { log, runtime, view, events } = setUp()
   log.batches.set(0, [buildBatch({ records: [{ timestamp: 0, key: Buffer.from('x'), value: Buffer.from('1') }] })])
   const loading = runtime.onElection(0, 1)

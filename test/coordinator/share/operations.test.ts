@@ -30,7 +30,7 @@ function write(batch: StateBatch, count: number, ofOthers: number) {
 }
 
 t.test(
-  'once a share partition stores its guaranteed number of offset ranges, a write that adds a range is refused if it would exceed the limit per partition or per broker',
+  'the number of stored offset ranges is limited per share partition and per broker, but each share partition may always store a guaranteed minimum',
   async (t) => {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
     const refused = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: /too large.*50000.*250000/ }

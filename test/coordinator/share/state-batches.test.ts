@@ -29,14 +29,17 @@ t.test(
   },
 )
 
-t.test('applying changes to stored batches gives the same result as combining all batches', async (t) => {
-  const property = fc.property(fc.array(batch), fc.array(batch), offset, (earlier, changes, startOffset) => {
-    const applied = applyBatches(combineBatches(earlier, 0), changes, startOffset)
-    const fields = (batches: StateBatch[]) => batches.map((one) => [one.firstOffset, one.lastOffset, rankOf(one)])
-    assert.deepEqual(fields(applied), fields(combineBatches([...earlier, ...changes], startOffset)))
-  })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
-})
+t.test(
+  'merging new state batches into an already merged list gives the same result as merging all old and new batches from scratch',
+  async (t) => {
+    const property = fc.property(fc.array(batch), fc.array(batch), offset, (earlier, changes, startOffset) => {
+      const applied = applyBatches(combineBatches(earlier, 0), changes, startOffset)
+      const fields = (batches: StateBatch[]) => batches.map((one) => [one.firstOffset, one.lastOffset, rankOf(one)])
+      assert.deepEqual(fields(applied), fields(combineBatches([...earlier, ...changes], startOffset)))
+    })
+    t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
+  },
+)
 
 t.test(
   'applying a small change to the state of a share partition reads only a few of its stored state batches',

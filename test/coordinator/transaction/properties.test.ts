@@ -99,10 +99,9 @@ async function take(world: World, clients: readonly Client[], step: Step): Promi
 }
 
 /**
- * Creates a transaction whose outcome is in doubt: the record with the decision is appended to the coordinator's log,
- * but is not committed. Two failovers follow. The first new coordinator loads the record, and the second new
- * coordinator lacks the record. Meanwhile one data partition is unavailable. If a coordinator wrote the transaction
- * markers too early, the markers would therefore reach only some partitions.
+ * Commits a transaction, and then loses the record of that decision in a failover. A coordinator must not write
+ * transaction markers until its decision record is committed in its own log. This scenario exposes a coordinator that
+ * writes them sooner: one data partition is unreachable, so only the other partitions would get a commit marker.
  */
 async function commitInDoubt(
   world: World,
@@ -121,8 +120,10 @@ async function commitInDoubt(
   await world.time.settle()
   log.commit()
   await world.time.settle()
+  // The first new coordinator has the uncommitted decision record in its log.
   world.failOver(true)
   await world.time.run(100)
+  // The second new coordinator stands for a replica that never received the uncommitted record.
   world.failOver(false)
   log.release()
   partitions[partition]!.isReachable = true

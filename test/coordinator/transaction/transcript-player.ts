@@ -23,16 +23,22 @@ const FIRST_PRODUCER: Producer = { producerId: -1, producerEpoch: -1 }
 
 /**
  * Plays a transcript, which is a script of requests for one transactional id. A line that begins with `> ` is a
- * command, and the line after it is the response. In these examples of commands, `a` and `b` are producers:
+ * command, and the line after it is the response.
  *
- *     > a init | init timeout=500    sends InitProducerId; `again` puts a's current id and epoch in the request
- *     > a add orders-0 orders-1      adds partitions to the transaction; v5 is the default, v3 imitates older clients
- *     > a verify orders-0
- *     > a commit | abort             sends EndTxn v5 (the default) or v4
- *     > a is b                       a takes over the producer id and epoch of b
- *     > a exhausts                   raises a's epoch to the highest value that a producer can get
- *     > wait 700                     waits 700 ms
- *     > describe
+ * Most commands begin with the name of a producer, which is `a` in these examples:
+ * - `a init` sends InitProducerId.
+ * - `a init timeout=500` also sets the transaction timeout, in milliseconds.
+ * - `a init again` sends InitProducerId with the producer's current id and epoch.
+ * - `a add orders-0 orders-1` adds partitions to the transaction.
+ * - `a verify orders-0` checks that a partition is part of the transaction.
+ * - `a commit` and `a abort` send EndTxn.
+ * - `a is b` gives producer `a` the id and epoch of producer `b`.
+ * - `a exhausts` raises the producer's epoch to the highest value that a client can get.
+ * - `wait 700` waits 700 ms.
+ * - `describe` prints the state of the transaction.
+ *
+ * The word `v3` or `v4` in an `add`, `verify`, `commit` or `abort` command imitates an older client, which does not use
+ * transaction version 2 (KIP-890).
  */
 export class TranscriptPlayer {
   readonly #target: TranscriptTarget

@@ -263,7 +263,7 @@ t.test(
 )
 
 t.test(
-  'after compaction has removed the end marker of a transaction, a log recovery that starts inside the transaction does not reopen the transaction',
+  'an aborted transaction stays closed after a crash, even if compaction has removed its abort marker and the recovery point lies within its offsets',
   async (t) => {
     const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
     const producer = { producerId: 7, producerEpoch: 0, isTransactional: true }
@@ -286,7 +286,7 @@ t.test(
 )
 
 t.test(
-  'the segments around a range of lost records are not compacted until acceptHoles() marks the loss as permanent',
+  'if a damaged segment file has lost records, compaction waits until the broker gives up on restoring them from another replica',
   async (t) => {
     const w = new LogWorld(COMPACT)
     for (const text of ['a=1', 'a=2', 'a=3']) {
@@ -419,16 +419,13 @@ t.test('a compaction gets more CPU time as its backlog grows', async (t) => {
   t.same([await urgencyAt(0), await urgencyAt(8 * 2 ** 20), await urgencyAt(2 ** 40)], [1, 9, 64])
 })
 
-t.test(
-  'looking up an offset by timestamp and compaction both work on a batch that decompresses to 140 MiB',
-  async (t) => {
-    const w = new LogWorld(COMPACT)
-    const value = Buffer.alloc(2 ** 20)
-    const records = Array.from({ length: 140 }, (_, i) => ({ timestamp: NOW_MS + i, key: Buffer.from('k'), value }))
-    w.log.appendAsFollower(buildBatch({ leaderEpoch: 0, codec: Codec.GZIP, level: 1, records }), { leaderEpoch: 0 })
-    w.log.write()
-    t.match(await w.log.offsetForTimestamp(NOW_MS + 135), { offset: 135 })
-    await compact(w)
-    t.match(stored(w), [{ recordCount: 1, maxTimestamp: NOW_MS + 139 }])
-  },
-)
+t.test('a batch that decompresses to 140 MiB can be searched by timestamp and can be compacted', async (t) => {
+  const w = new LogWorld(COMPACT)
+  const value = Buffer.alloc(2 ** 20)
+  const records = Array.from({ length: 140 }, (_, i) => ({ timestamp: NOW_MS + i, key: Buffer.from('k'), value }))
+  w.log.appendAsFollower(buildBatch({ leaderEpoch: 0, codec: Codec.GZIP, level: 1, records }), { leaderEpoch: 0 })
+  w.log.write()
+  t.match(await w.log.offsetForTimestamp(NOW_MS + 135), { offset: 135 })
+  await compact(w)
+  t.match(stored(w), [{ recordCount: 1, maxTimestamp: NOW_MS + 139 }])
+})

@@ -206,7 +206,7 @@ t.test('a properties file is read correctly in each supported text encoding', as
   t.throws(() => readPropertiesFile(path), { name: 'ConfigError', message: /unmarked\.properties.*save it as UTF-8/ })
 })
 
-t.test('a missing properties file is an error with its path', async (t) => {
+t.test('the error for a missing properties file names the path of the file', async (t) => {
   t.throws(() => readPropertiesFile('/nowhere/server.properties'), {
     name: 'ConfigError',
     message: /\/nowhere\/server\.properties does not exist/,
@@ -224,7 +224,7 @@ t.test(
   },
 )
 
-t.test('the setup of a node', async (t) => {
+t.test('the startup configuration of a node', async (t) => {
   t.test('takes port, host and data directory from flags in preference to the file and the environment', async (t) => {
     const dataDir = join(tmpdir(), 'odradek-never-made')
     const { config, dataDirs, temporary } = setUp({
@@ -238,7 +238,7 @@ t.test('the setup of a node', async (t) => {
     t.equal(temporary, false)
   })
 
-  t.test('puts IPv6 addresses in brackets', async (t) => {
+  t.test('writes an IPv6 host in brackets in the listeners setting, as in PLAINTEXT://[::1]:0', async (t) => {
     const { config } = setUp({ host: '::1', port: 0, dataDir: '/x' })
     t.strictSame(config.values.listeners, ['PLAINTEXT://[::1]:0'])
   })
@@ -292,33 +292,36 @@ t.test(
   },
 )
 
-t.test('an .env file is read as the variables that it sets', async (t) => {
-  const text = [
-    '# the broker',
-    'KAFKA_NUM_PARTITIONS=3 # for tests',
-    'export KAFKA_CFG_BROKER_RACK="a \\"b\\" # c"',
-    "KAFKA_SASL_JAAS_CONFIG='first",
-    "  com.example.Module second'",
-    'KAFKA_SSL_KEY_PASSWORD=a#b\\c',
-    'CLUSTER_ID=',
-  ].join('\r\n')
-  const dir = t.testdir({
-    '.env': Buffer.from(`\uFEFF${text}`, 'utf16le'),
-    'mixed.properties': 'KAFKA_NUM_PARTITIONS=3\nnode.id=2',
-  })
-  const sources = readNodeConfig(join(dir, '.env'))
-  t.strictSame(sources.environment, {
-    KAFKA_NUM_PARTITIONS: '3',
-    KAFKA_CFG_BROKER_RACK: 'a "b" # c',
-    KAFKA_SASL_JAAS_CONFIG: 'first\n  com.example.Module second',
-    KAFKA_SSL_KEY_PASSWORD: 'a#b\\c',
-    CLUSTER_ID: '',
-  })
-  t.match(resolveConfig(sources), { values: { 'num.partitions': 3 }, warnings: { length: 0 } })
-  t.strictSame(resolveConfig(readNodeConfig(join(dir, 'mixed.properties'))).warnings, [
-    'unknown configuration key KAFKA_NUM_PARTITIONS: did you mean num.partitions?',
-  ])
-})
+t.test(
+  'a .env file can serve as the config file, and may contain comments, export prefixes, quoted values and multi-line values',
+  async (t) => {
+    const text = [
+      '# the broker',
+      'KAFKA_NUM_PARTITIONS=3 # for tests',
+      'export KAFKA_CFG_BROKER_RACK="a \\"b\\" # c"',
+      "KAFKA_SASL_JAAS_CONFIG='first",
+      "  com.example.Module second'",
+      'KAFKA_SSL_KEY_PASSWORD=a#b\\c',
+      'CLUSTER_ID=',
+    ].join('\r\n')
+    const dir = t.testdir({
+      '.env': Buffer.from(`\uFEFF${text}`, 'utf16le'),
+      'mixed.properties': 'KAFKA_NUM_PARTITIONS=3\nnode.id=2',
+    })
+    const sources = readNodeConfig(join(dir, '.env'))
+    t.strictSame(sources.environment, {
+      KAFKA_NUM_PARTITIONS: '3',
+      KAFKA_CFG_BROKER_RACK: 'a "b" # c',
+      KAFKA_SASL_JAAS_CONFIG: 'first\n  com.example.Module second',
+      KAFKA_SSL_KEY_PASSWORD: 'a#b\\c',
+      CLUSTER_ID: '',
+    })
+    t.match(resolveConfig(sources), { values: { 'num.partitions': 3 }, warnings: { length: 0 } })
+    t.strictSame(resolveConfig(readNodeConfig(join(dir, 'mixed.properties'))).warnings, [
+      'unknown configuration key KAFKA_NUM_PARTITIONS: did you mean num.partitions?',
+    ])
+  },
+)
 
 t.test(
   'with odradek.controls.enable and an authorizer but no odradek.controls.token, a warning says that the test controls ignore ACLs',

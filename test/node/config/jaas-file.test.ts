@@ -61,18 +61,21 @@ t.test('a command-line tool takes its credentials from the KafkaClient section o
   })
 })
 
-t.test('the JAAS file option in KAFKA_OPTS may use quotation marks, a second equals sign or a file: URL', async (t) => {
-  const property = '-Djava.security.auth.login.config'
-  for (const option of [
-    `${property}=/a`,
-    `"${property}=/a"`,
-    `${property}==/a`,
-    `${property}='/a'`,
-    `${property}=file:///a`,
-  ])
-    t.equal(jaasFileIn(`-Da=b ${option} -ea`)?.name, 'the JAAS file /a', option)
-  t.equal(jaasFileIn('-Xmx1G'), undefined)
-})
+t.test(
+  '-Djava.security.auth.login.config=PATH in KAFKA_OPTS is also recognized with quotation marks, with == in place of =, or with a file: URL',
+  async (t) => {
+    const property = '-Djava.security.auth.login.config'
+    for (const option of [
+      `${property}=/a`,
+      `"${property}=/a"`,
+      `${property}==/a`,
+      `${property}='/a'`,
+      `${property}=file:///a`,
+    ])
+      t.equal(jaasFileIn(`-Da=b ${option} -ea`)?.name, 'the JAAS file /a', option)
+    t.equal(jaasFileIn('-Xmx1G'), undefined)
+  },
+)
 
 t.test('the error for an unusable JAAS file gives the file, the line and the reason, but no secret', async (t) => {
   const refused: [string | Buffer, RegExp][] = [

@@ -16,7 +16,7 @@ const confirms = (isr: number[], elr: number[], minIsr: number, answers: Record<
   )
 
 t.test(
-  'the schema registry trusts the leader epoch of _schemas only if it can rule out that a newer leader has acknowledged a write',
+  'the leader of the _schemas topic considers itself up to date only if it can rule out that a newer leader has acknowledged a write',
   async (t) => {
     t.notOk(await confirms([1, 2, 3], [], 2, {}), 'the leader is cut off')
     t.notOk(await confirms([1, 2, 3], [], 2, { 2: 'newer', 3: 'notNewer' }))

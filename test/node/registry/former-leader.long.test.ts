@@ -4,7 +4,7 @@ import { registryAt } from '../../registry/setup.ts'
 import { eventually } from '../../until.ts'
 
 t.test(
-  'when asked for a schema id that the new leader of _schemas has assigned, a former leader that is cut off from the cluster does not answer that the id is unknown',
+  'the schema registry on an isolated former leader of _schemas answers "no leader" instead of "not found" for a schema registered after the isolation',
   async (t) => {
     const config = { 'broker.session.timeout.ms': 2000, 'broker.heartbeat.interval.ms': 200 }
     const cluster = await startCluster({ schemaRegistry: true, config })

@@ -45,7 +45,7 @@ t.test(
 )
 
 t.test(
-  'the registry keeps its schemas across a restart, and refuses a schema file that has become incompatible',
+  'the registry keeps its schemas across restarts, and startup fails if a schema file in the options is incompatible with the stored version',
   async (t) => {
     const folder = t.testdir({ 'a.avsc': '"long"', 'b.avsc': '"int"' })
     const optionsOf = (file: string) => ({

@@ -96,7 +96,7 @@ t.test('a variable with Bitnami’s prefix KAFKA_CFG_ overrides the KAFKA_ varia
 })
 
 t.test(
-  'the broker stores its data in a volume that is mounted at the data path of another Kafka image, unless the default volume of the Odradek image already has data',
+  'the broker uses a volume mounted where other Kafka images keep their data, such as /var/lib/kafka/data, unless its default directory already has data',
   async (t) => {
     const dirs = (situation: Situation, variables = {}) => started(variables, situation).values['log.dirs']
     t.same(dirs({}), [VOLUME])
@@ -128,7 +128,7 @@ t.test(
 )
 
 t.test(
-  'CLUSTER_ID is ignored only if the data directory is already formatted and the container runs the broker under the path that another Kafka image uses for its start script',
+  'the broker keeps the stored cluster id and ignores CLUSTER_ID only if it is launched through an imitation of another Kafka image’s start script',
   async (t) => {
     const files = { [`${VOLUME}/meta.properties`]: KRAFT_META }
     const id = (situation: Situation) => started({ CLUSTER_ID: 'x' }, situation).environment?.CLUSTER_ID
@@ -139,14 +139,19 @@ t.test(
   },
 )
 
-t.test('ZooKeeper settings, SCHEMA_REGISTRY_* variables and *_COMMAND variables cause warnings', async (t) => {
-  t.match(started({ KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk:2181' }).warnings, [/cluster of its own.*`odradek compose FILE`/])
-  t.same(started({ KAFKA_ZOOKEEPER_CONNECT: 'localhost:2181' }).warnings, [])
-  t.match(started({ SCHEMA_REGISTRY_HOST_NAME: 'a', HOSTNAME_COMMAND: 'id' }).warnings, [
-    /SCHEMA_REGISTRY_HOST_NAME.*--schema-registry/,
-    /^HOSTNAME_COMMAND has no effect/,
-  ])
-})
+t.test(
+  'the broker warns about variables of other Docker images that have no effect in Odradek, such as a remote ZooKeeper address or HOSTNAME_COMMAND',
+  async (t) => {
+    t.match(started({ KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk:2181' }).warnings, [
+      /cluster of its own.*`odradek compose FILE`/,
+    ])
+    t.same(started({ KAFKA_ZOOKEEPER_CONNECT: 'localhost:2181' }).warnings, [])
+    t.match(started({ SCHEMA_REGISTRY_HOST_NAME: 'a', HOSTNAME_COMMAND: 'id' }).warnings, [
+      /SCHEMA_REGISTRY_HOST_NAME.*--schema-registry/,
+      /^HOSTNAME_COMMAND has no effect/,
+    ])
+  },
+)
 
 t.test('a message that mentions a config key also names the environment variable for that key', async (t) => {
   const isKey = (word: string) => word === 'odradek.console.password'

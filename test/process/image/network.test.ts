@@ -5,7 +5,7 @@ import { createLogger } from '../../../src/base/system/logger.ts'
 import { withSecondPort } from '../../../src/process/image/network.ts'
 
 t.test(
-  'a second port of the container opens and closes together with port 9092, and port 9092 opens alone if the second port is already in use',
+  'the listener on port 9092 also listens on its advertised port, and still starts if the advertised port is already in use',
   async (t) => {
     const open = new Set<number>()
     const listen: Network['listen'] = async (bound) => {

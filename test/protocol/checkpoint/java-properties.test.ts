@@ -67,7 +67,7 @@ t.test('escape sequences are decoded, and malformed Unicode escapes are refused'
   for (const bad of ['a=\\u12', 'a=\\u12g4', '\\u=1']) t.throws(() => read(bad), DecodeError)
 })
 
-t.test('bytes are read as Latin-1', async (t) => {
+t.test('parseJavaProperties decodes a Buffer as Latin-1 text', async (t) => {
   t.same([...parseJavaProperties(Buffer.from([0x61, 0x3d, 0xe4]))], [['a', 'ä']])
 })
 

@@ -9,7 +9,10 @@ import { Scratch } from '../../../protocol/compression/scratch.ts'
 const CODECS = [Codec.LZ4, Codec.SNAPPY]
 const MIB = 1024 * 1024
 
-/** Generates data that compresses to literals and matches of many lengths and distances. */
+/**
+ * Generates test data in which random bytes alternate with repeating patterns of many lengths. A compressor stores the
+ * random bytes as they are and the repetitions as back-references, so the data exercises both parts of a decoder.
+ */
 const data = fc
   .array(fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 300, size: 'max' }), fc.nat(40), fc.nat(700)), {
     maxLength: 12,
@@ -57,7 +60,7 @@ t.test('our own block decoders read what the lz4 and snappy packages have compre
 })
 
 t.test(
-  'decompressToScratch and a strict decompress give the same result or error for a damaged or truncated snappy or lz4 frame',
+  'for a damaged or truncated snappy or lz4 frame, decompressToScratch() gives the same bytes or error as decompress() with the option strict: true',
   async (t) => {
     fc.assert(
       fc.property(fc.constantFrom(...CODECS), data, edits, fc.nat(3), (codec, plain, changes, cut) => {
@@ -75,26 +78,29 @@ t.test(
   },
 )
 
-t.test('decoding random bytes neither changes earlier output nor exceeds the output limit', async (t) => {
-  const scratch = new Scratch()
-  const earlier = Buffer.alloc(100, 7)
-  const block = fc.array(fc.oneof(fc.nat(255), fc.nat(20), fc.constant(255)), { maxLength: 40 }).map(Buffer.from)
-  let decodable = 0
-  fc.assert(
-    fc.property(fc.constantFrom('lz4', 'snappy'), block, fc.nat(400), (codec, bytes, maxBytes) => {
-      scratch.clear()
-      scratch.add(earlier)
-      const decoded = scratch.decode(codec, bytes, maxBytes)
-      if (decoded === undefined) return scratch.bytes.equals(earlier)
-      decodable++
-      const prefixed = Buffer.concat([Buffer.of(0, 2, 0, 0), bytes])
-      const agrees = codec !== 'lz4' || decoded.equals(lz4Uncompress(prefixed))
-      return agrees && decoded.length <= maxBytes && scratch.bytes.equals(earlier)
-    }),
-    { numRuns: 20_000 },
-  )
-  t.ok(decodable > 100)
-})
+t.test(
+  'decompressing random bytes in a Scratch buffer neither changes the data that the buffer already holds nor produces more than maxBytes',
+  async (t) => {
+    const scratch = new Scratch()
+    const earlier = Buffer.alloc(100, 7)
+    const block = fc.array(fc.oneof(fc.nat(255), fc.nat(20), fc.constant(255)), { maxLength: 40 }).map(Buffer.from)
+    let decodable = 0
+    fc.assert(
+      fc.property(fc.constantFrom('lz4', 'snappy'), block, fc.nat(400), (codec, bytes, maxBytes) => {
+        scratch.clear()
+        scratch.add(earlier)
+        const decoded = scratch.decode(codec, bytes, maxBytes)
+        if (decoded === undefined) return scratch.bytes.equals(earlier)
+        decodable++
+        const prefixed = Buffer.concat([Buffer.of(0, 2, 0, 0), bytes])
+        const agrees = codec !== 'lz4' || decoded.equals(lz4Uncompress(prefixed))
+        return agrees && decoded.length <= maxBytes && scratch.bytes.equals(earlier)
+      }),
+      { numRuns: 20_000 },
+    )
+    t.ok(decodable > 100)
+  },
+)
 
 t.test(
   'the snappy decoder reads 4-byte lengths and distances, which the snappy npm package never writes',

@@ -1,4 +1,5 @@
-// These tests need Node 22.15 or later. On an older Node, .ci/run runs them a second time with Node 24.
+// These tests are skipped before Node 22.15, where node:zlib has no zstd. The CI script .ci/run therefore also runs
+// this file with Node 24.
 import * as zlib from 'node:zlib'
 import t from 'tap'
 import { wasmPieces, zstdPieces } from '../../../protocol/compression/zstd-decoder.ts'
@@ -71,11 +72,12 @@ t.test(
 )
 
 t.test(
-  'the native and the WebAssembly zstd decoder give the same result or error if a bit outside of a Huffman stream is flipped',
+  'the native and the WebAssembly zstd decoder return the same bytes or error for a frame with one flipped bit and no Huffman-coded data',
   options,
   async (t) => {
-    // At a negative compression level, libzstd stores the literals without Huffman coding. These frames use level -2,
-    // so no flipped bit can be in a Huffman stream.
+    // This test damages zstd frames by flipping single bits, and expects both decoders to agree. The decoders are known
+    // to disagree about damaged Huffman-coded data. So the frames use compression level -2: at negative levels, libzstd
+    // does not use Huffman coding.
     for (const frame of [framesOf(textOf(1000), -2)[1]!, framesOf(textOf(20_000), -2)[0]!]) {
       const inHeaders = Array.from({ length: 56 }, (_, bit) => 32 + bit)
       const anywhere = Array.from({ length: 40 }, () => random.below(8 * frame.length))
@@ -85,7 +87,7 @@ t.test(
 )
 
 t.test(
-  'if a zstd frame is damaged after its first MiB of output, the decoder does not repeat any output before it throws',
+  'if the native zstd decoder fails partway through a frame, the retry with the WebAssembly decoder skips the bytes that were already returned',
   options,
   async (t) => {
     const text = textOf(3 * 2 ** 20)
@@ -99,7 +101,7 @@ t.test(
 )
 
 t.test(
-  'a zstd frame with a damaged Huffman stream gives the same result when it is validated on produce and when it is read later',
+  'a damaged zstd frame that only the native decoder accepts is decoded alike in strict mode, used on produce, and in non-strict mode',
   options,
   async (t) => {
     t.throws(() => joined(wasmPieces(ODD_ZSTD_FRAME, true)), /cannot decompress zstd/)

@@ -110,7 +110,7 @@ t.test(
 )
 
 t.test(
-  'a wrapper message is refused if its offset is not 0 and is below the offset of the last message that it wraps',
+  'a compressed magic 1 message is refused if its offset is below that of its last inner message, except that offset 0 is accepted',
   async (t) => {
     t.same(offsets(wrapper(1, 0, inner(1, [0, 1, 2]))), [0, 1, 2])
     t.throws(() => offsets(wrapper(1, 1, inner(1, [0, 1, 2]))), invalid)

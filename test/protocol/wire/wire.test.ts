@@ -120,21 +120,24 @@ t.test('varints and varlongs survive a round trip', (t) => {
   t.end()
 })
 
-t.test('a 64-bit integer above 2^53 is rounded when read with int53, and exact when read with exactInt53', (t) => {
-  for (const value of [0, -1, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER, 2 ** 63, -(2 ** 63)]) {
-    t.equal(read(hex((w) => w.int53(value))).int53(), value)
-  }
-  t.equal(
-    hex((w) => w.int53(2 ** 63)),
-    '7fffffffffffffff',
-  )
-  t.equal(read('1000000000000001').int53(), 2 ** 60)
-  for (const value of [5, 2n ** 53n + 1n, -(2n ** 63n)])
-    t.equal(read(hex((w) => w.exactInt53(value))).exactInt53(), value)
-  t.throws(() => hex((w) => w.int53(2 ** 64)), EncodeError)
-  t.throws(() => hex((w) => w.int53(1.5)), EncodeError)
-  t.end()
-})
+t.test(
+  'int53() reads a 64-bit integer above 2^53 as a rounded number, while exactInt53() returns it as an exact bigint',
+  (t) => {
+    for (const value of [0, -1, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER, 2 ** 63, -(2 ** 63)]) {
+      t.equal(read(hex((w) => w.int53(value))).int53(), value)
+    }
+    t.equal(
+      hex((w) => w.int53(2 ** 63)),
+      '7fffffffffffffff',
+    )
+    t.equal(read('1000000000000001').int53(), 2 ** 60)
+    for (const value of [5, 2n ** 53n + 1n, -(2n ** 63n)])
+      t.equal(read(hex((w) => w.exactInt53(value))).exactInt53(), value)
+    t.throws(() => hex((w) => w.int53(2 ** 64)), EncodeError)
+    t.throws(() => hex((w) => w.int53(1.5)), EncodeError)
+    t.end()
+  },
+)
 
 t.test('a Reader that is asked for more bytes than remain throws DecodeError and keeps its position', (t) => {
   const reader = new Reader(Buffer.alloc(100), 10, 13)

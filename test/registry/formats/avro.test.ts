@@ -137,7 +137,7 @@ t.test('as in Apache Avro for Java, a schema may have comments and may use a typ
 })
 
 t.test(
-  'the error for an invalid multi-line schema names the line, and the error for a Protobuf or JSON schema that is parsed as Avro says to set schemaType',
+  'the error for an invalid Avro schema gives the line number, or suggests setting schemaType if the text looks like Protobuf or JSON Schema',
   async (t) => {
     t.throws(
       () => avro('{"type":"record","name":"A","fields":[\n{"name":"a","type":"int"},\n{"name":"b","type":"lnog"}]}'),

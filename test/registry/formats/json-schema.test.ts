@@ -140,7 +140,7 @@ t.test(
 )
 
 t.test(
-  'after a random schema change that is reported as compatible, the values of the old schema are still valid',
+  'if a random schema change is reported as compatible, JSON documents that were valid under the old schema are also valid under the new one',
   async (t) => {
     const { values, wrong } = checkChanges(Number(process.env.PROPERTY_SEED ?? 1), 100)
     t.same(wrong, [])

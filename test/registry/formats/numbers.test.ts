@@ -118,7 +118,7 @@ t.test(
 )
 
 t.test(
-  'a number that is given as a JSON string for a Protobuf double field either keeps all its digits or is refused, as a plain JSON number does',
+  'a Protobuf double field accepts a number in a JSON string, such as "0.1", but refuses the number if digits would be lost',
   async (t) => {
     const schema = protobuf('syntax = "proto3"; message M { repeated double d = 1; string s = 2; }')
     const text = '{"d":["0.1","1E3","NaN"],"s":"1234567890123456.78"}'

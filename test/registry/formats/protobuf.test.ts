@@ -149,7 +149,7 @@ t.test('an encoded payload begins with the message indexes that identify its mes
   t.same(schema.decode(schema.encode(value)), value)
 })
 
-t.test('a value that does not match the schema is refused with the cause', async (t) => {
+t.test('a value that does not match the schema is refused with an error message that says what is wrong', async (t) => {
   const schema = protobuf(ORDER)
   const refuses = (run: () => unknown, message: RegExp) => t.throws(run, { name: 'ValueError', message })
   refuses(() => schema.encode({ di: 1 }), /key "di" is unknown/)
@@ -206,7 +206,7 @@ t.test(
 )
 
 t.test(
-  'a payload whose message indexes fit two message types is refused as ambiguous, unless its content fits only one type or the caller says whether the indexes count map entry types',
+  'decoding fails as ambiguous if both the message indexes and the content of a payload fit two message types, unless the option "counting" is given',
   async (t) => {
     const schema = proto3(`message Order { map<string, string> notes = 1;
     message Tax { int32 rate = 1; } message Gift { bool wrapped = 1; } }`)

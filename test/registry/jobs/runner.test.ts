@@ -18,19 +18,22 @@ const slicer = {
 const jobs = new JobRunner(slicer, schemaThread)
 const print = (schema: SchemaTexts) => jobs.run('print', { schema, normalize: false }).then(({ text }) => text)
 
-t.test('only small Avro schemas are parsed and compared on the thread of the broker', async (t) => {
-  t.equal(await print(wide), wide.text)
-  t.equal(await print(texts('JSON', '{ }')), '{}')
-  t.equal(await print(texts('PROTOBUF', 'message A{}')), 'syntax = "proto2";\n\nmessage A {}\n')
-  const small = texts('AVRO', record('R', 'new'))
-  t.match(await jobs.run('compare', { schema: small, old: wide, backward: true, forward: false }), {
-    backward: [/^R\.new: the reader's field has no default/],
-    forward: { length: 0 },
-  })
-  t.equal(stepsHere, 0)
-  t.equal(await print(small), small.text)
-  t.equal(stepsHere, 1)
-})
+t.test(
+  'small Avro schemas are processed on the main thread, while large Avro schemas, JSON schemas and Protobuf schemas go to a worker thread',
+  async (t) => {
+    t.equal(await print(wide), wide.text)
+    t.equal(await print(texts('JSON', '{ }')), '{}')
+    t.equal(await print(texts('PROTOBUF', 'message A{}')), 'syntax = "proto2";\n\nmessage A {}\n')
+    const small = texts('AVRO', record('R', 'new'))
+    t.match(await jobs.run('compare', { schema: small, old: wide, backward: true, forward: false }), {
+      backward: [/^R\.new: the reader's field has no default/],
+      forward: { length: 0 },
+    })
+    t.equal(stepsHere, 0)
+    t.equal(await print(small), small.text)
+    t.equal(stepsHere, 1)
+  },
+)
 
 t.test(
   'the error for an invalid schema keeps its code and its cause when it comes from the worker thread',

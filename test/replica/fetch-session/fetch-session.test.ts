@@ -302,15 +302,18 @@ t.test(
   },
 )
 
-t.test('non-adjacent partitions of the same topic appear under separate topic entries in the response', async (t) => {
-  const { cache } = cacheOf()
-  const parts = [partition('a', 0), partition('b', 0), partition('a', 1)]
-  const answer = cache.begin(request(0, -1, { partitions: parts })).build(parts.map((of) => result(of)))
-  t.same(
-    answer.responses.map(({ topic }) => topic),
-    ['a', 'b', 'a'],
-  )
-})
+t.test(
+  'a fetch response keeps the order of the requested partitions, so a request for a-0, b-0 and a-1 gets two entries for topic a',
+  async (t) => {
+    const { cache } = cacheOf()
+    const parts = [partition('a', 0), partition('b', 0), partition('a', 1)]
+    const answer = cache.begin(request(0, -1, { partitions: parts })).build(parts.map((of) => result(of)))
+    t.same(
+      answer.responses.map(({ topic }) => topic),
+      ['a', 'b', 'a'],
+    )
+  },
+)
 
 t.test('the total number of partitions in all fetch sessions is limited', async (t) => {
   const time = new ManualTime()

@@ -187,7 +187,7 @@ t.test('AlterPartition is retried after errors such as NOT_CONTROLLER and UNKNOW
 })
 
 t.test(
-  'after STALE_BROKER_EPOCH AlterPartition is repeated with increasing pauses of at most two seconds',
+  'an AlterPartition request that fails with STALE_BROKER_EPOCH is retried with a backoff that grows to at most two seconds',
   async (t) => {
     const c = await clusterWithTopic()
     c.change({ isr: [1, 2] })

@@ -196,23 +196,29 @@ t.test('a truncation of the current log is also applied to the future log', asyn
     t.same(future.epochs.entries, log.epochs.entries)
     t.equal(future.logEndOffset, 110)
   })
-  await t.test('the current log is truncated within a leader epoch', async (t) => {
-    w.partition('t').truncateTo(105)
-    for (let i = 105; i < 112; i++) {
-      log.appendAsFollower(batch([`third ${i}`.padEnd(100)], { baseOffset: i, leaderEpoch: 1 }), { leaderEpoch: 1 })
-    }
-    log.write()
-    w.replicas.changed(w.partition('t'))
-    await w.time.settle()
-    t.same(Buffer.concat([...future.batches()]), Buffer.concat([...log.batches()]))
-  })
-  await t.test('the current log is emptied and restarted at another offset', async (t) => {
-    w.partition('t').restartAt(500)
-    appendAs(500, 505, 1)
-    w.replicas.changed(w.partition('t'))
-    await w.time.settle()
-    t.match(future, { logStartOffset: 500, logEndOffset: 505 })
-  })
+  await t.test(
+    'the future log matches the current log after the last records of a leader epoch are replaced by other records with the same epoch',
+    async (t) => {
+      w.partition('t').truncateTo(105)
+      for (let i = 105; i < 112; i++) {
+        log.appendAsFollower(batch([`third ${i}`.padEnd(100)], { baseOffset: i, leaderEpoch: 1 }), { leaderEpoch: 1 })
+      }
+      log.write()
+      w.replicas.changed(w.partition('t'))
+      await w.time.settle()
+      t.same(Buffer.concat([...future.batches()]), Buffer.concat([...log.batches()]))
+    },
+  )
+  await t.test(
+    'if the current log is truncated fully and gets a new start offset, the future log gets the same start offset',
+    async (t) => {
+      w.partition('t').restartAt(500)
+      appendAs(500, 505, 1)
+      w.replicas.changed(w.partition('t'))
+      await w.time.settle()
+      t.match(future, { logStartOffset: 500, logEndOffset: 505 })
+    },
+  )
   assignDirectory(w, 'b')
   await w.time.settle()
   t.equal(dirOf(w), '/b')
@@ -535,8 +541,9 @@ async function moveOnFailingDisk(at: number, config: Record<string, string>) {
 }
 
 /**
- * Checks that the moved replica has all acknowledged records and only one log. Returns a description of the problem, or
- * undefined if there is none.
+ * Lets the move of the replica to directory `b` finish, and checks the outcome. The replica must have all acknowledged
+ * records, and only one copy of its log may remain on disk. Returns a description of what is wrong, or undefined if
+ * nothing is.
  */
 async function problem(w: World, acknowledged: number): Promise<string | undefined> {
   await w.time.settle()

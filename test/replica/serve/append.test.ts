@@ -207,7 +207,7 @@ t.test(
 )
 
 t.test(
-  'an append with acks=0 completes after the disk write, and its result has the error code of each partition',
+  "with acks=0, the replica manager still waits for the disk write and returns each partition's error code to its caller",
   async (t) => {
     const w = await world()
     const appended = w.append([{ records: batch(['a']) }, { topic: 'nowhere', records: batch(['a']) }], { acks: 0 })
@@ -483,7 +483,7 @@ t.test(
 )
 
 t.test(
-  'when a follower becomes the leader, its coordinator also reads the replicated records that are not yet in the segment file',
+  'when a follower becomes the leader, readBatches also returns the replicated records that were not yet written to the segment file',
   async (t) => {
     const w = await World.start()
     w.createTopic('t', { replicas: [1, 2], leader: 2 })

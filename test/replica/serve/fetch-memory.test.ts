@@ -80,13 +80,16 @@ t.test('without free memory, consumers get a shortened response and followers ge
   }
 })
 
-t.test('Fetch v2 responses are not shortened when no memory is free', async (t) => {
-  const w = await World.start()
-  w.createTopic('t')
-  for (let i = 0; i < 3; i++) await w.produce(batchOf(1000))
-  w.replicas.fetchMemory.take(MAX_FETCHED_BYTES)
-  // Although the memory for fetches is used up, the response must not be cut short. If the response ended within its
-  // first message, old clients would report that the message is too large.
-  const { records } = await w.fetchOne({}, { apiVersion: 2, maxBytes: 2147483647 })
-  t.ok(size(records) > 2000)
-})
+t.test(
+  "a Fetch v2 response may exceed the broker's memory budget for fetches, because old clients treat a truncated message as too large",
+  async (t) => {
+    const w = await World.start()
+    w.createTopic('t')
+    for (let i = 0; i < 3; i++) await w.produce(batchOf(1000))
+    w.replicas.fetchMemory.take(MAX_FETCHED_BYTES)
+    // Although the memory for fetches is used up, the response must not be cut short. If the response ended within its
+    // first message, old clients would report that the message is too large.
+    const { records } = await w.fetchOne({}, { apiVersion: 2, maxBytes: 2147483647 })
+    t.ok(size(records) > 2000)
+  },
+)

@@ -596,14 +596,17 @@ t.test('an incremental fetch returns a partition only if it has records, changed
   )
 })
 
-t.test('a follower gets file ranges that are marked as urgent, and a consumer does not', async (t) => {
-  const w = await world({ replicas: [1, 2], isr: [1] })
-  await w.produce(batchOf(1000))
-  w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
-  const areUrgent = async (replicaId: number) => {
-    const { records } = await w.fetchOne({}, { replicaId, acceptsRange: () => true })
-    return (records as readonly Chunk[]).filter(isFileRange).map(({ isUrgent }) => isUrgent === true)
-  }
-  t.same(await areUrgent(2), [true])
-  t.same(await areUrgent(-1), [false])
-})
+t.test(
+  'records that are to be sent straight from a segment file are marked as urgent for a follower, but not for a consumer',
+  async (t) => {
+    const w = await world({ replicas: [1, 2], isr: [1] })
+    await w.produce(batchOf(1000))
+    w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+    const areUrgent = async (replicaId: number) => {
+      const { records } = await w.fetchOne({}, { replicaId, acceptsRange: () => true })
+      return (records as readonly Chunk[]).filter(isFileRange).map(({ isUrgent }) => isUrgent === true)
+    }
+    t.same(await areUrgent(2), [true])
+    t.same(await areUrgent(-1), [false])
+  },
+)

@@ -95,7 +95,7 @@ t.test(
 )
 
 t.test(
-  'a new leader tells consumers no offset other than the log start offset until the high watermark reaches the start of the new leader epoch',
+  "until its high watermark has caught up, a new leader refuses a consumer's ListOffsets request, unless the request asks for the earliest offset",
   async (t) => {
     const w = await filled({ replicas: [1, 2] })
     w.change('t', 0, { leader: 2 })

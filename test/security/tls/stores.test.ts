@@ -62,7 +62,7 @@ t.test(
 )
 
 t.test(
-  'a private key is loaded with its own certificate chain, even if the store also holds an expired certificate of its issuer',
+  'if a key store holds both a valid and an expired certificate of an intermediate CA, the loaded chain uses the valid certificate',
   async (t) => {
     for (const name of ['former.jks', 'former.p12']) {
       const { chain } = read(store(name)).identities[0]!

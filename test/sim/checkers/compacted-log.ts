@@ -37,7 +37,8 @@ export class CompactedLog {
   }
 
   /**
-   * Collects a replica's newly committed records. If the replica has all committed records, checks its contents too.
+   * Copies newly committed records from a replica's log into this checker's own list of records. From time to time,
+   * also checks that the replica serves the same latest value for each key as that list.
    */
   verify(replica: string, log: Log, committed: number): void {
     if (committed < this.#end) return
@@ -56,9 +57,10 @@ export class CompactedLog {
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
     const stable = stableWithout([])
-    // These transaction markers are still above the high watermark. As in Apache Kafka, a replica that has loaded a
-    // producer snapshot may already treat the markers' transactions as ended. The check below therefore accepts a last
-    // stable offset that has moved past those transactions.
+    // A transaction normally holds back the last stable offset until the high watermark has passed the transaction's
+    // marker. But a producer snapshot lists a transaction as ended as soon as the marker is written. So a replica that
+    // has loaded a snapshot may advance its last stable offset early, as in Apache Kafka. To allow for that, find the
+    // markers above the high watermark.
     const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
       log.lastStableOffset() >= stable && log.lastStableOffset() <= stableWithout(markers.map((one) => one.producerId)),

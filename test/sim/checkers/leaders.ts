@@ -5,8 +5,11 @@ export class Leaders {
   readonly #byEpoch = new Map<string, number>()
 
   /**
-   * Records that the host `reporter` considers the node `leader` the leader of `what` in `epoch`. `what` names the
-   * quorum or a partition. Checks that no host has reported a different leader of `what` for the same epoch.
+   * Records a host's report of who leads in an epoch. Checks that no earlier report names a different leader.
+   *
+   * @param what the name of the quorum or partition that the report is about.
+   * @param leader the node id of the reported leader.
+   * @param reporter the host that makes the report.
    */
   claim(what: string, epoch: number, leader: number, reporter: string): void {
     const key = `${what}/${epoch}`

@@ -12,7 +12,7 @@ interface Seen {
   leaderEpoch: number
   isLeader: boolean
   highWatermark: number
-  /** The ISR at the last check. A change of the ISR triggers a new check only if this replica is the leader. */
+  /** The partition's ISR. If the replica is a follower, a change of this field alone does not count as a new state. */
   isr: readonly number[]
 }
 

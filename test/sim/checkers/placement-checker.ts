@@ -49,6 +49,8 @@ export class PlacementChecker implements Checker {
 
   #checkRename(node: SimNode, from: string, to: string): void {
     const name = parseDirName(path.posix.basename(to))
+    // A node may rename an empty log to `-stray` even if the log is correctly placed. A log that was created just
+    // before a power loss may have lost its topic id, so that the node no longer recognizes the log.
     if (name?.kind !== 'stray' || !holdsRecords(node, from)) return
     const partition = node.components?.loader.image.topics.byName.get(name.topic)?.partitions.get(name.partition)
     const home = partition?.directories[partition.replicas.indexOf(node.id)]
@@ -63,10 +65,7 @@ export class PlacementChecker implements Checker {
   }
 }
 
-/**
- * Returns whether the log in the folder `dir` has records. The checker allows a node to give an empty log the suffix
- * `-stray`, because a log that was created just before a power loss may be empty and lack its topic id.
- */
+/** Returns whether the log in the folder `dir` has records. */
 function holdsRecords({ disk }: SimNode, dir: string): boolean {
   return disk.list(dir).some(({ name }) => name.endsWith('.log') && disk.stat(`${dir}/${name}`)!.size > 0)
 }

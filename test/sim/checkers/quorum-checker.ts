@@ -59,14 +59,15 @@ export class QuorumChecker implements Checker {
   }
 
   /**
-   * Returns whether it is possible that a voter has all records below `end`. A node whose disk was replaced counts as
-   * two voters, one with the old disk and one with the new disk (KIP-853). The old voter is judged by the records that
-   * were on the old disk when that disk was lost, because fetches that the old voter sent earlier may still reach the
-   * leader. For a node that is down the result is true, since the checker does not read that node's disk.
+   * Returns whether a voter may have all metadata records below the offset `end`. A node that is down is assumed to
+   * have them, because the checker does not read that node's disk.
    */
   #mayHave({ id, directoryId }: Voter, end: number): boolean {
     const node = this.#world.nodes.find((one) => one.id === id)
     if (node === undefined) return false
+    // A voter is identified by its node id and its directory id (KIP-853), so a voter may refer to a disk that the node
+    // has lost. The records on the lost disk still count. The node may have reported them in a Fetch request that
+    // reaches the leader only after the loss.
     if (directoryId === node.lostDirectoryId) return node.lostMetadataEnd >= end
     if (directoryId === ZERO_UUID && node.lostMetadataEnd >= end) return true
     const isItsDisk = directoryId === ZERO_UUID || directoryId === node.directoryId

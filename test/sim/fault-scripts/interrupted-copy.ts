@@ -7,11 +7,10 @@ import { compactedReplicaOf, type FaultScript } from './script-context.ts'
 const OFFSETS_MISSED = 10
 
 /**
- * This script tests that a follower with missing records does not join the ISR. The leader of a compacted partition
- * tells a follower to empty its log and to fetch the whole log again. The follower crashes while it is emptying its
- * log, and then gets a new leader. The new leader tells the follower to start over only if the new leader has itself
- * removed tombstones or transaction markers. So the follower cannot rely on the new leader to repair the half-emptied
- * log.
+ * Tests that a follower does not join the ISR with a half-deleted log. A follower of a compacted partition is down for
+ * a while, and so may miss tombstones that compaction then removes. When the follower returns, the leader therefore
+ * tells it to delete its log and fetch everything again (ADR 14). The script crashes the follower in the middle of that
+ * deletion. Then it moves the leadership to another node, which may see no reason to make the follower start over.
  */
 export const interruptedCopy: FaultScript = function* (context) {
   const { world, random } = context
@@ -21,14 +20,15 @@ export const interruptedCopy: FaultScript = function* (context) {
   const [absent, restarted] = (random.below(2) === 0 ? followers : followers.toReversed()) as [SimNode, SimNode]
   const isInSync = ({ id, state }: SimNode) =>
     state === 'up' && world.newestImage!.topics.byName.get(COMPACTED_TOPIC)!.partitions.get(0)!.isr.includes(id)
-  // Waits until the follower's log has at least three segments, so that a crash during their deletion can leave a gap
-  // in the middle.
+  // Later, this script crashes the follower while the follower is deleting its segments. Wait for at least three
+  // segments, so that the crash can leave a gap in the middle of the log.
   yield () => (compactedReplicaOf(absent)?.log.segments.length ?? 0) > 2
   const end = compactedReplicaOf(absent)!.log.logEndOffset
   absent.kill('written')
   yield () => (compactedReplicaOf(restarted)?.log.compactedTo ?? 0) > end + OFFSETS_MISSED
-  // A restarted leader does not know which tombstones it has removed, so it makes the follower fetch the whole log
-  // again.
+  // Restart the node that will lead next. After a restart, a node must assume that compaction has removed tombstones
+  // anywhere in its log. The absent follower may have missed such tombstones and kept deleted records. So the restarted
+  // node will tell that follower to delete its log and fetch everything again (ADR 14).
   restarted.kill('written')
   restarted.boot()
   yield () => restarted.state === 'starting'
@@ -37,8 +37,10 @@ export const interruptedCopy: FaultScript = function* (context) {
   const onCrash = () => {
     hasCrashed = true
   }
-  // The original leader must lose its leadership, and is paused for that purpose. It is not restarted, because after a
-  // restart it too would make the follower fetch the whole log again when it leads later in this script.
+  // Pause the original leader, so that the leadership moves to another node. The original leader leads again at the end
+  // of this script. It is not restarted, because a restarted node no longer knows which tombstones it has removed. To
+  // be safe, such a node would make the crashed follower fetch the whole log again, which would hide any gap in the
+  // follower's log.
   leader.pause()
   crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
   absent.boot()

@@ -48,8 +48,9 @@ interface Roles {
 }
 
 /**
- * Picks a partition, its leader and an in-sync follower. Neither node is the active controller, since the follower
- * could not register again while its messages to the controller are delayed.
+ * Picks a partition, its leader and an in-sync follower. The script will restart the follower and delay the follower's
+ * messages to the leader. Meanwhile the follower must register with the active controller without delay, so neither
+ * node may be the active controller.
  */
 function pickPartition({ world, random }: ScriptContext): Roles | undefined {
   const roles: Roles[] = []

@@ -53,13 +53,14 @@ export class Deliveries {
   }
 
   /**
-   * Checks that the share group has not skipped a record. Either a member must have accepted or rejected the record, or
-   * the record must have reached the delivery limit. Members do not see a delivery whose response was lost, so the
-   * check passes once a member has seen a delivery count of at least half the limit.
+   * Checks that the share group has not skipped a record. The group may move past a record only if a member has
+   * accepted or rejected the record, or if the record has reached the delivery limit.
    */
   checkFinished(partition: number, offset: number): void {
     const { mayBeFinished, highestCount } = this.#stateOf({ partition, offset })
     must(
+      // The test sees only deliveries whose response reached a member, so the true delivery count may be higher. Half
+      // the limit is accepted as a margin for lost responses.
       mayBeFinished || highestCount >= DELIVERY_LIMIT / 2,
       'a share group skips a record',
       () =>

@@ -50,8 +50,9 @@ export class SimulatedGroup {
     const owned = this.#members.map(({ active }) => active)
     const isComplete = new Set(owned.flat()).size === items
     const busy = owned.filter(({ length }) => length > 0).length
-    // Some members may get no partitions. The range assignor divides each topic separately, so the number of members
-    // that get partitions is at most the partition count of a single topic.
+    // The assignment counts as spread if enough members have work. In a share group, that means all members. In other
+    // groups some members may stay idle: the range assignor gives two topics with two partitions each to only two
+    // members. Such a group needs no more busy members than the average number of partitions per topic.
     const isSpread =
       busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]

@@ -68,7 +68,10 @@ export class Member {
     this.#isLeaving = true
   }
 
-  /** Resolves when the member has left. @throws KilledError */
+  /**
+   * Joins the group and sends heartbeats until `leave` is called, and then leaves the group. Throws KilledError if the
+   * member's simulated process is killed first.
+   */
   async run(): Promise<void> {
     const { process } = this
     const { random } = process.client

@@ -33,12 +33,7 @@ export interface ProcessorOptions {
   readonly pauseMs: number
 }
 
-/**
- * Returns the committed offset of a group, or 0 if there is none. If a former coordinator answers, this function asks
- * again. As in Apache Kafka, a broker that was paused or cut off may still answer although it is no longer the
- * coordinator. A group member would not get such an outdated answer, because a member has joined through the current
- * coordinator. But the simulated client that calls this function joins no group.
- */
+/** Returns the committed offset of a group, or 0 if there is none. */
 export async function fetchOffset(
   process: ClientProcess,
   coordinators: CoordinatorChanges,
@@ -49,6 +44,9 @@ export async function fetchOffset(
   const { errorCode, position, epoch } = await process.askCoordinator('group', groupId, async (address) => {
     const body = { groups, requireStable: true }
     const answer = await process.client.request(address, API_KEY.OFFSET_FETCH, body, { version: 9 })
+    // As in Apache Kafka, a broker that was paused or cut off may not know that it is no longer the coordinator, and
+    // may return an old offset. A real consumer avoids such a broker by joining the group first, but this client joins
+    // no group. Instead it looks into the simulated broker's metadata, and asks again if that metadata is out of date.
     if (coordinators.isOutdated(address)) return { errorCode: ErrorCode.NOT_COORDINATOR, ...NOTHING }
     const group = answer.groups[0]!
     // The response has no topics if it reports an error for the whole group.

@@ -99,8 +99,8 @@ export class TransactionalClient {
       return this.#process.client.request(address, API_KEY.INIT_PRODUCER_ID, body, { version: versions.initProducerId })
     })
     if (answer.errorCode !== ErrorCode.NONE) {
-      // If the client has sent its request to bump the epoch twice, the second attempt may be refused. A coordinator
-      // that was elected between the two attempts does not recognize the second attempt as a retry.
+      // A request to bump the epoch may be refused if the producer has been fenced. A retry may also be refused if the
+      // coordinator has changed since the first attempt, because the new coordinator does not recognize the retry.
       const isExpected = body.producerId !== -1n && (tries > 1 || mayBeFenced())
       this.#check(isExpected, 'InitProducerId', answer.errorCode)
       throw new FencedError(errorName(answer.errorCode as ErrorCode))
@@ -224,9 +224,9 @@ export class TransactionalClient {
   }
 
   /**
-   * Handles an error code that ends the transaction, and always throws. Throws AbortableError if the code is a fencing
-   * error and the producer may indeed have been replaced or its transaction may have timed out. Throws a Violation in
-   * any other case.
+   * Throws for an error code that ends the transaction. A fencing error is expected if another producer may have taken
+   * over the transactional id, or if the transaction may have timed out. An expected error is thrown as an
+   * AbortableError. Any other error is thrown as a Violation, which fails the simulation.
    */
   #fail(what: string, code: number): never {
     this.#check(this.#mayBeFenced() && FENCED.has(code), what, code)

@@ -36,8 +36,8 @@ export class TransactionalId {
   #isStopped = false
   #generation = 0
   /**
-   * The generation numbers of the client processes that are still waiting for the response to their first
-   * InitProducerId request.
+   * The client processes that are still waiting for the response to their first InitProducerId request. Each process is
+   * identified by a number, which counts up from 0 in the order in which the processes were started.
    */
   readonly #starting = new Set<number>()
   /** Processes that have not ended. */

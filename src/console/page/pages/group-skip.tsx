@@ -16,8 +16,8 @@ export function SkipRecord({ group, place }: { group: Group; place: string }) {
   const [topic = '', partition] = place.split(':')
   const { committed } = group.partitions.find((one) => one.topic === topic && String(one.partition) === partition) ?? {}
   const loaded = useLoad<NextRecords>(withQuery('group/next-records', { id, topic, partition }))
-  // Ignores loaded records below the group's committed offset, because the group has already passed them. Skipping a
-  // record commits the offset after that record, which for a passed record could move the committed offset backwards.
+  // This dialog makes the group skip a record by committing the offset after it. The loaded data may be out of date, so
+  // offer only a record that the group has not consumed yet. Otherwise the commit could move the group backwards.
   const record = loaded.data?.records.find(({ offset }) => offset >= (committed ?? 0))
   const run = async () => {
     const { partition, offset } = record!

@@ -11,7 +11,7 @@ import { useEmptyText } from '../parts/state-line.tsx'
 import { HealthStatus, healthRank } from '../parts/status.tsx'
 import { type Column, numbers, Table } from '../parts/table.tsx'
 
-/** A topic's write rate is computed from the growth of its offsets over this many reloads of the topic list. */
+/** The number of recent loads of the topic list whose offsets are kept for computing each topic's write rate. */
 const RATE_LOADS = 4
 
 type Row = TopicSummary & Partial<TopicUse> & { readonly perSecond: number | null }

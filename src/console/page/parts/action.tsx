@@ -43,7 +43,10 @@ export function Action(props: ActionProps) {
   )
 }
 
-/** The dialog of an action, for a page that opens the dialog without a button. */
+/**
+ * A dialog that asks for input or confirmation, and then makes a change to the cluster. `Action` pairs this dialog with
+ * a button that opens it. A page that opens the dialog in another way renders this component directly.
+ */
 export function ActionDialog(props: ActionProps & { onClose(): void }) {
   const { label, title, confirm = label, isDestructive, isWide, children, run, onClose } = props
   const [isBusy, setBusy] = useState(false)

@@ -35,8 +35,8 @@ export function ConfigTable({ path, action }: { path: string; action?(config: Co
 }
 
 /**
- * Converts a config value that is a large number of milliseconds or bytes to a more readable unit. Returns undefined
- * for all other values.
+ * Converts a config value that is a large number of milliseconds or bytes to a more readable unit. Java's
+ * Long.MAX_VALUE becomes "no limit". Returns undefined for all other values.
  */
 function readable({ name, value }: Config): string | undefined {
   if (value === '9223372036854775807') return 'no limit'

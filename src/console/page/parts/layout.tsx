@@ -123,8 +123,8 @@ export function useTabs<const Name extends string>(names: readonly Name[], reset
 }
 
 /**
- * Returns an input field in which the user types a filter for a list, and a function that tests a text against that
- * filter. The filter is kept in the URL.
+ * Lets the user filter a list. Returns a function that tests whether any of the given texts matches the filter, and the
+ * input field in which the user types the filter. The filter is kept in the URL.
  */
 export function useFilter(label: string) {
   const { q = '' } = useAddress().query

@@ -14,14 +14,12 @@ export const MOST_STATE_MS = 2500
  * brokers.
  */
 const LEAST_FINDINGS_MS = 5000
-/**
- * The status line reports that the broker's clock differs from the real time only if the difference is at least this
- * large.
- */
+/** The page reports that the broker's clock is ahead of the real time only if it is ahead by more than this. */
 export const NOTICEABLE_MS = 5000
 /**
  * The maximum number of cluster problems that the status line describes individually. If there are more, the line shows
- * only their count. Dead nodes and a lost quorum are reported separately, and do not count toward this limit.
+ * only their count. Dead nodes and a lost quorum are reported separately, and do not count toward this limit. If both
+ * of these are reported, the other problems are always shown as a count.
  */
 const SHOWN_TROUBLES = 1
 

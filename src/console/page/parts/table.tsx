@@ -8,7 +8,7 @@ const FIRST_ROWS = 100
 
 export interface Column<Row> {
   readonly name: string
-  /** Shown in the table's header instead of the column's name. */
+  /** Shown in the table's header instead of the column's name. It is ignored if the column has `sortBy`. */
   readonly head?: ComponentChildren
   /**
    * The CSS classes of the column:

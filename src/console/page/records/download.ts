@@ -8,10 +8,11 @@ const RECORDS_PER_REQUEST = 1000
 
 /**
  * Downloads the given records, untruncated, as a file of JSON lines that `odradek produce --json` can read. The records
- * of each partition keep their order. The file does not mark records of aborted or open transactions, so a notification
- * tells the user if the file contains any.
+ * of each partition keep their order. If the user has selected records of aborted or open transactions, they are saved
+ * too. The file does not mark such records, so a notification warns the user.
  *
- * @param leftOut the number of listed records that are not saved, since their transactions are not committed
+ * @param leftOut the number of uncommitted records that the caller has removed from `records`, because the user had not
+ *   selected them. A notification reports this number.
  */
 export async function download(topic: string, records: readonly ShownRecord[], leftOut = 0): Promise<void> {
   const places = inLogOrder(records)

@@ -22,7 +22,7 @@ export interface DraftPart {
   readonly format: string
   /**
    * The key or value as it is stored in the existing record. If the user changes nothing, the new record gets the same
-   * bytes.
+   * bytes. The exception is a `format` that names a subject without the record's schema: then the text is encoded anew.
    */
   readonly original?: Data | null
 }

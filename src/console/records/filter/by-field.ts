@@ -28,7 +28,7 @@ interface Candidate {
 type Test = (candidate: Candidate) => Verdict
 
 export class FieldSearch {
-  /** The parts of a record that the filter names. */
+  /** The parts of a record (`key`, `value` or `header`) that the filter looks at. */
   readonly sources = new Set<Comparison['source']>()
   /**
    * Maps each field that the filter has looked up to whether any record contained it. A field that is never found may

@@ -14,9 +14,9 @@ const MAX_TEXT_LENGTH = 200
 /** A long value is searched in chunks of this many bytes. */
 const WINDOW_BYTES = 256 * 1024
 /**
- * A long value is searched in chunks, and consecutive chunks overlap by this many bytes. The overlap is longer than any
- * match, so every match lies wholly within one chunk. The size allows for a match in another letter case, which can
- * have three times as many bytes as the search text.
+ * A long value is searched in chunks. The chunks overlap by this many bytes, so that a match on a boundary is not
+ * missed. 16 bytes per character of the search text are enough: a character has at most 4 bytes in UTF-8, and its upper
+ * or lower case form has at most three times as many.
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
 /**
@@ -54,7 +54,7 @@ export class TextSearch {
     return this.#mayBeInteger || this.#hexBytes !== undefined
   }
 
-  /** Searches stored bytes, and returns the position of the first match. */
+  /** Looks for the search text in raw UTF-8 bytes, ignoring case. Returns the byte range of the first match. */
   *inBytes(bytes: Buffer): Steps<readonly [start: number, end: number] | undefined> {
     for (let at = 0; at < bytes.length; at += WINDOW_BYTES) {
       if (at > 0) yield
@@ -65,9 +65,10 @@ export class TextSearch {
   }
 
   /**
-   * Searches one key or value for the search text. `isInBatch` is false if an earlier scan has shown that the raw bytes
-   * of the record's batch do not contain the search text. In that case only the decoded, integer and hex forms of the
-   * key or value are searched.
+   * Looks for the search text in one key, value or header value. Besides the raw bytes, this method searches the text
+   * that the console shows for them: the result of decoding with a schema, an integer, or hex digits. `isInBatch` says
+   * whether an earlier scan has found the text in the raw bytes of the record's batch. If it is false, the raw bytes
+   * are not searched again.
    */
   *inContent(content: Content, isInBatch: boolean): Steps<Locate | undefined> {
     const { bytes, decoded } = content

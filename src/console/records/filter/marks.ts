@@ -34,9 +34,9 @@ export function marksOf(hits: readonly Hit[]): Mark[] {
     const isSame = (other: Omit<Mark, 'pieces'>) => other.part === part && other.header === header
     if (marks.some(isSame)) continue
     const places = hits.filter(isSame).map((hit) => hit.locate())
-    // Each place is a position within its own `text`. For a match in the raw bytes, that `text` is only a short excerpt
-    // around the match. Positions in different texts cannot be compared, so keep only the places that have the same
-    // `text` as the first place.
+    // `locate` returns a text and the position of the match in that text. The texts can differ, because a match in raw
+    // bytes comes with only the excerpt around it. A mark shows one text, so keep only the matches that have the same
+    // text as the first match.
     marks.push({ part, header, pieces: piecesOf(places.filter(({ text }) => text === places[0]!.text)) })
   }
   return marks

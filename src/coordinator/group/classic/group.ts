@@ -32,7 +32,7 @@ const CONSUMER_PROTOCOL_TYPE = 'consumer'
  *
  * The class maintains these invariants:
  * - If the group has members, `leaderId` names one of them.
- * - All members support the chosen protocol.
+ * - All members support the chosen protocol, except in PreparingRebalance, at the end of which it is chosen anew.
  * - `awaitingJoin` is the number of members with a waiting JoinGroup.
  * - Each instance id belongs to only one member.
  * - A pending member id is not in `members`.

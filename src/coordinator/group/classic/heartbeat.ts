@@ -4,8 +4,8 @@ import type { ClassicGroup } from './group.ts'
 import { prolongSession } from './rebalance.ts'
 
 /**
- * Handles a Heartbeat by renewing the member's session. During a rebalance it returns an error code that tells the
- * member to rejoin.
+ * Handles a Heartbeat by renewing the member's session. In the state PreparingRebalance it returns
+ * REBALANCE_IN_PROGRESS, which tells the member to rejoin.
  */
 export function heartbeatClassicGroup(
   env: GroupEnvironment,

@@ -37,8 +37,9 @@ export interface JoinCommand {
 }
 
 /**
- * Adds a member to a classic group, or lets an existing member rejoin. If the request fails, `reply` is called at once.
- * Otherwise it is called when the rebalance completes.
+ * Adds a member to a classic group, or lets an existing member rejoin. Usually `reply` is called when the rebalance
+ * completes. It is called at once if the request fails, or if a known member rejoins and no rebalance is needed. For a
+ * restarted static member that needs no rebalance, it is called when the group's record has been written.
  */
 export function joinClassicGroup(
   env: GroupEnvironment,

@@ -58,8 +58,8 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
   }
 
   /**
-   * Counts the members as they will be once this change is applied. `name` selects what they are counted by: subscribed
-   * regular expression, requested assignor, or supported classic protocol.
+   * Returns the number of members per regular expression, assignor or classic protocol, with this change applied. For
+   * example, `tally('assignors')` maps each assignor's name to the number of members that request it.
    */
   tally(name: TallyName): ReadonlyMap<string, number> {
     if (this.members.changes.size === 0) return this.group.index[name]
@@ -72,7 +72,10 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
     return tally
   }
 
-  /** Returns whether a member subscribes to a topic: by name, or by a regular expression whose matches are known. */
+  /**
+   * Returns whether a member subscribes to a topic, by name or by regular expression. The coordinator resolves regular
+   * expressions in the background. An expression that is not resolved yet matches no topic.
+   */
   subscribes({ metadata }: Member, topicId: string): boolean {
     const name = this.env.topics.topicNameOf(topicId)
     if (name === undefined) return false

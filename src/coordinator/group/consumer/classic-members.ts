@@ -115,9 +115,8 @@ function awaitSync(shard: GroupShard, groupId: string, member: Member): void {
 }
 
 /**
- * Returns a copy of `decision` that passes `answer` to `reply` once the decision's records are committed. If the
- * records cannot be written, the copy does not call `reply`, because the code that runs the operation sends the error
- * response.
+ * Delays a response until the records in `decision` are committed, and then sends it by calling `reply(answer)`. If the
+ * write fails, `reply` is not called here, and the request handler must send the error response.
  */
 const replyWhenCommitted = <T>(decision: Decision, reply: Reply<T>, answer: T): Decision => ({
   ...decision,

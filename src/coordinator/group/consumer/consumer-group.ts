@@ -77,8 +77,8 @@ export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
   }
 
   /**
-   * Called when uncommitted records of this group are rolled back. Drops the member index and `lastSearch`, because
-   * both may have been derived from those records.
+   * Called when uncommitted records of this group are rolled back. Discards cached data that may be based on those
+   * records. The member index will be rebuilt, and topics will be matched against the regular expressions again.
    */
   restore(): void {
     this.#index = undefined

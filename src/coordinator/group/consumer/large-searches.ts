@@ -7,17 +7,18 @@ const RUN_MS = 1000
 export const LARGE_SEARCH_WAIT_MS = 20
 
 /**
- * Lets only one group of a broker at a time match topics against large regular expressions. Otherwise the compiled
- * expressions would evict each other from the cache, and a search would have to compile them again after each pause.
+ * Makes the consumer groups on a broker take turns at matching topics against large regular expressions. Matching runs
+ * in short time slices, and gets the compiled expressions from a shared cache. If the slices of several groups
+ * alternated, their large expressions would keep evicting each other and being compiled again.
  */
 export class LargeSearches {
   #groupId: string | undefined
   #sinceMs = 0
 
   /**
-   * Returns whether this group may now match topics against its large regular expressions. A result of true blocks all
-   * other groups for at most RUN_MS milliseconds. This limit also holds if the group never calls again, for example
-   * because its coordinator has moved.
+   * Returns whether it is this group's turn to match topics against large regular expressions. Only one group has a
+   * turn at a time. A turn ends when `finish` is called or after RUN_MS, so an abandoned turn cannot block other groups
+   * forever.
    */
   mayRun(groupId: string, nowMs: number): boolean {
     const isOver = Math.abs(nowMs - this.#sinceMs) >= RUN_MS

@@ -3,8 +3,8 @@ import { TopicLists } from '../modern/topic-lists.ts'
 import type { CurrentAssignment, Member, MemberMetadata } from './member.ts'
 
 /**
- * A MemberIndex counts the members of a group in several ways, such as by subscribed regular expression. For each way,
- * this table has a function that returns the keys under which a member is counted.
+ * A MemberIndex keeps the number of members per subscribed regular expression, per requested assignor, and per
+ * supported classic protocol. These functions extract those three kinds of value from a member's metadata.
  */
 export const KEYS_OF = {
   regexes: ({ topicRegex }) => (topicRegex === '' ? [] : [topicRegex]),

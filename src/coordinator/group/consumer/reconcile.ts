@@ -86,8 +86,9 @@ const ownsAny = ({ owned }: Report, partitions: OwnedPartitions): boolean =>
   owned?.some((topic) => topic.partitions.some((partition) => owns(partitions, topic.topicId, partition))) ?? true
 
 /**
- * Returns whether two assignments are equal. Their partitions are compared by object identity, since the functions of
- * partitions.ts return the same object if nothing has changed.
+ * Returns whether two assignments are known to be equal. Assigned partitions are compared by object identity, since the
+ * functions of partitions.ts return the same object if nothing has changed. Two separate assignments count as different
+ * if either has partitions to revoke.
  */
 const isSame = (one: CurrentAssignment, other: CurrentAssignment): boolean =>
   one === other ||

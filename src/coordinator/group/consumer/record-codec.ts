@@ -94,8 +94,8 @@ function metadataFromWire(value: ConsumerGroupMemberMetadataValue): MemberMetada
     topicNames: sortedNames(subscribedTopicNames),
     topicRegex: subscribedTopicRegex ?? '',
     assignor: serverAssignor,
-    // Only classic members have the tagged field for classic member metadata. If the field is absent, it decodes as a
-    // struct with an empty list of protocols.
+    // For a member that is not classic, the tagged field `classicMemberMetadata` is null or absent. An absent field
+    // decodes as a struct with an empty list of protocols.
     classic: !classic?.supportedProtocols.length
       ? null
       : {

@@ -136,10 +136,10 @@ function storeMatches(
 }
 
 /**
- * Returns whether any member that uses this regular expression has partitions in its target assignment of a topic to
- * which the member no longer subscribes. If so, the group needs a new epoch to reassign those partitions. (If a member
- * switches to an expression that matches nothing, Apache Kafka starts no new epoch, and no other member gets those
- * partitions.)
+ * Returns whether a member that uses `regex` has a topic in its target assignment that it no longer subscribes to. This
+ * happens when the member switches to an expression that matches nothing. The group then needs a new epoch to reassign
+ * the topic's partitions. This differs from Apache Kafka, which starts no new epoch and so gives the partitions to no
+ * other member.
  */
 function hasFormerTopics(change: GroupChange, regex: string): boolean {
   const { group } = change

@@ -31,7 +31,7 @@ export function awaitRevocation(shard: GroupShard, groupId: string, member: Memb
 
 /**
  * Removes members from the group, which frees their partitions at once. If only members of the classic protocol remain,
- * the group is converted to a classic group.
+ * the group is converted to a classic group, provided that group.consumer.migration.policy and group.max.size allow it.
  */
 export function removeMembers(
   shard: GroupShard,

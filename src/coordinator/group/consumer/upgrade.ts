@@ -30,8 +30,8 @@ export const unstoredGroup = (env: GroupEnvironment, groupId: string): ConsumerG
   new ConsumerGroup(groupId, new Timeline(), env.topics)
 
 /**
- * Returns a GroupChange, which collects the records that an operation writes. Its first records replace a classic group
- * with a consumer group that has the same members.
+ * Converts a classic group to a consumer group with the same members. Returns a change that holds the records of the
+ * conversion, to which the caller can add more records. Returns a refusal if the group cannot be converted.
  */
 export function upgrade(env: GroupEnvironment, classic: ClassicGroup): GroupChange | Refusal {
   const { groupId, generationId } = classic

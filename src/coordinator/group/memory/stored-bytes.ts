@@ -34,9 +34,9 @@ export class StoredBytes {
     const latest = new Map(records.map((record) => [keyOf(record), record]))
     let bytes = 0
     for (const [key, record] of latest) {
-      // Skip the record of a member's current assignment, so that the memory limit never stops a member from giving up
-      // partitions. The memory for the member's partitions was checked against the limit when the target assignment was
-      // written.
+      // Do not count a member's current assignment towards the memory limit. A member gives up partitions by updating
+      // that record, so the write must succeed even at the limit. The partitions were already checked against the limit
+      // when the target assignment was written.
       if ('part' in record && record.part === 'member assignment') continue
       bytes += bytesOfRecord(record) - (this.#byKey.get(key) ?? 0)
     }

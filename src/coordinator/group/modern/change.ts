@@ -73,8 +73,9 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
   }
 
   /**
-   * Returns the distinct lists of topics to which the members will subscribe after this change. `lists` holds the
-   * distinct lists from before the change. Returns undefined if the change neither adds nor removes a distinct list.
+   * Returns the group's subscriptions after this change, as one list of topic names for each different subscription.
+   * `lists` holds the subscriptions before the change. Returns undefined if the set of subscriptions stays the same,
+   * for example when a new member subscribes to the same topics as an existing member.
    */
   protected changedTopicLists(
     lists: TopicLists,
@@ -128,18 +129,18 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
   }
 
   /**
-   * Whether the next target assignment has to wait. It is computed at most once per assignment interval, so that many
-   * members that join together cause few assignments (KIP-1263).
+   * Returns whether the last target assignment was computed less than `intervalMs` ago. Waiting for this interval
+   * avoids computing a new assignment for each member when many members join at once (KIP-1263).
    */
   isTooEarlyToAssign(intervalMs: number): boolean {
     const { assignmentTimestamp } = this.#header
     const sinceMs = this.env.nowMs() - assignmentTimestamp
-    // A negative elapsed time causes no wait: the previous coordinator's clock may have been ahead of this node's
-    // clock.
+    // The last assignment's timestamp may be in the future, if the previous coordinator's clock was ahead of this
+    // node's clock. In that case, do not delay the next assignment.
     return assignmentTimestamp !== 0 && sinceMs >= 0 && sinceMs < intervalMs
   }
 
-  /** Records that the target assignment belongs to the current group epoch. */
+  /** Marks the target assignment as up to date, by setting the assignment epoch to the group epoch. */
   endAssignment(assignmentTimestamp: number): void {
     const value = { assignmentEpoch: this.#header.epoch, assignmentTimestamp }
     this.#header = { ...this.#header, ...value }

@@ -47,9 +47,8 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const { memberId } = member
     const { epoch } = member.current
     const name = this.timerName(deadline, groupId, memberId)
-    // Builds the timer's result for a member that is already gone or has met its deadline. The timer writes no records
-    // for such a member. However, the member's removal or update may still be uncommitted. If that change is rolled
-    // back, the timer is started again.
+    // Used when the deadline's timer fires but the member need not be removed, because it has left or has acted in
+    // time. The records that say so may still be uncommitted. If they are rolled back, the timer is started again.
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
@@ -69,17 +68,17 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   }
 
   /**
-   * Turns a change to a group into a Decision, which tells the coordinator to write the change's records. The Decision
-   * also cancels timers once the result of that write is known. It cancels a removed member's timers only if the
-   * removal is committed, and a new member's timers if the join is refused.
+   * Returns a Decision that writes the records of a change to a group, and then cancels deadline timers that are no
+   * longer needed. If the write is committed, it cancels the timers of removed members. If the write is refused for
+   * exceeding a size limit, it cancels the timers of the members that tried to join.
    */
   decisionOf(shard: GroupShard, { records, group, members }: ModernChange<T, G>): Decision {
     const { groupId } = group
     const removed = records.flatMap((record) =>
       'part' in record && record.part === 'member' && 'value' in record && record.value === null ? record.memberId : [],
     )
-    // A member counts as new only if it is missing from both the latest and the committed state. A member whose removal
-    // is still uncommitted must keep its timers, because the removal may be rolled back.
+    // If the write is refused, the timers of new members are cancelled. A member that rejoins while its removal is
+    // still uncommitted does not count as new: the removal may be rolled back, and the member then needs its timers.
     const isNew = (memberId: string) => !group.members.has(memberId) && !group.members.getCommitted(memberId)
     const added = [...members.changes].flatMap(([memberId, member]) => (member && isNew(memberId) ? memberId : []))
     if (removed.length + added.length === 0) return { records, response: undefined }

@@ -67,9 +67,9 @@ export function checkRoom<T extends GroupTypes>(
 }
 
 /**
- * Returns the static member that a joining member replaces. Returns undefined if the joining member already holds the
- * instance id and has not left. A member rejoins in this way after it has lost a response or received
- * FENCED_MEMBER_EPOCH.
+ * Returns the static member that a joining member would replace, which is the current holder of its instance id. An
+ * active member may also join again under its own member id, after a lost response or FENCED_MEMBER_EPOCH. Such a
+ * member replaces nobody, so the result is undefined.
  */
 export function predecessorOf<T extends GroupTypes>(
   group: ModernGroup<T>,

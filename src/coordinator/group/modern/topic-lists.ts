@@ -23,11 +23,14 @@ export class TopicLists {
    * be computed from the topic names again.
    */
   readonly #byIdentity = new WeakMap<TopicList, Entry>()
-  /** The total number of topic names in the distinct lists. */
+  /**
+   * The summed length of the members' lists of subscribed topics. Equal lists count only once, but a topic that is in
+   * two different lists counts twice.
+   */
   #length = 0
   /**
-   * The topic names in all lists. Only the expiry and deletion of offsets need this set, so `has` builds it on demand.
-   * A change to the distinct lists discards the set instead of updating it.
+   * A cache of all topic names to which any member subscribes. `has` builds it on demand, because only the expiry and
+   * deletion of offsets need it. It is discarded whenever a list of topics is stored or dropped.
    */
   #names: Set<string> | undefined
 
@@ -58,8 +61,9 @@ export class TopicLists {
   }
 
   /**
-   * Returns the distinct topic lists that the group would have with `removed` taken out and `added` put in, or
-   * undefined if they would stay the same.
+   * Previews a change in which some members drop the subscriptions in `removed` and take up those in `added`. Returns
+   * the group's resulting subscriptions without duplicates, each as a list of topic names. Returns undefined if the
+   * group would have the same set of subscriptions as now.
    */
   after(removed: readonly TopicList[], added: readonly TopicList[]): TopicList[] | undefined {
     const members = new Map<Entry, number>()
@@ -86,7 +90,10 @@ export class TopicLists {
     return names.length > freed ? this.checkLength(names.length - freed + matched) : undefined
   }
 
-  /** Returns an error if the topic names in the distinct lists, plus `further` more names, exceed MAX_TOPIC_NAMES. */
+  /**
+   * Returns an error if adding `further` topic names would take the group's subscriptions over the limit of
+   * MAX_TOPIC_NAMES names in total. A subscription that several members share counts only once.
+   */
   checkLength(further: number): Refusal | undefined {
     if (this.#length + further <= MAX_TOPIC_NAMES) return undefined
     const message = `The different subscriptions of a group may have ${MAX_TOPIC_NAMES} topic names together.`

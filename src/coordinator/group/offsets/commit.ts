@@ -45,8 +45,9 @@ export interface OffsetToCommit {
 }
 
 /**
- * Commits a group's offsets and renews the member's session. Offsets that are committed in a transaction stay pending
- * until the transaction ends. Returns an error code for each offset, in the order of the request.
+ * Commits a group's offsets, and returns an error code for each offset, in the order of the request. Offsets that are
+ * committed in a transaction stay pending until the transaction ends. In a classic group, a commit outside a
+ * transaction also renews the member's session.
  */
 export function commitGroupOffsets(
   shard: GroupShard,

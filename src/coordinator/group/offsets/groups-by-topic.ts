@@ -5,7 +5,10 @@ import { type Timeline, TimelineMaps } from '../../runtime/timeline.ts'
  * need to be visited.
  */
 export class GroupsByTopic {
-  /** Number of offsets by topic, then by group. */
+  /**
+   * Maps a topic name and a group id to the number of offsets that the group has for that topic, including offsets in
+   * open transactions.
+   */
   readonly #counts: TimelineMaps<string, string, number>
 
   constructor(timeline: Timeline) {

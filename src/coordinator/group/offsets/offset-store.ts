@@ -39,8 +39,8 @@ export class OffsetStore {
     let growth = 0
     for (const { groupId, topic, partition, value } of records) {
       const old = isInTransaction ? undefined : this.get(groupId, topic, partition)
-      // If the new offset takes less memory than the old one, the growth counts as 0, not as negative. Otherwise a
-      // request could list that partition many times, and so hide the growth that its other partitions cause.
+      // Replacing a committed offset with one that takes less memory counts as 0 bytes, not as a saving. Otherwise a
+      // request could get past the memory limit by repeating one partition, and having its saving counted each time.
       if (value)
         growth += Math.max(
           0,

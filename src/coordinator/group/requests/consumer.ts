@@ -78,8 +78,8 @@ export class ConsumerRequests {
 const heartbeatFailed = (errorCode: ErrorCode, message?: string) => failedHeartbeat(errorCode, shortened(message))
 
 /**
- * Returns whether the coordinator must generate the member id, as it does for a join with v0. From v1 on the client
- * generates the id (KIP-1082).
+ * Returns whether the request must contain a member id. From v1 on it always must, because the client generates the id
+ * (KIP-1082). With v0, a joining member may leave the id empty, and the coordinator then generates one.
  */
 const needsMemberId = ({ memberEpoch }: ConsumerGroupHeartbeatRequest, apiVersion: number): boolean =>
   apiVersion >= 1 || memberEpoch > 0 || memberEpoch === EPOCH.LEAVE

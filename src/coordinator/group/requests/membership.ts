@@ -186,8 +186,8 @@ function joinOrCreateGroup(
   }
   const group = new ClassicGroup(groupId, shard.env.nowMs())
   shard.addClassic(group)
-  // Here `other` is a group that has committed offsets but no group record. Its offset records already make it exist in
-  // `__consumer_offsets`, so the join need not wait for a record that creates the group.
+  // If `other` is a classic group here, the group id has only committed offsets so far. Those offsets already make the
+  // group exist in `__consumer_offsets`, so the join need not wait for a record that creates the group.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The JoinGroup response is held back until the record that creates the group has been committed.
   let early: JoinAnswer | undefined

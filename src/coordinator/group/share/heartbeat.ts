@@ -148,9 +148,9 @@ function updateGroup(change: ShareChange, command: ShareHeartbeatCommand, newTop
   const isRetry = command.mayInitialize && [...missing.keys()].some((topicId) => initializing.has(topicId))
   if (newTopics) change.rebalance(newTopics)
   else if (change.hash() !== change.header.metadataHash) change.rebalance('subscribed topics or their racks changed')
-  // On a retry, the InitializeShareGroupState request of the earlier attempt may still reach the share coordinator and
-  // reset the share state. The rebalance bumps the group epoch, so that the earlier request is fenced by its older
-  // epoch.
+  // An earlier attempt to create the share state of these partitions did not complete, so this heartbeat retries. The
+  // InitializeShareGroupState request of the earlier attempt may still reach the share coordinator and reset the state.
+  // Bump the group epoch, so that the earlier request is fenced because of its older epoch.
   else if (isRetry) change.rebalance('the state of new partitions is created again')
   else if (!change.needsAssignment && !isAllAssigned(group, assignable)) change.rebalance('new partitions are ready')
   if (change.needsAssignment) maybeAssign(change, assignable)

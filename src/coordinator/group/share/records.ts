@@ -16,7 +16,10 @@ export interface ShareTypes {
 
 export type ShareMember = MemberOf<ShareTypes>
 
-/** One record of a share group. A null value is a tombstone. */
+/**
+ * The content of a `__consumer_offsets` record that stores part of a share group's metadata. A null value is a
+ * tombstone.
+ */
 export type SharePart =
   | { readonly part: 'group'; readonly value: GroupEpoch | null }
   | CommonPart<ShareTypes>

@@ -88,9 +88,9 @@ export class ShareRequests {
         ...key,
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
-      // With 'topic', a topic's partitions are marked as initialized only if share state was created for every one of
-      // them. This matters for a topic that the group has not read before. If only some of its partitions were marked,
-      // the next attempt would treat the unmarked partitions as newly added to the topic, and start them at offset 0.
+      // Mark either all or none of a topic's partitions as initialized. Suppose that only some partitions of a newly
+      // subscribed topic were marked. When the initialization is retried, the other partitions would look as if they
+      // had just been added to the topic, and would wrongly start at offset 0.
       await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })
   }

@@ -79,8 +79,9 @@ export class ShareGroup extends ModernGroup<ShareTypes> implements Group {
   }
 
   /**
-   * Returns the group's protocol type and committed state for a ListGroups response. The state is Stable or Empty,
-   * because clients know no other states of a share group.
+   * Returns the protocol type and group state for a ListGroups response. The group is Stable if it has members and
+   * Empty otherwise, because clients know no other states of a share group. Joins and leaves count only once their
+   * records are committed.
    */
   override listed() {
     const [member] = this.members.committedEntries()

@@ -10,7 +10,10 @@ import { type ShareGroupRecord, shareRecord } from './records.ts'
  */
 export interface StatePartitions {
   readonly initializing: Partitions
-  /** Partitions whose state exists. Only these partitions are assigned to members. */
+  /**
+   * Partitions for which the share coordinator has created this group's share state, such as the start offset. Only
+   * these partitions are assigned to members.
+   */
   readonly initialized: Partitions
   /** Ids of the topics whose state is being deleted. */
   readonly deleting: readonly string[]
@@ -97,8 +100,8 @@ export const topicIdsOf = ({ initializing, initialized, deleting }: StatePartiti
   new Set([...initialized.keys(), ...initializing.keys(), ...deleting])
 
 /**
- * Returns the records that remove deleted topics from every share group's list of partitions with share state. The
- * share coordinator deletes the state itself.
+ * Each share group keeps track of the partitions for which it has share state. This function returns the records that
+ * make all share groups forget deleted topics. Deleting the share state is left to the share coordinator.
  */
 export function dropShareTopics(shard: GroupShard, topicIds: ReadonlySet<string>): ShareGroupRecord[] {
   return shard

@@ -106,8 +106,9 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),
     ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
-    // If this heartbeat creates the group, `group` is only a temporary object. Report 0 in that case, because the real
-    // group starts with endpoint information epoch 0.
+    // This epoch tells a member whether its list of interactive query endpoints is current. If this heartbeat creates
+    // the group, report 0. The epoch may have been incremented above, but only on a temporary `group` object, and the
+    // stored group will start at 0.
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
     partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
   }
@@ -136,9 +137,9 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [memberId], `left: member ${memberId}`), response }
   const change = new StreamsChange(shard.env, group)
-  // The member that later takes over this instance id inherits the leaving member's tasks, and starts at epoch 0. Mark
-  // the tasks as assigned at epoch 0, so that the new member may commit offsets for them whichever epoch it has
-  // reached.
+  // A member may commit with an outdated member epoch if it already owned the task at that epoch (KIP-1251). The next
+  // member with this instance id inherits these tasks, and starts again at epoch 0. So mark the tasks as owned since
+  // epoch 0, which lets that member's commits pass the check.
   const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_TASKS })
   return { records: change.records, response }

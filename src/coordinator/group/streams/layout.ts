@@ -95,8 +95,9 @@ export function layOut(parts: readonly Subtopology[], existing: CountOf): Layout
 }
 
 /**
- * Returns the partition counts of the repartition topics. If the topology does not fix a topic's count, the topic gets
- * the highest partition count among the input topics of the subtopologies that write to it.
+ * Returns the partition counts of the repartition topics. If the topology does not fix a topic's count, the count comes
+ * from a subtopology that writes to the topic. It is the highest partition count known so far among that subtopology's
+ * input topics. If several subtopologies write to the topic, the first one with a known input count decides.
  */
 function repartitionCounts(subtopologies: readonly Subtopology[], existing: CountOf): Counts | Refusal {
   const read = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
@@ -137,8 +138,9 @@ function copartition(subtopologies: readonly Subtopology[], counts: Counts, coun
   const fixedCounts = new Set([...fixed].map(countOf))
   for (const topics of subtopologies.flatMap(copartitionGroupsOf)) {
     const sources = topics.filter((name) => !repartitioned.has(name))
-    // A copartition group may consist of repartition topics only. Apache Kafka then takes the required partition count
-    // from the repartition topics whose count the topology fixes, including topics outside this copartition group.
+    // The source topics of a copartition group determine its partition count. If the group has only repartition topics,
+    // the count comes from the repartition topics that have an explicit partition count, and these counts must all be
+    // equal. As in Apache Kafka, this includes such topics anywhere in the topology, not only in this group.
     const demanded = sources.length > 0 ? new Set(sources.map(countOf)) : fixedCounts
     if (demanded.size > 1) {
       const listed = (sources.length > 0 ? sources : topics).sort().map((name) => `${name}=${countOf(name)}`)

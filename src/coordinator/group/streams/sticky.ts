@@ -44,7 +44,10 @@ interface Task {
 /** One running instance of the Kafka Streams application. Each of its threads is a member of the group. */
 interface Process {
   readonly workers: Worker[]
-  /** A list that contains only this process. To save memory, the process's tasks without standbys all use this list. */
+  /**
+   * An array that contains only this process. Every task that is assigned to this process alone shares the array as its
+   * `Task.processes`, which saves allocating one array per task.
+   */
   readonly alone: Process[]
   load: number
 }
@@ -76,8 +79,9 @@ export function assignSticky(
   const stateful = standbys === 0 ? [] : tasks.filter(({ isStateful }) => isStateful).reverse()
 
   const active = new Placement('activeTasks', workers, tasks.length)
-  // A member with too many tasks keeps the tasks that are visited first. Visit the tasks by partition number rather
-  // than by subtopology, so that such a member keeps some tasks of every subtopology.
+  // The loops below let each member keep its tasks until it has its fair share. Its remaining tasks go to other
+  // members. Loop in partition order rather than subtopology order, so that the tasks a member keeps are spread over
+  // the subtopologies.
   const byPartition = inPartitionOrder(tasks)
   for (const task of byPartition) if (task.runner) active.keep(task, 1, [task.runner])
   for (const task of byPartition) if (task.copies !== NONE) active.keep(task, 1, holdersOf(task))
@@ -175,8 +179,9 @@ class Placement {
   }
 
   /**
-   * Assigns a task to the `preferred` members in turn, until `copies` processes have the task. A member is skipped if
-   * it already has its full share of tasks, or if its process already has this task.
+   * Offers a task to each `preferred` worker (group member) in turn, until the task is assigned `copies` times in
+   * total. A worker is skipped if it already has its fair share of tasks, or if the Kafka Streams process in which it
+   * runs already has this task.
    */
   keep(task: Task, copies: number, preferred: readonly Worker[]): void {
     for (const worker of preferred) {
@@ -187,8 +192,8 @@ class Placement {
   }
 
   /**
-   * Assigns each task to the least loaded members, until the task is assigned to as many processes as `copies`
-   * specifies.
+   * Assigns each task to the least loaded members, until the task is assigned `copies` times in total. Members that run
+   * in the same Kafka Streams process never get the same task.
    */
   spread(tasks: readonly Task[], copies: number, processes: Process[]): void {
     const workerOrder = (one: Worker, other: Worker) => one.load - other.load

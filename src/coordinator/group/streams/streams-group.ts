@@ -25,9 +25,9 @@ const NEW_GROUP: StreamsTypes['header'] = {
 }
 
 /**
- * A streams group (KIP-1071). Its members are the threads of a Kafka Streams application, and they are assigned the
- * tasks of the application's topology. A task is active on at most one member. Within one process, at most one member
- * has a given task, in whatever role. For both rules, a member still has a task while it is giving that task up.
+ * A streams group (KIP-1071). Its members are the threads of a Kafka Streams application. Each member is assigned tasks
+ * of the application's topology, as active, standby or warm-up tasks. A task is active on at most one member, and two
+ * members in the same process never hold the same task. A member that is giving up a task still counts as holding it.
  */
 export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
   readonly type = 'streams'
@@ -81,8 +81,8 @@ export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
   }
 
   /**
-   * An index from each task to the members that own it. It is built on first use, so that it need not be updated while
-   * the group is being loaded.
+   * An index that counts the owners of each task, and finds static members by instance id. It is built on first use, so
+   * that it need not be updated while the group is being loaded.
    */
   get index(): TaskIndex {
     this.#index ??= new TaskIndex(this.members.values())

@@ -40,8 +40,8 @@ const TIMEOUT_MS = 10_000
 const MAX_IN_FLIGHT = 4
 const MAX_PARTITIONS_IN_REQUEST = 500
 /**
- * The maximum number of state batches in a write that is merged from several queued writes of one share partition. A
- * record of the share state topic can hold far more.
+ * Queued writes for the same share partition are merged only if together they have at most this many state batches. The
+ * limit keeps a merged write well below the size that fits into one record of the share state topic.
  */
 const MAX_MERGED_BATCHES = 5000
 

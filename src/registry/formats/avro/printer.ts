@@ -72,12 +72,13 @@ export function printAvro(root: AvroType, declared: ReadonlySet<string>, sorted:
 }
 
 /**
- * Returns how the full Avro name `name` is written inside the enclosing `namespace`. A name in that namespace is
- * shortened to its last part. A name in another namespace stays whole. A name without any namespace gets the prefix
- * `noNamespace`, so that it is not read as a name in the enclosing namespace.
+ * Returns the short form of a full Avro name for use inside `namespace`. For example, inside the namespace `a`, the
+ * name `a.Foo` becomes `Foo`, while `b.Foo` stays unchanged.
  */
 function relative(name: string, namespace: string, noNamespace = ''): string {
   if (namespaceOf(name) === namespace) return simpleName(name)
+  // A name that has no namespace could be misread as belonging to the enclosing namespace. For aliases, the caller
+  // prevents this by passing '.' as `noNamespace`, which turns `Foo` into `.Foo`.
   return name.includes('.') ? name : noNamespace + name
 }
 

@@ -22,7 +22,8 @@ export const jsonKindOf = (type: AvroType): string => JSON_KINDS[type.kind]
 
 /**
  * Returns whether a union has several branches of the same JSON kind, such as `int` and `long`, which are both numbers.
- * A value of such a union is written as `{"branch": value}`, as in Avro's JSON encoding.
+ * There are only six JSON kinds, so a union with more than six branches always does. A value of such a union is written
+ * as `{"branch": value}`, as in Avro's JSON encoding.
  */
 export const isAmbiguous = ({ branches }: UnionType): boolean =>
   branches.length > 6 || new Set(branches.map(jsonKindOf)).size < branches.length

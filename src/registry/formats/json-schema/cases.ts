@@ -5,9 +5,9 @@ import { isMultiple, isWithin, type Side, wholeBound } from './numbers.ts'
 import type { Validator } from './validator.ts'
 
 /**
- * The maximum number of levels of nested required properties that `isEmpty` examines to prove that no value can match a
- * set of subschemas. The limit can be low: usually a single property distinguishes the branches of a union, and that
- * proof needs only one level.
+ * Limits how deep `isEmpty` descends into nested objects when it looks for a required property that no value can
+ * satisfy. One level is usually enough. For example, no object can match two `oneOf` branches that require different
+ * constants in the property `kind`.
  */
 const MAX_EMPTY_DEPTH = 3
 
@@ -34,9 +34,9 @@ export function boundsOf({ type, parts }: Case, side: Side): Bound[] {
 }
 
 /**
- * Returns false if the subschema has `contains`, or a keyword such as `allOf` or `if` that applies further subschemas
- * to the same value. Returns true otherwise, and then the subschema's `unevaluatedProperties` means the same as
- * `additionalProperties`.
+ * Returns true if the subschema's `unevaluatedProperties` and `unevaluatedItems` can be treated like
+ * `additionalProperties` and `additionalItems`. That is the case if it has no keyword that could evaluate further
+ * properties or items, such as `allOf`, `if` or `contains`.
  */
 export const standsAlone = (node: Node): boolean =>
   !(node.allOf ?? node.anyOf ?? node.oneOf ?? node.condition ?? node.dependentSchemas ?? node.contains)
@@ -54,7 +54,10 @@ export class Cases {
     this.#validator = validator
   }
 
-  /** Splits the values that match all subschemas in `nodes` into simpler sets (cases), each of one JSON type. */
+  /**
+   * Describes which JSON values the subschemas `nodes` allow when they all apply at once. The result is a list of
+   * alternatives (cases), each for one JSON type. For example, `{"type": ["string", "null"]}` gives two cases.
+   */
   of(nodes: readonly Node[]): Case[] {
     return VALUE_TYPES.flatMap((type) => this.narrowed({ type, parts: [], excluded: [] }, nodes))
   }
@@ -89,8 +92,8 @@ export class Cases {
   }
 
   /**
-   * Returns all values in the given set, if they can be enumerated, as those of an `enum` can. Returns undefined
-   * otherwise.
+   * Lists every JSON value that the given `Case` allows. This is possible for null, for booleans, and for a fixed list
+   * such as an `enum`. Returns undefined otherwise.
    */
   values({ type, parts, excluded }: Case): Json[] | undefined {
     const listed =

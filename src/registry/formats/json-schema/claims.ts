@@ -64,7 +64,8 @@ export class Sameness {
       return this.#sameKeys(a, b) && [...a].every(([name, node]) => this.holds(node, b.get(name)))
     if (Array.isArray(a) && Array.isArray(b))
       return a.length === b.length && a.every((item, at) => this.#equal(item, b[at]))
-    // Numeric bounds and conditions are plain objects, so they can be compared in the same way as subschemas.
+    // The remaining values are subschemas, numeric bounds, and if/then/else groups. `holds` compares objects property
+    // by property, so it works for all of them.
     return this.holds(a as Node, b as Node)
   }
 }

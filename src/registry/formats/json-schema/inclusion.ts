@@ -106,7 +106,10 @@ class Inclusion {
     return writer.type === 'object' ? this.#object(reader, writer) : numberProblems(reader, writer)
   }
 
-  /** Returns true if it can prove that none of the writer's values matches the subschema `node`. */
+  /**
+   * Returns true if it can prove that no JSON value is allowed by both `writer` (one alternative of the writer's
+   * schema) and the subschema `node`.
+   */
   #avoids(writer: Case, node: Node): boolean {
     const isExcluded = (overlap: Case) =>
       writer.excluded.some((excluded) => this.#ofCase(excluded, { ...overlap, excluded: [] }).length === 0)
@@ -115,10 +118,9 @@ class Inclusion {
     return (
       overlaps.length === 0 ||
       writer.excluded.some((excluded) => this.problems(excluded, [node]).length === 0) ||
-      // `overlaps` holds the values that may match both the writer's subschemas and `node`. The writer cannot produce
-      // those values if they also match a subschema in `writer.excluded`. For example, two object branches of a `oneOf`
-      // may both allow `{}`. The writer never produces `{}`, because `oneOf` rejects a value that matches both
-      // branches.
+      // An overlap between the two schemas is harmless if the writer's schema forbids the overlapping values in another
+      // way, through `not` or `oneOf`. For example, two branches of the writer's `oneOf` may both allow `{}`. The
+      // writer still never produces `{}`, because `oneOf` rejects a value that matches two branches.
       overlaps.every(isExcluded)
     )
   }
@@ -226,8 +228,8 @@ class Inclusion {
     const patterns = reader.patternProperties ?? new Map<string, Node>()
     const rest = reader.additionalProperties ?? reader.unevaluatedProperties ?? ANYTHING
     const accepts = (node: Node, pattern?: string) => {
-      // For each of the writer's subschemas, list the subschemas that could apply to a property that is not listed
-      // under `properties`.
+      // The writer's schema may consist of several parts that all apply, as with `allOf`. For each part, collect the
+      // rules that could govern a property that is not named under `properties`.
       const choices = writer.parts.map((part) => {
         if (pattern !== undefined && part.patternProperties?.has(pattern)) return [part.patternProperties.get(pattern)!]
         const possible = [...(part.patternProperties ?? [])].filter(

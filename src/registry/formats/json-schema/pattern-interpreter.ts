@@ -163,8 +163,8 @@ const repetitionOf =
     for (let count = 0; count < least && newest.size > 0; count++) newest = part(newest, text, budget)
     budget.spend(1 + newest.size * STEPS_PER_POSITION)
     const ends = new Set(newest)
-    // Each further repetition continues only from newly reached text positions. The loop has already continued from the
-    // positions that fewer repetitions reached, so trying those positions again would find no new match.
+    // `ends` collects every position in the text at which the repeated pattern can end. Try one more repetition only
+    // from the positions that the previous round added. All other positions have been tried already.
     for (let count = least; count < most && newest.size > 0; count++) {
       newest = new Set([...part(newest, text, budget)].filter((end) => !ends.has(end)))
       for (const end of newest) ends.add(end)

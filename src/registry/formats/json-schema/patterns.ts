@@ -11,8 +11,8 @@ import { interpret } from './pattern-interpreter.ts'
  */
 const MAX_COMPILED_SIZE = 100_000
 /**
- * The overhead, in instructions, that each compiled pattern counts towards the size limit of the cache. It keeps the
- * cache from holding more than 200 patterns, however small they are.
+ * The cache measures a compiled pattern by its number of regex engine instructions, plus this fixed amount. The fixed
+ * amount limits the cache to 200 patterns, however small they are.
  */
 const SIZE_PER_PATTERN = 500
 /**

@@ -2,7 +2,7 @@ import { MAX_DEPTH } from '../limits.ts'
 import { SCALAR_NAMES } from './descriptors.ts'
 import { escapedBytes, type Tokens } from './tokens.ts'
 
-// Parses the constants that follow `=` in the options of a `.proto` file.
+// This file parses option values in a `.proto` file, such as the `1.5` in `[default = 1.5]`.
 
 const FLOAT = /^(?:inf|nan|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?)$/
 

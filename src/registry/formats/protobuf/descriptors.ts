@@ -38,8 +38,8 @@ export interface OptionStatement {
   /** The message type of the options that this statement sets, such as FieldOptions for an option of a field. */
   readonly schema: DescMessage
   /**
-   * The option belongs to a declaration, such as a field. This is the full name of the scope around that declaration,
-   * without the package.
+   * The scope in which the name of a custom option is looked up, without the package. For example, it is `Outer.Inner`
+   * for an option on a field of the message `Outer.Inner`.
    */
   readonly scope: string
   /** The parts of the option's dotted name. The name of an extension is in parentheses. */

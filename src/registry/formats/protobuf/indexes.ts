@@ -62,22 +62,25 @@ export function readIndexes(payload: Buffer): { indexes: number[]; bytes: Buffer
 }
 
 /**
- * Returns all message types that a record's message indexes could refer to. There can be several, because an index may
- * count none, some or all of the hidden entry types that Protobuf generates for map fields. The case "some" comes from
- * the Go serializer. That serializer computes indexes from its descriptor, but registers a schema text that declares
- * the types in a different order. Compared with that text, its indexes can appear to count only some entry types.
+ * Returns all message types that a record's message indexes could refer to. An index is the position of a type among
+ * its siblings. Protobuf generates a hidden nested type for each map field, and serializers disagree on whether those
+ * types take up positions. For example, a nested message that follows two map fields may have the index 0 or 2.
  */
 export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]): DescMessage[] {
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {
     if (nestedMessages.length === proto.nestedType.length) return nestedMessages[index] ? [nestedMessages[index]] : []
     const positions = proto.nestedType.flatMap((each, position) => (isMapEntry(each) ? [] : [position]))
+    // Accept any index between the type's position without the hidden map entry types and its position with them. The
+    // Go serializer can produce the values in between, because it numbers the types in a different order than the
+    // schema text that it registers.
     return nestedMessages.filter((_, withoutEntries) => withoutEntries <= index && index <= positions[withoutEntries]!)
   }
   let candidates = file.messages[first!] ? [file.messages[first!]!] : []
   for (const index of rest) {
     candidates = candidates.flatMap((parent) => childrenAt(parent, index))
-    // Excess candidates are dropped from the middle. The first and last candidates are the likeliest, since serializers
-    // usually count either all map entry types or none.
+    // If the indexes fit too many message types, keep both ends of the list. The first type is right if the serializer
+    // numbered all the hidden types that Protobuf generates for map fields. The last type is right if it numbered none
+    // of them. Most serializers do one or the other.
     candidates.splice(MAX_CANDIDATES / 2, Math.max(0, candidates.length - MAX_CANDIDATES))
   }
   return candidates

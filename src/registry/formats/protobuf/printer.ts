@@ -53,9 +53,9 @@ const block = (head: string, body: Lines): Lines =>
   body.length === 0 ? [`${head} {}`] : [`${head} {`, ...body.map((line) => `  ${line}`), '}']
 
 /**
- * Hands out the nested messages of one scope for printing, in their original order. A map or group field implicitly
- * declares a message at the place where the field is printed. To keep the order, all messages that precede the implicit
- * message must be printed before that field.
+ * Tracks which message definitions of a `.proto` file or of a parent message are still to be printed, so that they keep
+ * their original order. A map field or group field also defines a message type, implicitly. Definitions that came
+ * before such a type must therefore be printed before the field.
  */
 class Messages {
   readonly #all: readonly DescriptorProto[]
@@ -75,8 +75,9 @@ class Messages {
   }
 
   /**
-   * Returns the messages that have not been printed yet and must come before these fields. Without `fields`, it returns
-   * all remaining messages.
+   * Returns the message definitions that must be printed before `fields`, and marks them as printed. If `fields`
+   * includes a map or group field, these are the unprinted definitions that precede the message type which the first
+   * such field defines. Otherwise there are none. If `fields` is omitted, all unprinted definitions are returned.
    */
   take(fields?: readonly FieldDescriptorProto[]): DescriptorProto[] {
     const first = fields?.find((field) => this.declaredBy(field) !== undefined)

@@ -18,8 +18,9 @@ export function protocObjection(file: DescFile): DeclarationError | undefined {
 
 /**
  * Yields the errors that protoc would report for the messages, enums and extensions of one scope and its nested scopes.
- * `extensionNames` holds the names of the extensions seen so far. Each key combines the message that an extension
- * extends and the extension's field number.
+ *
+ * @param extensionNames the extensions seen so far, for finding two that use the same field number. It maps a key such
+ *   as `shop.Order 100` (extended message and field number) to the name of the extension.
  */
 function* scopeProblems(
   file: DescFile,

@@ -41,7 +41,9 @@ class Update {
   readonly #budget: Budget
   readonly #problems: Incompatibility[] = []
   /**
-   * The writer's message types that must be compared. An imported message type is added when a compared field uses it.
+   * The message types of the schema that wrote the data. Each is compared with the type of the same name in the schema
+   * that reads the data. The set starts with the top-level types, and grows as the comparison reaches nested and
+   * imported types.
    */
   readonly #messages: Set<DescMessage>
   readonly #file: DescFile

@@ -4,8 +4,8 @@ import { MAX_SAMPLE_DEPTH, sampleBudget } from '../tasks.ts'
 import { pb } from './library.ts'
 
 /**
- * Example values for those of Protobuf's well-known types (google.protobuf.*) that have a special JSON form. The
- * example for any other well-known type is null.
+ * Example values for two of Protobuf's well-known types (google.protobuf.*), whose JSON form is a string in a fixed
+ * format. The example for any other well-known type is null.
  */
 const WELL_KNOWN: Readonly<Record<string, Json>> = {
   'google.protobuf.Timestamp': '2026-01-31T18:30:00Z',

@@ -36,7 +36,8 @@ const layouts = new WeakMap<DescMessage, Layout>()
  * type. Unknown fields are allowed, as everywhere in Protobuf.
  *
  * @param registry the types that an `Any` may name
- * @returns whether the bytes fit this type exactly, which means that no field is unknown and no bool is above 1
+ * @returns whether the bytes fit this type exactly, which means that no field is unknown and no bool is above 1. An
+ *   unknown field does not count in a message type that allows extensions.
  * @throws ValueError if the encoding is invalid or the budget is exceeded
  */
 export function checkWire(type: DescMessage, bytes: Buffer, budget: Budget, registry?: Registry): boolean {
@@ -84,7 +85,10 @@ function wireOf(scalar: string): number {
 const UNKNOWN: Layout = { typeName: '', slots: new Map(), required: [] }
 
 class Walk {
-  /** Becomes false if the payload has a field that the message type does not declare, or a bool other than 0 or 1. */
+  /**
+   * Becomes false if the payload has a bool other than 0 or 1, or an unknown field in a message type that allows no
+   * extensions.
+   */
   isExact = true
   readonly #bytes: Buffer
   readonly #budget: Budget

@@ -73,8 +73,9 @@ function assignByQuota(topics: readonly Topic[], loads: readonly number[]): void
 }
 
 /**
- * Assigns the partitions when the members subscribe to different topics. The topics with the most partitions per
- * subscriber are assigned first, because those topics offer the least choice of owners for their partitions.
+ * Assigns the partitions when the members subscribe to different topics. Each unowned partition goes to the subscriber
+ * with the fewest partitions. Topics with the most partitions per subscriber go first, so that the lighter topics can
+ * then even out the members' loads.
  */
 function assignByLoad(topics: readonly Topic[], loads: number[]): void {
   const share = ({ owners, subscribers }: Topic) => owners.length / subscribers.length
