@@ -27,6 +27,7 @@ t.test('JoinGroup', async (t) => {
   t.test(
     'if a group id or instance id is too long to be stored, the broker closes only the connection that sent it',
     async (t) => {
+      const written = t.capture(process.stderr, 'write', () => true)
       const tooLong = await broker.connect()
       // The request has a group id of 32768 bytes. It is built by hand, because Writer refuses to write such a long
       // string.
@@ -41,6 +42,12 @@ t.test('JoinGroup', async (t) => {
         await t.rejects(wire.send(API_KEY.JOIN_GROUP, 9, { ...body, protocols }), { message: /closed the connection/ })
       }
       t.ok(await broker.isResponding())
+      t.match(
+        written()
+          .map(({ args }) => args[0])
+          .join(''),
+        /connection closed: a request failed .*is not a valid string length/,
+      )
     },
   )
 

@@ -197,8 +197,8 @@ t.test('signals', async (t) => {
         () => 'answered',
         () => 'closed',
       )
-      // This request on another connection serves as a barrier: once it is answered, the broker has also read the earlier
-      // Fetch request.
+      // This request on another connection serves as a barrier: once it is answered, the broker has also read the
+      // earlier Fetch request.
       await idle.send(API_KEY.METADATA, 9, { topics: [] })
       program.signal('SIGTERM')
       t.strictSame(await program.exited, { code: 0, signal: null })
