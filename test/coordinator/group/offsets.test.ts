@@ -391,6 +391,18 @@ t.test('OffsetDelete deletes offsets of unsubscribed topics only', async (t) => 
 })
 
 t.test(
+  "OffsetDelete treats all topics as subscribed if a member's subscription has a negative topic count",
+  async (t) => {
+    const g = await Harness.start()
+    g.join(3, { protocols: [{ name: 'range', metadata: Buffer.from('0000ffffffff', 'hex') }] })
+    await g.time.run(0)
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0 }] }]
+    const answer = await g.now(g.offsetDelete({ groupId: 'g', topics }))
+    t.equal(answer!.topics[0]!.partitions[0]!.errorCode, ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC)
+  },
+)
+
+t.test(
   'an offset that is pending in an open transaction does not expire, and an OffsetFetch with requireStable gets UNSTABLE_OFFSET_COMMIT for that partition',
   async (t) => {
     const g = await Harness.start({ isElected: false })

@@ -15,7 +15,7 @@ export function subscribedTopics(subscriptions: readonly Buffer[]): ReadonlySet<
       const reader = new Reader(subscription)
       if (reader.int16() < 0) return undefined
       const count = reader.int32()
-      if (count > MAX_TOPIC_NAMES) return undefined
+      if (count < 0 || count > MAX_TOPIC_NAMES) return undefined
       for (let i = 0; i < count; i++) topics.add(reader.string())
       if (topics.size > MAX_TOPIC_NAMES) return undefined
     }
