@@ -115,10 +115,9 @@ const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
 function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress): StateResult | undefined {
   const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
   const count = value.stateBatches.length
-  // Estimate the number of state batches after the write, so that most writes need no exact count. Each new batch is
-  // counted twice: once for itself, and once because it may split a stored batch. The true number can be higher if a
-  // new batch fills several gaps between stored batches.
-  const most = count + 2 * change.stateBatches.length
+  // This upper bound on the number of state batches after the write saves most writes an exact count. Stored batches
+  // count twice like new ones, because a new batch that spans stored batches also fills each gap between them.
+  const most = 2 * (count + change.stateBatches.length)
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))
   if (most <= limit) return undefined
