@@ -1,4 +1,4 @@
-import { ipv6Bytes } from './ip-address.ts'
+import { ipv4Bytes, ipv6Bytes } from './ip-address.ts'
 
 /** An IP address range (CIDR). */
 export interface AddressRange {
@@ -25,9 +25,4 @@ export function isInRange(bytes: Buffer, { address, prefixLength }: AddressRange
   if (bytes.compare(address, 0, whole, 0, whole) !== 0) return false
   const bits = prefixLength & 7
   return bits === 0 || (bytes[whole]! ^ address[whole]!) >> (8 - bits) === 0
-}
-
-function ipv4Bytes(host: string): Buffer | undefined {
-  const octets = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(host)?.slice(1).map(Number)
-  return octets?.every((octet) => octet <= 255) ? Buffer.from(octets) : undefined
 }

@@ -3,8 +3,7 @@
  * in Java, an IPv4-mapped IPv6 address gives four bytes.
  */
 export function addressBytes(host: string): Buffer {
-  if (/^\d+\.\d+\.\d+\.\d+$/.test(host)) return Buffer.from(host.split('.').map(Number))
-  return ipv6Bytes(host) ?? Buffer.alloc(4)
+  return ipv4Bytes(host) ?? ipv6Bytes(host) ?? Buffer.alloc(4)
 }
 
 /** Formats an address like Java's getHostAddress, which does not shorten IPv6 addresses. */
@@ -19,6 +18,12 @@ export function canonicalAddress(host: string): string {
   return bytes ? addressText(bytes) : host
 }
 
+/** Parses an IPv4 address into its bytes, or returns undefined if the text is not such an address. */
+export function ipv4Bytes(host: string): Buffer | undefined {
+  const octets = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(host)?.slice(1).map(Number)
+  return octets?.every((octet) => octet <= 255) ? Buffer.from(octets) : undefined
+}
+
 const GROUPS = 8
 const MAPPED_PREFIX = '00000000000000000000ffff'
 
@@ -29,7 +34,7 @@ const MAPPED_PREFIX = '00000000000000000000ffff'
 export function ipv6Bytes(host: string): Buffer | undefined {
   const [address = ''] = host.split('%')
   const [front, back, ...more] = address
-    .replace(/(\d+)\.(\d+)\.(\d+)\.(\d+)$/, asGroups)
+    .replace(/(?<=:)[\d.]+$/, asGroups)
     .split('::')
     .map(groupsOf)
   if (front === undefined || more.length > 0) return undefined
@@ -43,7 +48,8 @@ export function ipv6Bytes(host: string): Buffer | undefined {
 
 const groupsOf = (text: string): string[] => (text === '' ? [] : text.split(':'))
 
-function asGroups(_all: string, ...octets: string[]): string {
-  const [a = 0, b = 0, c = 0, d = 0] = octets.slice(0, 4).map(Number)
-  return `${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`
+/** Rewrites an IPv4 address as two groups of an IPv6 address. Other text is returned unchanged. */
+function asGroups(text: string): string {
+  const bytes = ipv4Bytes(text)
+  return bytes ? `${bytes.toString('hex', 0, 2)}:${bytes.toString('hex', 2)}` : text
 }

@@ -31,6 +31,9 @@ t.test(
       '1:2:3:4:5:6:7::8',
       'g::1',
       '12345::',
+      '999.1.1.1',
+      '::ffff:10.0.0.256',
+      '::ffff:a1.2.3.4',
     ]) {
       t.equal(addressText(addressBytes(host)), '0.0.0.0', host)
       t.equal(canonicalAddress(host), host, host)
