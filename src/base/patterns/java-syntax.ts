@@ -110,8 +110,10 @@ class Translator {
 
   #quantified(atom: string): string {
     this.#skipComments()
-    const [, quantifier, mode] = this.#take(/([*+?]|\{\d+(?:,\d*)?\})([?+]?)/y) ?? []
+    const quantifier = this.#take(/[*+?]|\{\d+(?:,\d*)?\}/y)?.[0]
     if (quantifier === undefined) return atom
+    this.#skipComments()
+    const mode = this.#take(/[?+]/y)?.[0] ?? ''
     const repeated = `(?:${atom})${quantifier}`
     return mode === '+' ? this.#atomic(repeated) : repeated + mode
   }
@@ -203,9 +205,10 @@ class Translator {
   #brackets(depth: number): CodePoints {
     const isNegated = this.#take(/\^/y) !== null
     const operands: CodePoints[][] = [[]]
+    this.#skipComments()
     // A closing bracket is a literal character if it is the first member of the character class.
     do {
-      if (this.#take(/&&/y)) operands.push([])
+      if (this.#takeIntersection()) operands.push([])
       else operands.at(-1)!.push(this.#member(depth, true))
       this.#skipComments()
     } while (!this.#take(/\]/y))
@@ -213,6 +216,16 @@ class Translator {
     for (const set of sets) this.#spend(set.length + (sets[0]?.length ?? 0))
     const set = sets.reduce(intersection, ANY_CHARACTER)
     return isNegated ? complement(set) : set
+  }
+
+  /** Consumes the operator `&&` if it comes next. With the flag `x`, Java allows white space between its two signs. */
+  #takeIntersection(): boolean {
+    const start = this.#at
+    if (!this.#take(/&/y)) return false
+    this.#skipComments()
+    if (this.#take(/&/y)) return true
+    this.#at = start
+    return false
   }
 
   #predefined(): CodePoints | undefined {
@@ -230,7 +243,10 @@ class Translator {
 
   #range(mayBeRange: boolean): CodePoints {
     const first = this.#character()
-    const last = mayBeRange && this.#take(/-(?![[\]])/y) ? this.#character() : first
+    this.#skipComments()
+    const isRange = mayBeRange && this.#take(/-(?![[\]])/y) !== null
+    this.#skipComments()
+    const last = isRange ? this.#character() : first
     if (last < first) throw new SyntaxError('a range of characters ends before it starts')
     return this.#folded([[first, last]])
   }
