@@ -1,14 +1,16 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 
 const LISTENING = '0A'
+/** The files in which Linux lists TCP sockets. The second file is missing if the kernel runs without IPv6. */
+const SOCKET_TABLES = ['/proc/net/tcp', '/proc/net/tcp6']
 
 /**
  * Returns the process that listens on a TCP port, as "name (pid 123)", for error messages. Returns undefined if the
  * process cannot be identified, because /proc is missing or the process belongs to another user.
  */
-export function portHolder(port: number): string | undefined {
+export function portHolder(port: number, tables = SOCKET_TABLES): string | undefined {
   try {
-    const sockets = new Set(['/proc/net/tcp', '/proc/net/tcp6'].flatMap((table) => listeningInodes(table, port)))
+    const sockets = new Set(tables.filter(existsSync).flatMap((table) => listeningInodes(table, port)))
     if (sockets.size === 0) return undefined
     const pid = readdirSync('/proc').find((entry) => /^\d+$/.test(entry) && holds(entry, sockets))
     return pid && `${readFileSync(`/proc/${pid}/comm`, 'utf8').trim()} (pid ${pid})`

@@ -1,0 +1,17 @@
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import t from 'tap'
+import { portHolder } from '../../../src/base/system/port-holder.ts'
+
+t.test(
+  'the process that listens on an IPv4 port is found on a system without IPv6',
+  { skip: !existsSync('/proc/net/tcp') },
+  async (t) => {
+    const server = createServer().listen(0, '127.0.0.1')
+    t.teardown(() => server.close())
+    await once(server, 'listening')
+    const { port } = server.address() as AddressInfo
+    t.match(portHolder(port, ['/proc/net/tcp', '/proc/net/missing']), `(pid ${process.pid})`)
+  },
+)
