@@ -32,6 +32,21 @@ t.test('a type from a referenced schema is printed by its name, and is not inlin
   t.same(schema.decode(hex('02')), { by: { id: 1 } })
 })
 
+t.test('a type name is printed in full if its short form would refer to another type', async (t) => {
+  const fixed = (name: string) => ({ type: 'fixed', name, size: 1 })
+  const cases: [unknown, Record<string, unknown>, string][] = [
+    [record('a.Foo', { x: fixed('.Foo'), y: '.Foo' }), {}, '.Foo'],
+    [record('a.Bar', { x: fixed('.Foo'), y: '.Foo' }), { 'a.Foo': record('a.Foo', {}) }, '.Foo'],
+    [record('a.Bar', { x: fixed('.Foo'), y: '.Foo' }), {}, 'Foo'],
+    [record('a.Bar', { x: fixed('a.int'), y: 'a.int' }), {}, 'a.int'],
+  ]
+  for (const [schema, referred, name] of cases) {
+    const { text } = avro(schema, referred)
+    t.equal(JSON.parse(text).fields[1].type, name)
+    t.same(avro(text, referred).decode(hex('61 62')), { x: 'a', y: 'b' })
+  }
+})
+
 t.test('an invalid schema is refused with the location and the cause of the error', async (t) => {
   const cases: [unknown, RegExp][] = [
     ['{"type":', /the schema is not JSON/],
@@ -106,6 +121,30 @@ t.test('values are encoded as the Avro specification says', async (t) => {
   const withDefault = avro({ type: 'record', name: 'R', fields: [{ name: 'constructor', type: 'int', default: 1 }] })
   t.same(withDefault.encode({}), hex('02'))
 })
+
+t.test(
+  'a decoded union value is encoded with the same branch, even if it looks like a value of another branch',
+  async (t) => {
+    const map = (values: unknown) => ({ type: 'map', values })
+    const date = { type: 'int', logicalType: 'date' }
+    const cases: [unknown, Json, number][] = [
+      [['double', map('string')], { double: 'NaN' }, 0],
+      [['double', map('string')], { map: { double: 'NaN' } }, 1],
+      [['double', map('string')], { double: 'other' }, 1],
+      [['double', map('double')], { double: 1 }, 1],
+      [['double', map(map('string'))], { map: { map: { double: 'NaN' } } }, 1],
+      [['double', record('R', { double: 'string' })], { R: { double: 'NaN' } }, 1],
+      [['double', 'string'], 'NaN', 1],
+      [[date, 'string', map('string')], { int: '2024-02-29' }, 0],
+      [[date, 'string', map('string')], { int: 'other' }, 2],
+    ]
+    for (const [union, value, branch] of cases) {
+      const bytes = avro(union).encode(value)
+      t.equal(bytes[0], 2 * branch, JSON.stringify(value))
+      t.strictSame(avro(union).decode(bytes, { timesAsText: true }), value)
+    }
+  },
+)
 
 t.test('a value that does not match the schema is refused with the path of the mismatch', async (t) => {
   const order = avro(record('Order', { id: 'int', by: ['null', record('Customer', { name: 'string' })] }))

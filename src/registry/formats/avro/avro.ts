@@ -15,18 +15,21 @@ export class AvroSchema implements Schema {
   readonly text: string
   readonly #root: AvroType
   readonly #declared: ReadonlySet<string>
+  readonly #referenced: ReadonlySet<string>
 
   constructor(text: string, dependencies: readonly Dependency[]) {
     const parser = new AvroParser()
-    for (const dependency of dependencies) inReference(dependency, () => parser.parse(dependency.text))
+    this.#referenced = new Set(
+      dependencies.flatMap((each) => [...inReference(each, () => parser.parse(each.text)).declared]),
+    )
     const { type, declared } = parser.parse(text)
     this.#root = type
     this.#declared = declared
-    this.text = printAvro(type, declared, false)
+    this.text = printAvro(type, declared, this.#referenced, false)
   }
 
   normalText(): string {
-    return printAvro(this.#root, this.#declared, true)
+    return printAvro(this.#root, this.#declared, this.#referenced, true)
   }
 
   looseText(): string {

@@ -6,7 +6,7 @@ import { valueBudget } from '../tasks.ts'
 import { decimalOf, decimalText, MAX_DECIMAL_BYTES } from './decimal.ts'
 import { timeText, timeTypeOf } from './times.ts'
 import { type AvroType, nameOf, type RecordType, simpleName, type UnionType } from './types.ts'
-import { isAmbiguous, jsonKindOf } from './unions.ts'
+import { needsName } from './unions.ts'
 
 const MAX_VARINT_BYTES = 10
 
@@ -92,14 +92,7 @@ class Decoder {
   #union(union: UnionType): Json {
     const branch = this.#choice(union.branches, this.#int(), 'a branch of the union')
     const value = this.#value(branch, '')
-    // A union value is wrapped in an object with the name of its branch if the JSON would otherwise be ambiguous. For
-    // example, a float such as "NaN" and a date printed as text are both JSON strings, and could be mistaken for the
-    // value of a string branch.
-    const isWord = typeof value === 'string' && (branch.kind === 'float' || branch.kind === 'double')
-    const isTime = typeof value === 'string' && timeTypeOf(branch) !== undefined
-    const needsName =
-      isWord || isAmbiguous(union) || (isTime && union.branches.some((each) => jsonKindOf(each) === 'string'))
-    return value !== null && needsName ? { [nameOf(branch)]: value } : value
+    return value !== null && needsName(union, branch, value) ? { [nameOf(branch)]: value } : value
   }
 
   #wholeJson(type: AvroType, count: number | bigint): Json {

@@ -7,9 +7,7 @@ import { valueBudget } from '../tasks.ts'
 import { decimalBytes, decimalOf } from './decimal.ts'
 import { TIME_EXAMPLES, timeCount, timeTypeOf } from './times.ts'
 import { type AvroType, nameOf, type RecordType, simpleName, type UnionType } from './types.ts'
-import { isAmbiguous, jsonKindOf } from './unions.ts'
-
-const FLOAT_WORDS = ['NaN', 'Infinity', '-Infinity']
+import { FLOAT_WORDS, isFloat, isWrapped, jsonKindOf } from './unions.ts'
 
 /**
  * Encodes a JSON value in Avro's binary format. Fields that have a default may be omitted. A union value may be given
@@ -180,9 +178,10 @@ class Encoder {
   #union(union: UnionType, value: Json, isDefault: boolean): Misfit | undefined {
     this.#budget.spend(union.branches.length >> 2)
     const plain = union.branches.map((type, index) => ({ type, index, value, isNamed: false }))
-    // For a string, the union's date and time branches are tried last, so that a string which looks like a date goes to
-    // a string branch if there is one.
-    if (typeof value === 'string') plain.sort((a, b) => Number(isTime(a.type)) - Number(isTime(b.type)))
+    // For a string, the union's date, time and float branches are tried last, so that a string such as "2026-01-31" or
+    // "NaN" goes to a string branch if there is one. In a field's default, "NaN" goes to the first branch that fits.
+    const rank = (type: AvroType) => Number(isTime(type) || (isFloat(type) && !isDefault))
+    if (typeof value === 'string') plain.sort((a, b) => rank(a.type) - rank(b.type))
     const [only, ...others] = isObject(value) && !isDefault ? Object.entries(value) : []
     this.#budget.spend(others.length)
     const named = plain
@@ -190,7 +189,7 @@ class Encoder {
       .map((branch) => ({ ...branch, value: only![1], isNamed: true }))
     const start = this.#length
     let nearest: Misfit | undefined
-    for (const branch of isAmbiguous(union) ? [...named, ...plain] : [...plain, ...named]) {
+    for (const branch of named.length > 0 && isWrapped(union, value) ? [...named, ...plain] : [...plain, ...named]) {
       this.#long(branch.index)
       const misfit = this.value(branch.type, branch.value, isDefault)
       if (misfit === undefined) return undefined

@@ -2,9 +2,11 @@ import { entriesOf, type Json, type JsonObject, objectOf, printJson, withSortedK
 import {
   type AvroType,
   type Field,
+  fullName,
   isNamed,
   type NamedType,
   namespaceOf,
+  PRIMITIVES,
   type Properties,
   simpleName,
 } from './types.ts'
@@ -14,9 +16,15 @@ import {
  * Unlike the Parsing Canonical Form, it keeps defaults, documentation and properties.
  *
  * @param declared the names of the types to print in full. Other named types are declared in referenced schemas.
+ * @param referenced the names of all types that the referenced schemas declare
  * @param sorted whether to sort properties and aliases
  */
-export function printAvro(root: AvroType, declared: ReadonlySet<string>, sorted: boolean): string {
+export function printAvro(
+  root: AvroType,
+  declared: ReadonlySet<string>,
+  referenced: ReadonlySet<string>,
+  sorted: boolean,
+): string {
   const printed = new Set<string>()
   const properties = (all: Properties) => entriesOf(sorted ? (withSortedKeys(all) as JsonObject) : all)
   const aliases = (names: readonly string[]) => (names.length === 0 ? undefined : sorted ? names.toSorted() : names)
@@ -34,7 +42,7 @@ export function printAvro(root: AvroType, declared: ReadonlySet<string>, sorted:
   }
 
   function named(each: NamedType, outer: string): Json {
-    if (printed.has(each.name) || !declared.has(each.name)) return relative(each.name, outer)
+    if (printed.has(each.name) || !declared.has(each.name)) return reference(each.name, outer)
     printed.add(each.name)
     const namespace = namespaceOf(each.name)
     return present(
@@ -52,6 +60,14 @@ export function printAvro(root: AvroType, declared: ReadonlySet<string>, sorted:
         ['aliases', aliases(each.aliases.map((alias) => relative(alias, namespace, '.')))],
       ],
     )
+  }
+
+  /** Returns the short form of a type's name, unless a parser would take that form for another type. */
+  function reference(name: string, namespace: string): string {
+    const short = relative(name, namespace)
+    if (PRIMITIVES.some((kind) => kind === short)) return name
+    const local = fullName(short, namespace)
+    return local !== name && (printed.has(local) || referenced.has(local)) ? `.${name}` : short
   }
 
   function field(each: Field, namespace: string): Json {

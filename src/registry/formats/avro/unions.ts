@@ -1,4 +1,11 @@
-import type { AvroType, UnionType } from './types.ts'
+import { isObject, type Json } from '../json.ts'
+import { timeCount, timeTypeOf } from './times.ts'
+import { type AvroType, nameOf, type UnionType } from './types.ts'
+
+/** The strings that stand for the floating-point values that JSON has no number for. */
+export const FLOAT_WORDS = ['NaN', 'Infinity', '-Infinity']
+
+export const isFloat = ({ kind }: AvroType): boolean => kind === 'float' || kind === 'double'
 
 /** The JSON type that represents a value of each Avro type. */
 const JSON_KINDS: Record<AvroType['kind'], string> = {
@@ -27,3 +34,25 @@ export const jsonKindOf = (type: AvroType): string => JSON_KINDS[type.kind]
  */
 export const isAmbiguous = ({ branches }: UnionType): boolean =>
   branches.length > 6 || new Set(branches.map(jsonKindOf)).size < branches.length
+
+/**
+ * Returns whether a value must be wrapped as `{"branch": value}`, because it could be mistaken for a value of another
+ * branch. A float such as "NaN" and a date printed as text look like strings. A map or a record can look like a wrapped
+ * value.
+ */
+export function needsName(union: UnionType, branch: AvroType, value: Json): boolean {
+  if (isAmbiguous(union)) return true
+  if (typeof value !== 'string') return jsonKindOf(branch) === 'object' && isWrapped(union, value)
+  if (isFloat(branch)) return FLOAT_WORDS.includes(value)
+  const time = timeTypeOf(branch)
+  if (time === undefined || !union.branches.some((each) => jsonKindOf(each) === 'string')) return false
+  return timeCount(value, time) !== undefined
+}
+
+/** Returns whether a value has the form `{"branch": inner}`, and `inner` needs the name of that branch. */
+export function isWrapped(union: UnionType, value: Json): boolean {
+  if (!isObject(value)) return false
+  const keys = Object.keys(value)
+  const branch = keys.length === 1 ? union.branches.find((each) => nameOf(each) === keys[0]) : undefined
+  return branch !== undefined && needsName(union, branch, value[keys[0]!]!)
+}
