@@ -38,8 +38,8 @@ const DISKS_FAILED_MS = 1000
 /** A node that has not caught up with the quorum logs a warning at this interval. */
 const STILL_WAITING_MS = 5000
 const NEW_VOTER =
-  'the metadata directory of this voter was empty, so it votes for no controller with records until it has caught up: ' +
-  'start the other controllers; if their data is lost, start this node again to have its vote counted'
+  'the metadata directory of this voter was empty, so until it has caught up it votes for no controller with records, ' +
+  'not even for itself: start the other controllers; if their data is lost, start this node again to have its vote counted'
 
 /**
  * One node, which is a broker, a controller, or both, depending on `process.roles`. `start` performs these steps:

@@ -213,8 +213,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * True if this voter refuses to vote for other nodes because it may have lost its log. Its vote could otherwise elect
-   * a leader that lacks committed records. The voter still votes for a candidate with an empty log, so that a new
+   * True if this voter refuses to vote, even for itself, because it may have lost its log. Its vote could otherwise
+   * elect a leader that lacks committed records. The voter still votes for a candidate with an empty log, so that a new
    * cluster can elect its first leader.
    */
   get withholdsVote(): boolean {

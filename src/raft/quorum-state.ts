@@ -108,9 +108,13 @@ export class QuorumState {
    * Whether this node may start an election. Every voter may do so, and so may a former voter until its removal is
    * known to be committed. The reason is that the former voter might have the longest log, and then no other node could
    * be elected (section 4.2.2 of Ongaro's Raft thesis).
+   *
+   * A voter that may have lost its log is the exception, as soon as it has fetched records. It votes for no candidate
+   * with records (see `mayHaveLostLog`), and so it must not vote for itself either.
    */
   get mayStartElection(): boolean {
     if (!this.options.controllerRole) return false
+    if (this.mayHaveLostLog && (this.log.endOffset > 0 || this.isLogPending)) return false
     if (this.isVoter) return true
     const { voterSet, previousVoters = [] } = this.log
     // `role` may still be undefined here, because the constructor calls this getter before it sets `role`.

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { MemoryLog, staticVoter } from './cluster.ts'
+import { MemoryLog, staticVoter, type TestNode } from './cluster.ts'
 import { partitionOf, request, type Vote, vote } from './request-helpers.ts'
 import { Simulation } from './simulation.ts'
 
@@ -55,3 +55,70 @@ for (const count of [2, 4]) {
     },
   )
 }
+
+/**
+ * Returns three static voters. `leader` has committed records that `behind` lacks. The third voter acknowledged those
+ * records and then lost its disk. It runs again as `replaced`, and has so far fetched only the records of `behind`.
+ */
+function quorumDuringRefetch() {
+  const sim = Simulation.of(7, { count: 3, kraftVersion: 0 })
+  sim.until('a leader', () => sim.leader !== undefined)
+  const leader = sim.leader!
+  const [lost, behind] = sim.nodes.filter((node) => node !== leader) as [TestNode, TestNode]
+  sim.until('the first records', () => behind.highWatermark === leader.log.endOffset)
+  behind.crash()
+  for (let i = 0; i < 50; i++) sim.append()
+  leader.append('kept')
+  sim.until('commits', () => sim.committed.some(({ value }) => value === 'kept'))
+  lost.crash()
+  sim.nodes.splice(sim.nodes.indexOf(lost), 1)
+  const replaced = sim.add({
+    ...lost.options,
+    log: new MemoryLog(),
+    config: { fetchMaxBytes: 1 },
+    mayHaveLostLog: true,
+  })
+  sim.until('a part of the log', () => replaced.log.endOffset >= behind.log.endOffset)
+  return { sim, leader, behind, replaced }
+}
+
+for (const end of ['crash', 'shutdown'] as const) {
+  t.test(
+    `a voter that has fetched only a part of its lost log starts no election after the ${end} of the leader, so no committed record is lost`,
+    async (t) => {
+      const { sim, leader, behind, replaced } = quorumDuringRefetch()
+      leader[end]()
+      behind.start()
+      sim.run(20_000)
+      t.equal(sim.leader?.id, undefined)
+      t.ok(replaced.raft.mayHaveLostLog)
+      leader.crash()
+      leader.start()
+      sim.until('the whole log', () => !replaced.raft.mayHaveLostLog)
+      t.ok(replaced.log.entries.some(({ value }) => value === 'kept'))
+    },
+  )
+}
+
+t.test('a voter that has fetched its lost log again can be elected', async (t) => {
+  const { sim, leader, behind, replaced } = quorumDuringRefetch()
+  sim.until('the whole log', () => !replaced.raft.mayHaveLostLog)
+  leader.crash()
+  behind.start()
+  sim.until('a leader again', () => sim.leader !== undefined)
+  t.equal(sim.leader!.id, replaced.id)
+})
+
+t.test('a new cluster elects its first leader, and a voter that joins late helps to elect the next one', async (t) => {
+  const sim = new Simulation(5)
+  const staticVoters = [1, 2, 3].map(staticVoter)
+  const start = (id: number) => sim.add({ id, log: new MemoryLog(), staticVoters, mayHaveLostLog: true })
+  for (const id of [1, 2]) start(id)
+  sim.until('a leader', () => sim.leader !== undefined)
+  const first = sim.leader!
+  const late = start(3)
+  sim.until('the whole log', () => !late.raft.mayHaveLostLog)
+  first.crash()
+  sim.until('a leader again', () => sim.leader !== undefined)
+  t.not(sim.leader!.id, first.id)
+})
