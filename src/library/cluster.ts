@@ -14,6 +14,7 @@ import { type BrokerConfig, ConfigError, resolveConfig } from '../node/config/co
 import type { TopicToCreate } from '../node/config/config-sources.ts'
 import { type NodeSetup, type StartOptions, setUp } from '../node/config/options.ts'
 import { movedAdminListeners } from '../node/metrics/admin-server.ts'
+import type { Node } from '../node/node.ts'
 import type { NodeComponents } from '../node/node-components.ts'
 import { nodeDirectory, refuseSingleNode } from '../node/storage/data-dirs.ts'
 import type { StartSchema } from '../registry/schema-files.ts'
@@ -88,6 +89,8 @@ export class Cluster {
   /** All nodes share one console, which keeps running when a node stops. */
   #console: OpenConsole | undefined
   #initialData: InitialData
+  /** The nodes that were running when `stop` was called. `ClusterMember.broker` is undefined while a node stops. */
+  #stoppedNodes: readonly Node[] | undefined
 
   constructor(system: System, setup: ClusterSetup, logger: Logger, onFatal: (error: Error, nodeId: number) => void) {
     if (!(setup.brokers > 0)) throw new RangeError(`brokers must be at least 1, got ${setup.brokers}`)
@@ -162,7 +165,7 @@ export class Cluster {
    * undefined until a stopping node begins to flush its logs.
    */
   get flushedLogs(): number | undefined {
-    const counts = this.nodes.flatMap(({ broker }) => broker?.flushedLogs ?? [])
+    const counts = (this.#stoppedNodes ?? []).flatMap(({ flushedLogs }) => flushedLogs ?? [])
     return counts.length === 0 ? undefined : counts.reduce((sum, count) => sum + count, 0)
   }
 
@@ -202,6 +205,7 @@ export class Cluster {
     await this.chaos.close()
     this.#instruments?.close()
     await this.#console?.close()
+    this.#stoppedNodes ??= this.nodes.flatMap(({ broker }) => broker ?? [])
     await Promise.all(this.nodes.map((node) => node.broker?.stopBroker({ handOver: false })))
     await Promise.all(this.nodes.map((node) => node.stop({ handOver: false })))
     await Promise.all(this.nodes.map((node) => node.closeAdmin()))

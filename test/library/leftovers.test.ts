@@ -1,7 +1,10 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { silentLogger } from '../../src/base/logger.ts'
+import { createSystem } from '../../src/base/system/create-system.ts'
 import { startBroker, startCluster } from '../../src/index.ts'
+import { Cluster } from '../../src/library/cluster.ts'
 
 const DESCRIPTORS = '/proc/self/fd'
 
@@ -35,5 +38,17 @@ t.test(
     t.notOk(/new Date(?:\(\))?[^(\w]/.test(bundle), 'write new Date(Date.now())')
     t.notOk(/[^.\w#]import\(/.test(bundle), 'Jest has no import()')
     t.equal(bundle.match(/require\("(?:node:)?timers/g)?.length, 2, 'only real-time.ts imports timers')
+  },
+)
+
+t.test(
+  'a cluster counts the logs that it flushes while it stops, so that a slow shutdown is not cut off',
+  async (t) => {
+    const setup = { brokers: 1, port: 0, dataDir: t.testdir(), logLevel: 'error', options: {} } as const
+    const cluster = new Cluster(createSystem(), setup, silentLogger, (error) => t.threw(error))
+    await cluster.start([{ name: 'a', partitions: 2, replicationFactor: 1, configs: {} }])
+    t.equal(cluster.flushedLogs, undefined)
+    await cluster.stop()
+    t.equal(cluster.flushedLogs, 2)
   },
 )
