@@ -34,14 +34,16 @@ export function createTopics(
   const partitions = request.topics.reduce((sum, topic) => sum + wantedPartitions(topic, context), 0)
   if (partitions > MAX_RECORDS) return refuseAll(request, `the request creates ${partitions} partitions`)
   const records: MetadataRecord[] = []
+  const created = new Map<string, string>()
   const results = uniqueTopics(request).map(({ topic, twice }): Result => {
     const checked = twice
       ? new Refusal(ErrorCode.INVALID_REQUEST, 'the request names this topic more than once')
-      : createTopic(image, topic, context)
+      : (caseCollision(created, topic.name, context) ?? createTopic(image, topic, context))
     if (checked instanceof Refusal) {
       return { name: topic.name, errorCode: checked.code, errorMessage: checked.message, configs: [] }
     }
     records.push(...checked.records)
+    created.set(topic.name.toLowerCase(), topic.name)
     return checked.response
   })
   if (records.length > MAX_RECORDS) return refuseAll(request, `the request needs ${records.length} metadata records`)
@@ -65,6 +67,24 @@ function uniqueTopics({ topics }: CreateTopicsRequest): { topic: NewTopic; twice
   const byName = new Map<string, { topic: NewTopic; twice: boolean }>()
   for (const topic of topics) byName.set(topic.name, { topic, twice: byName.has(topic.name) })
   return [...byName.values()].sort((one, other) => Number(one.twice) - Number(other.twice))
+}
+
+/**
+ * Refuses a name that differs only in case from a topic that the same request creates, if the disk ignores case. Names
+ * in one request that differ only in `.` and `_` are accepted, as in Apache Kafka.
+ *
+ * @param created the names that the request has created so far, by their lower-case form
+ */
+function caseCollision(
+  created: ReadonlyMap<string, string>,
+  name: string,
+  { access, ignoresCase }: DecisionContext,
+): Refusal | undefined {
+  const twin = ignoresCase ? created.get(name.toLowerCase()) : undefined
+  // A client that may not create the topic gets the authorization error from `problemOfName` instead.
+  if (twin === undefined || !access.mayCreate(name)) return undefined
+  const message = `topic name ${name} collides with the topic ${twin} in this request: the disk of the broker ignores case`
+  return new Refusal(ErrorCode.INVALID_TOPIC_EXCEPTION, message)
 }
 
 function createTopic(image: MetadataImage, topic: NewTopic, context: DecisionContext): Decision<Result> | Refusal {
