@@ -258,16 +258,22 @@ export class NetServer {
     }
   }
 
-  #accept(socket: Socket, listener: string): void {
+  /** Closes a socket if its address has reached max.connections.per.ip. Returns true if it has closed the socket. */
+  #rejectAboveAddressLimit(socket: Socket): boolean {
     const { host } = socket.remote
     const limit = this.#overrides.get(host) ?? this.#config['max.connections.per.ip']
     const count = this.#perAddress.get(host) ?? 0
-    if (count >= limit) {
-      this.#warn(
-        `connection from ${formatHostPort(socket.remote)} rejected: ${host} has ${count} (max.connections.per.ip)`,
-      )
-      socket.destroy()
-    } else if (this.#serving && this.#connections.size < this.#config['max.connections']) {
+    if (count < limit) return false
+    this.#warn(
+      `connection from ${formatHostPort(socket.remote)} rejected: ${host} has ${count} (max.connections.per.ip)`,
+    )
+    socket.destroy()
+    return true
+  }
+
+  #accept(socket: Socket, listener: string): void {
+    if (this.#rejectAboveAddressLimit(socket)) return
+    if (this.#serving && this.#connections.size < this.#config['max.connections']) {
       this.#adopt(socket, listener)
     } else if (this.#serving && this.#isProtected(listener)) {
       this.#closeLeastActiveClient()
@@ -304,7 +310,7 @@ export class NetServer {
   #serveWaiting(): void {
     while (this.#serving && this.#waiting.length > 0 && this.#connections.size < this.#config['max.connections']) {
       const { socket, listener } = this.#waiting.shift()!
-      this.#adopt(socket, listener)
+      if (!this.#rejectAboveAddressLimit(socket)) this.#adopt(socket, listener)
     }
   }
 

@@ -331,6 +331,21 @@ t.test(
   },
 )
 
+t.test(
+  'a queued connection is closed if its address has reached max.connections.per.ip when its turn comes',
+  async (t) => {
+    const limits = { 'max.connections': 1, 'max.connections.per.ip': 2 }
+    const { server, connect, settle } = await memoryServer({ config: limits })
+    const clients = [await connect(), await connect(), await connect()]
+    server.reconfigure(netConfigWith({ ...limits, 'max.connections': 10 }))
+    await settle()
+    t.same(
+      clients.map(({ closed }) => closed),
+      [false, false, true],
+    )
+  },
+)
+
 t.test('a flood of invalid connections does not cause a flood of log messages', async (t) => {
   const { connect, settle, warnings, time } = await memoryServer()
   const attack = async () => {
