@@ -1,15 +1,19 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { HostPort } from '../../base/network.ts'
 import type { ReplicaBytes } from '../../controller/balance/rebalancer.ts'
-import type { MetadataImage } from '../../metadata/image.ts'
+import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
 import type { Connector } from '../../net/connector.ts'
+import type { BrokerConfig } from '../config/config.ts'
 
 const TIMEOUT_MS = 5000
+/** The id of the security protocol PLAINTEXT in a broker's registration. */
+const PLAINTEXT = 0
 
 export interface ReplicaSizesOptions {
   readonly nodeId: number
-  /** Name of the inter-broker listener. */
+  /** Name of the inter-broker listener. It is empty on a node without the broker role. */
   readonly listener: string
+  readonly config: Pick<BrokerConfig, 'inter.broker.listener.name'>
   readonly connector: Connector
   image(): MetadataImage
 }
@@ -21,8 +25,8 @@ export interface ReplicaSizesOptions {
 export async function replicaSizes(options: ReplicaSizesOptions): Promise<ReplicaBytes> {
   const live = [...options.image().cluster.brokers.values()].filter(({ fenced }) => !fenced)
   const answers = await Promise.allSettled(
-    live.map(({ endpoints }) => {
-      const address = endpoints.find(({ name }) => name === options.listener)
+    live.map((broker) => {
+      const address = addressOf(broker, options)
       return address === undefined ? [] : sizesAt(address, options)
     }),
   )
@@ -32,6 +36,17 @@ export async function replicaSizes(options: ReplicaSizesOptions): Promise<Replic
     for (const [partition, size] of answer.value) bytes.set(partition, Math.max(size, bytes.get(partition) ?? 0))
   }
   return (topic, index) => bytes.get(`${topic}-${index}`) ?? 0
+}
+
+/**
+ * Returns the address at which to ask a broker. A node without the broker role has no TLS or SASL settings for brokers,
+ * so it can use only a plaintext listener: the one in inter.broker.listener.name, or the first if that key is unset.
+ */
+function addressOf({ endpoints }: BrokerImage, { listener, config }: ReplicaSizesOptions): HostPort | undefined {
+  if (listener !== '') return endpoints.find(({ name }) => name === listener)
+  const wanted = config['inter.broker.listener.name']?.toUpperCase()
+  const plaintext = endpoints.filter(({ securityProtocol }) => securityProtocol === PLAINTEXT)
+  return wanted === undefined ? plaintext[0] : plaintext.find(({ name }) => name === wanted)
 }
 
 async function sizesAt(address: HostPort, { nodeId, connector }: ReplicaSizesOptions): Promise<[string, number][]> {

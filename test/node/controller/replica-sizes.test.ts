@@ -1,0 +1,42 @@
+import t from 'tap'
+import type { HostPort } from '../../../src/base/network.ts'
+import type { Connector } from '../../../src/net/connector.ts'
+import { replicaSizes } from '../../../src/node/controller/replica-sizes.ts'
+import { clusterOf } from '../../controller/harness.ts'
+
+const ENDPOINTS = [
+  { name: 'SECURE', host: 'broker', port: 1, securityProtocol: 1 },
+  { name: 'CLIENTS', host: 'broker', port: 2, securityProtocol: 0 },
+  { name: 'INTERNAL', host: 'broker', port: 3, securityProtocol: 0 },
+]
+
+/** Returns the size of a partition on a broker that answers with the number of the port on which it was asked. */
+async function sizeSeenBy(listener: string, configured: string | null): Promise<number> {
+  const cluster = clusterOf(1)
+  const broker = { ...cluster.cluster.brokers.get(1)!, endpoints: ENDPOINTS }
+  const image = { ...cluster, cluster: { ...cluster.cluster, brokers: new Map([[1, broker]]) } }
+  const connect = async ({ port }: HostPort) => ({
+    send: async () => ({
+      results: [{ topics: [{ name: 'a', partitions: [{ partitionIndex: 0, partitionSize: BigInt(port) }] }] }],
+    }),
+    close: () => {},
+  })
+  const sizeOf = await replicaSizes({
+    nodeId: 9,
+    listener,
+    config: { 'inter.broker.listener.name': configured },
+    connector: { connect } as unknown as Connector,
+    image: () => image,
+  })
+  return sizeOf('a', 0)
+}
+
+t.test('a controller that is also a broker asks for replica sizes on its inter-broker listener', async (t) => {
+  t.equal(await sizeSeenBy('SECURE', null), 1)
+})
+
+t.test('a controller without the broker role asks for replica sizes on a plaintext listener', async (t) => {
+  t.equal(await sizeSeenBy('', 'internal'), 3, 'inter.broker.listener.name chooses the listener')
+  t.equal(await sizeSeenBy('', null), 2, 'the default is the first plaintext listener')
+  t.equal(await sizeSeenBy('', 'SECURE'), 0, 'the controller has no credentials for a secured listener')
+})
