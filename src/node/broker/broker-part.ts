@@ -114,6 +114,7 @@ export class BrokerPart {
       nodeId: values['node.id'],
       timers,
       directoryOf: (topic, index) => this.replicas.directoryOf(topic, index),
+      image: () => resources.quorum.loader.image,
       channel: client.channel('directories'),
       brokerEpoch: () => this.lifecycle.epoch,
     })

@@ -1,6 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Timers } from '../../base/time.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
 import type { LocalChanges } from '../../metadata/topics-delta.ts'
 import type { ControllerChannel } from '../controller-channel.ts'
 
@@ -19,6 +20,7 @@ export interface DirectoryAssignmentsOptions {
    * does not host the replica.
    */
   directoryOf(topic: string, index: number): string | undefined
+  image(): MetadataImage
   brokerEpoch(): bigint
 }
 
@@ -79,13 +81,28 @@ export class DirectoryAssignments {
   async #send(): Promise<void> {
     if (this.#sending || this.#queued.size === 0) return
     this.#sending = true
-    const accepted = await this.#exchange([...this.#queued.values()].slice(0, MAX_ASSIGNMENTS))
+    const sent = [...this.#queued].slice(0, MAX_ASSIGNMENTS)
+    const accepted = await this.#exchange(sent.map(([, assignment]) => assignment))
     this.#sending = false
+    if (accepted) this.#dropIfInImage(sent)
     if (accepted) this.#retryMs = FIRST_RETRY_MS
     else this.#retryMs = Math.min(2 * this.#retryMs, LAST_RETRY_MS)
     // Assignments that the controller has accepted stay queued until they appear in the metadata image.
     if (this.#queued.size > 0 && !this.#options.channel.isClosed)
       this.#options.timers.after(this.#retryMs, () => void this.#send())
+  }
+
+  /**
+   * Removes those of the `sent` assignments that the metadata image already has. The controller writes no record for
+   * such an assignment, so `apply` would never remove it.
+   */
+  #dropIfInImage(sent: readonly [string, Assignment][]): void {
+    const { nodeId, image } = this.#options
+    for (const [key, assignment] of sent) {
+      const partition = image().topics.byId.get(assignment.topicId)?.partitions.get(assignment.index)
+      const directory = partition?.directories[partition.replicas.indexOf(nodeId)]
+      if (directory === assignment.directory && this.#queued.get(key) === assignment) this.#queued.delete(key)
+    }
   }
 
   async #exchange(assignments: readonly Assignment[]): Promise<boolean> {
