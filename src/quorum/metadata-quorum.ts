@@ -252,6 +252,15 @@ export class MetadataQuorum {
     return this.#log.log.highWatermark
   }
 
+  /**
+   * The number of committed records that the metadata image still lacks. Control records never enter the image, so the
+   * offset of the image can stay below the high watermark although nothing is missing.
+   */
+  get imageLag(): number {
+    const { transactionOpen, image } = this.loader
+    return Math.max(0, this.highWatermark - (transactionOpen ? image.offset + 1 : this.#committed.nextOffset))
+  }
+
   /** The metadata log, for reading only. */
   get log(): Log {
     return this.#log.log

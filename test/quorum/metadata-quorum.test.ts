@@ -11,12 +11,14 @@ import { defaultsOf } from '../../src/base/config.ts'
 import { DiskError } from '../../src/base/disk.ts'
 import { KillableSystem } from '../../src/base/killable-system.ts'
 import { silentLogger } from '../../src/base/logger.ts'
+import { RecentValues } from '../../src/base/metrics.ts'
 import type { System } from '../../src/base/ports.ts'
 import { createSystem } from '../../src/base/system/create-system.ts'
 import { freshFeatureRecords } from '../../src/controller/features.ts'
 import { createLogEnvironment } from '../../src/log/environment.ts'
 import { imageRecords } from '../../src/metadata/image-records.ts'
 import { record } from '../../src/metadata/record.ts'
+import { quorumMetrics } from '../../src/node/metrics/quorum.ts'
 import { decodeBatches } from '../../src/quorum/batches.ts'
 import { type QuorumConfig, quorumConfig } from '../../src/quorum/config.ts'
 import { MetadataQuorum, type QuorumOptions } from '../../src/quorum/metadata-quorum.ts'
@@ -227,6 +229,20 @@ t.test('a restart restores the metadata image and raises the leader epoch', asyn
     next.kill()
     machine.disk.crash('written')
   }
+})
+
+t.test('the metadata lag is 0 after a restart, although the log then ends with control records', async (t) => {
+  const system = world()
+  const times = { commits: new RecentValues(), elections: new RecentValues() }
+  const lagOf = (quorum: MetadataQuorum) =>
+    quorumMetrics(quorum, times, 0).find(({ name }) => name.endsWith('last_applied_record_lag'))!.samples[0]!.value
+  const first = open(system)
+  await first.append([topic('a')])
+  await first.close()
+  const quorum = open(system)
+  t.equal(lagOf(quorum), 0, 'before the first commit')
+  await system.time.run(100)
+  t.equal(lagOf(quorum), 0, 'after the first commit')
 })
 
 t.test('a restart restores the metadata image from a real disk', async (t) => {

@@ -32,7 +32,7 @@ export function quorumMetrics(quorum: MetadataQuorum, { commits, elections }: Qu
     gauge(
       `${BROKER}_last_applied_record_lag`,
       'Committed metadata records that are not in the image yet.',
-      highWatermark - 1 - offset,
+      quorum.imageLag,
     ),
   ]
 }
