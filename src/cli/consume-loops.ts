@@ -3,9 +3,11 @@
 import type { Client } from '../client/client.ts'
 import { GroupConsumer } from '../client/group-consumer.ts'
 import { describeGroup } from '../client/groups.ts'
+import { ISOLATION } from '../client/offsets.ts'
 import { ShareConsumer } from '../client/share-consumer.ts'
 import { namedPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { TopicReader } from '../client/topic-reader.ts'
+import { CommandError } from './command-error.ts'
 import type { Printer } from './consume-printer.ts'
 import { type Range, startPositions } from './consume-range.ts'
 import { stopSignal } from './stop-signal.ts'
@@ -50,7 +52,7 @@ export async function consumeInGroup(
   const { topics, group, commits } = options
   const all = await namedPartitions(client, topics)
   const { type } = await describeGroup(await client.coordinator(group), group)
-  if (type === 'share') return consumeInShareGroup(client, printer, options)
+  if (type === 'share') return consumeInShareGroup(client, range, printer, options)
   const member = new GroupConsumer(client, group, [...new Set(topics)])
   const stop = stopSignal()
   let isWarned = false
@@ -86,18 +88,21 @@ export async function consumeInGroup(
  * Consumes as a member of a share group, and acknowledges records only after they have been written to standard output.
  * With --exit, it stops at the first fetch that returns no records.
  */
-async function consumeInShareGroup(client: Client, printer: Printer, options: Membership): Promise<void> {
+async function consumeInShareGroup(client: Client, range: Range, printer: Printer, options: Membership): Promise<void> {
   const { topics, group } = options
+  if (range.untilMs !== undefined) throw notForShareGroup('--until', group)
+  if (!options.commits) throw notForShareGroup('enable.auto.commit=false', group)
+  if (range.isolationLevel === ISOLATION.READ_COMMITTED) process.stderr.write(`${isolationIgnored(group)}\n`)
   if (options.isStartNamed) process.stderr.write(`${startIgnored(group, topics[0]!)}\n`)
   const member = new ShareConsumer(client, group, [...new Set(topics)])
   const stop = stopSignal()
   try {
-    while (stop.signal === undefined && printer.left > 0) {
-      const isDrained = await member.poll(
+    let isAtEnd = false
+    while (stop.signal === undefined && !printer.isDone({ isAtEnd })) {
+      isAtEnd = await member.poll(
         () => printer.left,
         (records, source) => printer.write(records, source),
       )
-      if (isDrained && printer.exit) break
     }
   } finally {
     await member.leave()
@@ -114,3 +119,13 @@ const readerOptions = ({ isolationLevel }: Range) => ({
 const startIgnored = (group: string, topic: string): string =>
   `Group ${group} has offsets in ${topic} and continues from them. To read from elsewhere, move them first: ` +
   `odradek groups reset-offsets ${group} --topic ${topic} --to-earliest --execute`
+
+const isolationIgnored = (group: string): string =>
+  `Group ${group} is a share group: it leaves out aborted records only if its config share.isolation.level is ` +
+  'read_committed.'
+
+const notForShareGroup = (option: string, group: string): CommandError =>
+  new CommandError(
+    `${option} cannot be used with the share group ${group}, which counts each fetched record as delivered. ` +
+      'To read without changing the group, leave out --group.',
+  )

@@ -19,14 +19,12 @@ interface PrinterOptions {
 
 /** Prints and counts records until their number reaches --max-messages. */
 export class Printer {
-  readonly exit: boolean
   readonly #options: PrinterOptions
   #left: number
   #printed = 0
   #idleSinceMs: number | undefined
 
   constructor(options: PrinterOptions) {
-    this.exit = options.exit
     this.#options = options
     this.#left = options.maxMessages
   }
@@ -47,11 +45,11 @@ export class Printer {
     return chosen.length
   }
 
-  isDone(reader: TopicReader): boolean {
+  isDone(reader: Pick<TopicReader, 'isAtEnd'>): boolean {
     const nowMs = performance.now()
     this.#idleSinceMs ??= nowMs
     const isIdle = nowMs - this.#idleSinceMs > (this.#options.idleMs ?? Number.POSITIVE_INFINITY)
-    return this.left <= 0 || isIdle || (this.exit && reader.isAtEnd)
+    return this.left <= 0 || isIdle || (this.#options.exit && reader.isAtEnd)
   }
 
   /**
@@ -59,12 +57,12 @@ export class Printer {
    * records.
    */
   async print(reader: TopicReader): Promise<void> {
-    for (const { position, records, next } of await reader.read(this.exit)) {
-      const wanted = records.filter(({ offset }) => !this.exit || offset < position.end)
+    for (const { position, records, next } of await reader.read(this.#options.exit)) {
+      const wanted = records.filter(({ offset }) => !this.#options.exit || offset < position.end)
       const chosen = wanted.slice(0, await this.write(wanted, position))
       if (isOutputClosed()) return
       const last = chosen.at(-1)
-      if (chosen.length === wanted.length) position.offset = this.exit ? Math.min(next, position.end) : next
+      if (chosen.length === wanted.length) position.offset = this.#options.exit ? Math.min(next, position.end) : next
       else if (last !== undefined) position.offset = last.offset + 1
     }
     this.#options.onProgress?.(this.#printed)
