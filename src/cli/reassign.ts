@@ -7,7 +7,7 @@ import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
 import { planJson, readPlanFile } from './plan-file.ts'
 import { planView } from './plan-view.ts'
-import { runMoves, startMoves, unthrottle } from './reassignment-run.ts'
+import { checkThrottle, runMoves, startMoves, unthrottle } from './reassignment-run.ts'
 import { withClient } from './with-client.ts'
 
 const MAX_MOVES = 5
@@ -135,14 +135,9 @@ function planText(moves: readonly Move[], drain: readonly number[]): string {
 async function start(options: StartArguments): Promise<void> {
   const { bootstrapServer, drain, topic: topics, file, throttle, maxMoves, wait } = options
   if (maxMoves < 1) throw new CommandError(`--max-moves must be at least 1, got ${maxMoves}.`)
-  if (throttle !== undefined && throttle < 1)
-    throw new CommandError(`--throttle must be at least 1 byte per second, got ${throttle}.`)
+  checkThrottle(options)
   if (file !== undefined && drain.length + topics.length > 0)
     throw new CommandError('--file cannot be combined with --drain or --topic: the file holds the whole plan.')
-  if (throttle !== undefined && !wait)
-    throw new CommandError(
-      '--throttle cannot be combined with --no-wait: the throttle is removed when the moves finish.',
-    )
   await withClient(bootstrapServer, async (client) => {
     const moves = file === undefined ? await planned(client, { drain, topics }) : await movesOfFile(client, file)
     if (moves.length === 0) process.stdout.write('Nothing to do.\n')

@@ -8,6 +8,7 @@ import { copied } from '../controller/balance/plan.ts'
 import { brokersOf, type ConfigChange, throttleOf, unthrottleOf } from '../controller/balance/throttle.ts'
 import { byTopic, type Move } from '../controller/balance/view.ts'
 import { RESOURCE } from '../metadata/image.ts'
+import { CommandError } from './command-error.ts'
 import { progress } from './progress.ts'
 
 const POLL_MS = 200
@@ -24,6 +25,16 @@ export interface RunOptions {
 
 /** A partition and its new replicas. If `to` is null, the partition's reassignment is cancelled. */
 type Target = Pick<Move, 'topic' | 'index'> & { readonly to: readonly number[] | null }
+
+/** Throws a CommandError if the value of --throttle is invalid, or if the command would not wait to remove it. */
+export function checkThrottle({ throttle, wait }: { throttle: number | undefined; wait: boolean }): void {
+  if (throttle === undefined) return
+  if (throttle < 1) throw new CommandError(`--throttle must be at least 1 byte per second, got ${throttle}.`)
+  if (!wait)
+    throw new CommandError(
+      '--throttle cannot be combined with --no-wait: the throttle is removed when the moves finish.',
+    )
+}
 
 /** Reassigns partitions, at most `maxMoves` at a time, waits until all have finished, and elects preferred leaders. */
 export async function runMoves(client: Client, moves: readonly Move[], options: RunOptions): Promise<void> {

@@ -8,7 +8,7 @@ import { CommandError } from './command-error.ts'
 import type { BootstrapArguments } from './options.ts'
 import { allowInternalOption } from './options.ts'
 import { planView } from './plan-view.ts'
-import { runMoves, startMoves } from './reassignment-run.ts'
+import { checkThrottle, runMoves, startMoves } from './reassignment-run.ts'
 import { parseTopics } from './topic-specs.ts'
 import { withClient } from './with-client.ts'
 
@@ -40,6 +40,7 @@ export async function alterTopics(args: unknown): Promise<void> {
   for (const { name, partitions, replicationFactor } of changes)
     if (partitions === undefined && replicationFactor === undefined)
       throw new CommandError(`Nothing to change for topic ${name}: add --partitions N or --replication-factor N.`)
+  if (changes.some(({ replicationFactor }) => replicationFactor !== undefined)) checkThrottle({ throttle, wait })
   const growing = changes.flatMap(({ name, partitions }) => (partitions === undefined ? [] : name))
   await withClient(bootstrapServer, async (client) => {
     // Refuse internal topics up front, so that a refusal does not leave some of the topics changed.
@@ -63,14 +64,22 @@ async function changeFactor(
   const [info] = await topicInfos(client, [topic])
   const inSync = new Map(info?.partitions.map(({ partitionIndex, isrNodes }) => [partitionIndex, isrNodes]))
   const view = await planView(client, { drain: [], topics: [topic] })
+  const reassigning = view.partitions.filter((partition) => partition.topic === topic && partition.frozen)
+  const conflicting = reassigning.find(({ replicas }) => replicas.length !== factor)
+  if (conflicting !== undefined)
+    throw new CommandError(
+      `Partition ${topic}-${conflicting.index} is being reassigned with another replication factor. ` +
+        `Wait until that has finished, or run: odradek reassign cancel --topic ${topic}`,
+    )
   const moves = planFactor(view, topic, factor, (index, id) => inSync.get(index)?.includes(id) ?? false)
   if (moves === undefined)
     throw new CommandError(`--replication-factor ${factor}: fewer than ${factor} brokers are live.`)
   if (wait) await runMoves(client, moves, { maxMoves: Number.POSITIVE_INFINITY, throttle })
   else if (moves.length > 0) await startMoves(client, moves)
+  const isComplete = reassigning.length === 0 && (wait || moves.length === 0)
   process.stdout.write(
-    moves.length === 0
+    isComplete && moves.length === 0
       ? `Topic ${topic} has ${factor} replicas of each partition already.\n`
-      : `Topic ${topic} ${wait ? 'has' : 'will have'} ${factor} replicas of each partition.\n`,
+      : `Topic ${topic} ${isComplete ? 'has' : 'will have'} ${factor} replicas of each partition.\n`,
   )
 }
