@@ -43,6 +43,8 @@ export const electCommand: CommandModule = {
 async function elect({ bootstrapServer, preferred, unclean, topic, partition, all }: ElectArguments): Promise<void> {
   if (preferred === unclean) throw new CommandError('Choose one kind of election: --preferred or --unclean.')
   if ((topic === undefined) !== all) throw new CommandError('Choose the partitions: --topic NAME or --all.')
+  if (all && partition.length > 0)
+    throw new CommandError('--partition cannot be combined with --all: name its topic with --topic.')
   const outcomes = await withClient(bootstrapServer, async (client) => {
     const type = preferred ? 'PREFERRED' : 'UNCLEAN'
     if (topic === undefined) return electLeaders(client, type, null)

@@ -15,11 +15,11 @@ interface OffsetsArguments extends BootstrapArguments {
 }
 
 /** The keywords that --time accepts in place of a time, as in kafka-get-offsets, with their ListOffsets timestamps. */
-const NAMED_TIMES: Readonly<Record<string, number>> = {
-  latest: OFFSET_OF.LATEST,
-  earliest: OFFSET_OF.EARLIEST,
-  'max-timestamp': OFFSET_OF.MAX_TIMESTAMP,
-}
+const NAMED_TIMES: ReadonlyMap<string, number> = new Map([
+  ['latest', OFFSET_OF.LATEST],
+  ['earliest', OFFSET_OF.EARLIEST],
+  ['max-timestamp', OFFSET_OF.MAX_TIMESTAMP],
+])
 
 export const offsetsOptions = (yargs: Argv) =>
   yargs
@@ -48,7 +48,7 @@ type Row = Pick<LedPartition, 'topic' | 'partition'> & Readonly<Record<string, n
  */
 export async function showOffsets(args: unknown): Promise<void> {
   const { bootstrapServer, topics, time, internal, json } = args as OffsetsArguments
-  const timestamp = time === undefined ? undefined : (NAMED_TIMES[time] ?? parseNumberOrTime(time))
+  const timestamp = time === undefined ? undefined : (NAMED_TIMES.get(time) ?? parseNumberOrTime(time))
   const { rows, failed } = await withClient(bootstrapServer, async (client) => {
     const partitions =
       topics.length > 0

@@ -84,7 +84,8 @@ function commandLines(path: readonly string[], commands: CurrentCommand['command
 
 function unknownCommand(word: string, rest: readonly string[], path: readonly string[], at: CurrentCommand): Problem {
   const known = at.commands.map(([command]) => command.split(' ')[0]!)
-  const meant = SYNONYMS[word]?.find((synonym) => known.includes(synonym)) ?? nearestName(known, word)
+  const synonyms = Object.hasOwn(SYNONYMS, word) ? SYNONYMS[word]! : []
+  const meant = synonyms.find((synonym) => known.includes(synonym)) ?? nearestName(known, word)
   const typed = [...path.slice(1), word].join(' ')
   if (meant === undefined) return { text: `Unknown command: ${typed}.` }
   return { text: `Unknown command: ${typed}. Did you mean "${[...path, meant, ...rest].join(' ')}"?`, isSolved: true }

@@ -66,8 +66,15 @@ t.test('topics', async (t) => {
     t.match(await printed('offsets', 'orders:1', '--time=-2'), /\norders +1 +0 +/)
     t.notMatch(await printed('offsets'), /__consumer_offsets/)
     await refused(/Topic orders has no partition 7; it has 3\./, 'offsets', 'orders:7')
+    await refused(/--time constructor: write a time/, 'offsets', 'orders', '--time', 'constructor')
     await refused(/orders:x: write a topic, or some of its partitions/, 'offsets', 'orders:x')
     await refused(/missing.*UNKNOWN_TOPIC_OR_PARTITION/, 'offsets', 'missing')
+  })
+
+  t.test('topics alter refuses a throttle that it cannot apply', async () => {
+    const alter = ['alter', 'orders', '--replication-factor', '1']
+    await refused(/--throttle cannot be combined with --no-wait/, ...alter, '--throttle', '1000', '--no-wait')
+    await refused(/--throttle must be at least 1 byte per second/, ...alter, '--throttle', '0')
   })
 
   t.test('topics truncate deletes all records, or the records before a given time or offset', async (t) => {

@@ -70,3 +70,13 @@ t.test('the error for a missing subcommand lists all subcommands', async (t) => 
   ])
   t.match(await refusal('dump-log'), ['Missing: <files..>', 'Usage: odradek dump-log <files..>', /--help/])
 })
+
+t.test('a word that names a property of Object.prototype is an unknown command', async (t) => {
+  t.equal((await refusal('topics constructor'))[0], 'Unknown command: topics constructor.')
+})
+
+t.test('elect refuses --partition together with --all', async (t) => {
+  t.same(await refusal('elect --unclean --all --partition 0'), [
+    '--partition cannot be combined with --all: name its topic with --topic.',
+  ])
+})
