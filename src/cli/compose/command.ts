@@ -1,4 +1,4 @@
-import { readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import type { CommandModule } from 'yargs'
 import { CommandError } from '../command-error.ts'
 import { writeOut } from '../standard-output.ts'
@@ -74,7 +74,10 @@ function replaceFile(file: string, bytes: Buffer): void {
   const target = realpathSync(file)
   const temporary = `${target}.${process.pid}.tmp`
   try {
-    writeFileSync(temporary, bytes, { mode: statSync(target).mode, flag: 'wx' })
+    const { mode } = statSync(target)
+    writeFileSync(temporary, bytes, { mode, flag: 'wx' })
+    // The umask may have removed permissions from the new file.
+    if (statSync(temporary).mode !== mode) chmodSync(temporary, mode)
     renameSync(temporary, target)
   } catch (cause) {
     rmSync(temporary, { force: true })

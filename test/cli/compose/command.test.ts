@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { chmodSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { parse } from 'yaml'
@@ -187,3 +187,11 @@ t.test(
     t.strictSame(services, { kafka: { image: 'odradek', command: 'start --schema-registry 8081', environment }, rpk })
   },
 )
+
+t.test('odradek compose --write preserves permissions that the umask would remove', async (t) => {
+  const path = join(t.testdir({ 'compose.yml': sample('list') }), 'compose.yml')
+  chmodSync(path, 0o666)
+  const { mode } = statSync(path)
+  await runCommand(['compose', path, '--write'])
+  t.same([readFileSync(path, 'utf8'), statSync(path).mode], [sample('list.odradek'), mode])
+})
