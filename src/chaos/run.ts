@@ -42,8 +42,9 @@ export class ChaosRun {
     const { expect, exactlyOnce, patienceMs } = settings
     // The run stops waiting for an application that has made no progress for `patienceMs`. The report should then say
     // that the application has stalled. To make sure that it does, the threshold for a stall (`stallMs`) is one polling
-    // interval shorter than the wait.
-    this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs: patienceMs - CATCH_UP_CHECK_MS })
+    // interval shorter than the wait, or half of the wait if that is longer.
+    const stallMs = Math.max(patienceMs - CATCH_UP_CHECK_MS, patienceMs / 2)
+    this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs })
   }
 
   /**

@@ -1,8 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import t, { type Test } from 'tap'
+import { ChaosRun } from '../../src/chaos/run.ts'
 import { type RunningCluster, startCluster } from '../../src/library/start-cluster.ts'
 import { until } from '../until.ts'
+import { Scene } from './recorded-cluster.ts'
 
 /** Sends records with acks=1 until the returned function is called. That function resolves with the acknowledged keys. */
 async function startShop({ bootstrapServers }: RunningCluster): Promise<() => Promise<string[]>> {
@@ -69,3 +71,18 @@ t.test(
     t.notOk([1, 2, 3].some((id) => running.node(id).isRunning))
   },
 )
+
+t.test('a chaos run with a very short patience reports a stall with a positive duration', async (t) => {
+  const scene = await Scene.open(t)
+  // ChaosRun requires three nodes. This run injects no failures, so one broker can stand for all of them.
+  const nodes = [1, 2, 3].map(() => scene.cluster.nodes[0]!.forTests())
+  const target = { observed: scene.cluster.observed!, faults: scene.controls.faults, nodes, hasOwnMinIsr: false }
+  scene.recorder = new ChaosRun(target, { patience: '40ms' }).recorder
+  for (const key of 'ab') await scene.send([key])
+  scene.fail()
+  await scene.fetch(0)
+  await scene.commit(1)
+  scene.recorder.healed()
+  await until(async () => (await scene.summary()).length)
+  t.match((await scene.recorder.judge()).verdicts, [{ text: /made no progress for 0\.02 s/ }])
+})
