@@ -155,3 +155,8 @@ t.test('a configuration that cannot be used with --processes is refused, and the
     t.throws(() => machineNodes({ file: { ...SETTINGS, 'log.dirs': dir, ...changed } }, 2), message)
   }
 })
+
+t.test('the first node of --processes keeps the warnings that the container image has collected', async (t) => {
+  const options = { file: SETTINGS, dataDir: t.testdir(), warnings: ['the volume is not writable'] }
+  t.same(machineNodes(options, 2).first.config.warnings, options.warnings)
+})

@@ -39,7 +39,7 @@ export function machineNodes(options: StartOptions, count: number): MachineNodes
   const configured = setUp(options)
   check(configured)
   const { values } = configured.config
-  const { environment = {}, file = {}, scramUsers } = options
+  const { environment = {}, file = {}, scramUsers, warnings = [] } = options
   const { logLevel, logFormat, temporary, topics } = configured
   const nodes = Array.from({ length: count }, (_, place): StartOptions => {
     const nodeId = values['node.id'] + place * ID_STEP
@@ -51,7 +51,7 @@ export function machineNodes(options: StartOptions, count: number): MachineNodes
     }
     return { nodeId, flags, environment, file, scramUsers, logLevel, logFormat }
   })
-  const setups = nodes.map(setUp)
+  const setups = nodes.map((node) => setUp({ ...node, warnings }))
   for (const { config } of setups) nodeListeners(config.values)
   const used = setups.map(({ dataDirs }) => basename(dataDirs[0]!))
   const unused = nodesIn(configured.dataDirs[0]!).filter((name) => !used.includes(name))
