@@ -19,7 +19,7 @@ import { awaitDataDirs } from '../node/storage/data-dirs.ts'
 import { QuorumError } from '../quorum/quorum-error.ts'
 import { banner, clusterBanner } from './banner.ts'
 import { withContainerDefaults } from './image/defaults.ts'
-import { inContainer, withSecondPort } from './image/network.ts'
+import { inContainer, withExtraPorts } from './image/network.ts'
 import { awaitedLogLines, noteListener } from './image/readiness.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, readyLine } from './ready-line.ts'
@@ -54,7 +54,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
   const ofNode = isWholeCluster(setup) ? setup : { ...setup, dump: undefined }
-  const { node, openConsole } = await runNode(ofNode, logger, end, completed.secondPort)
+  const { node, openConsole } = await runNode(ofNode, logger, end, completed.extraPorts)
   if (ofNode !== setup) await loadWhileServing(node, setup, logger, end)
   noteListener(node, logger, options.clientDir)
   warnOfOtherTopics(node, setup.topics, logger)
@@ -79,13 +79,13 @@ interface RunningNode {
  * Starts a node and resolves when it is ready. If the node fails, the process exits.
  *
  * @param end the handler of the process's shutdown, which is given the task of stopping the node
- * @param secondPort an advertised port on which the broker listens in addition to 9092. Only the Docker image uses it.
+ * @param extraPorts the ports on which the broker listens in addition to 9092. Only the Docker image uses them.
  */
 export async function runNode(
   setup: NodeSetup,
   logger: Logger,
   end: ProcessShutdown,
-  secondPort?: number,
+  extraPorts: readonly number[] = [],
 ): Promise<RunningNode> {
   await awaitDataDirs(setup.dataDirs, logger)
 
@@ -98,7 +98,7 @@ export async function runNode(
     process.exit(1)
   }
   process.on('uncaughtException', fail)
-  const system = inContainer(withSecondPort(createSystem(), secondPort, logger), setup.config.values, logger)
+  const system = inContainer(withExtraPorts(createSystem(), extraPorts, logger), setup.config.values, logger)
   const { node: broker, controls } = setup.config.values['odradek.controls.enable']
     ? instrumentedNode(system, setup, { logger, onFatal: fail })
     : { node: new Node(system, withInitialData(setup, system, logger), logger, fail), controls: undefined }

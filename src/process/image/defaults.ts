@@ -30,7 +30,7 @@ export interface Container {
   readonly files: ContainerFiles
 }
 
-type InImage<T> = T & Pick<DerivedListeners, 'secondPort'>
+type InImage<T> = T & Pick<DerivedListeners, 'extraPorts'>
 
 function thisContainer(): Container | undefined {
   const volume = imageVolume()

@@ -5,10 +5,10 @@ import { entriesOf, type Setting } from './variables.ts'
 export interface DerivedListeners {
   readonly settings: Readonly<Record<string, string>>
   /**
-   * The advertised port, if the broker must listen on it in addition to 9092. The broker listens on both when it cannot
-   * tell whether Docker forwards the advertised port to 9092.
+   * The ports on which the broker must listen in addition to 9092. It listens on several ports when it cannot tell to
+   * which of them Docker forwards the advertised port.
    */
-  readonly secondPort?: number
+  readonly extraPorts?: readonly number[]
 }
 
 export function derivedListeners(setting: Setting): DerivedListeners {
@@ -28,9 +28,12 @@ export function derivedListeners(setting: Setting): DerivedListeners {
     return { settings: { ...settings, listeners } }
   }
   // A single advertised port can have two meanings: it is a port inside the container, or it is a host port that Docker
-  // forwards to 9092. The broker cannot tell which is meant, so it listens on both the advertised port and 9092.
-  const secondPort = Number(/:(\d+)$/.exec(entries[0] ?? '')?.[1] ?? 0)
-  if (secondPort === 0 || secondPort === DEFAULT_PORT)
-    return { settings: { ...settings, listeners: `PLAINTEXT://:${secondPort || port}` } }
-  return { settings: { ...settings, listeners: `PLAINTEXT://:${DEFAULT_PORT}` }, secondPort }
+  // forwards to 9092 or to `port`. The broker cannot tell which is meant, so it listens on all of these ports.
+  const advertisedPort = Number(/:(\d+)$/.exec(entries[0] ?? '')?.[1] ?? 0)
+  if (advertisedPort === 0) return { settings: { ...settings, listeners: `PLAINTEXT://:${port}` } }
+  const extraPorts = [...new Set([advertisedPort, Number(port)])].filter((one) => one !== DEFAULT_PORT && one !== 0)
+  return {
+    settings: { ...settings, listeners: `PLAINTEXT://:${DEFAULT_PORT}` },
+    ...(extraPorts.length > 0 && { extraPorts }),
+  }
 }

@@ -39,21 +39,23 @@ export function inContainer(system: System, config: BrokerConfig, logger: Logger
   }
 }
 
-/** Lets the listener at the default port also accept connections at `port`, unless that port cannot be bound. */
-export function withSecondPort(system: System, port: number | undefined, logger: Logger): System {
-  if (port === undefined) return system
+/** Lets the listener at the default port also accept connections at each of `ports` that can be bound. */
+export function withExtraPorts(system: System, ports: readonly number[], logger: Logger): System {
+  if (ports.length === 0) return system
   const { network } = system
   const listen: Network['listen'] = async (address, onSocket, options) => {
     const first = await network.listen(address, onSocket, options)
     if (address.port !== DEFAULT_PORT) return first
-    try {
-      const second = await network.listen({ ...address, port }, onSocket, options)
-      logger.info(`the listener on port ${DEFAULT_PORT} also accepts connections on its advertised port ${port}`)
-      return { bound: first.bound, close: async () => void (await Promise.all([first.close(), second.close()])) }
-    } catch (error) {
-      logger.warn(`the broker does not listen on its advertised port ${port}`, { reason: (error as Error).message })
-      return first
+    const all = [first]
+    for (const port of ports) {
+      try {
+        all.push(await network.listen({ ...address, port }, onSocket, options))
+        logger.info(`the listener on port ${DEFAULT_PORT} also accepts connections on port ${port}`)
+      } catch (error) {
+        logger.warn(`the broker does not listen on port ${port}`, { reason: (error as Error).message })
+      }
     }
+    return { bound: first.bound, close: async () => void (await Promise.all(all.map((one) => one.close()))) }
   }
   return { ...system, network: { listen, connect: (address, options) => network.connect(address, options) } }
 }

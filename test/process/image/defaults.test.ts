@@ -44,8 +44,8 @@ function started(environment: Record<string, string>, situation: Situation = {})
 }
 
 function addresses(environment: Record<string, string>) {
-  const { values, secondPort } = started(environment)
-  return [values.listeners.join(), values['advertised.listeners']?.join(), secondPort]
+  const { values, extraPorts } = started(environment)
+  return [values.listeners.join(), values['advertised.listeners']?.join(), extraPorts]
 }
 
 t.test('the listeners are derived from the advertised listeners', async (t) => {
@@ -65,13 +65,13 @@ t.test('the listeners are derived from the advertised listeners', async (t) => {
 
 t.test('the container listens on the advertised port as well as on 9092, unless KAFKA_LISTENERS is set', async (t) => {
   const variables = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:29092' }
-  t.same(addresses(variables), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:29092', 29092])
+  t.same(addresses(variables), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:29092', [29092]])
   t.same(addresses({ ...variables, KAFKA_LISTENERS: 'PLAINTEXT://:1' }), [
     'PLAINTEXT://:1',
     'PLAINTEXT://kafka:29092',
     undefined,
   ])
-  t.equal(started(variables, { options: { port: 7000 } }).secondPort, undefined)
+  t.equal(started(variables, { options: { port: 7000 } }).extraPorts, undefined)
 })
 
 t.test(
@@ -83,7 +83,16 @@ t.test(
       'PLAINTEXT://kafka:9092',
       undefined,
     ])
-    t.same(addresses({ ...host, KAFKA_PORT: '9094' }), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:9094', 9094])
+    t.same(addresses({ ...host, KAFKA_PORT: '9094' }), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:9094', [9094]])
+    for (const [advertised, ports] of [
+      ['19094', [19094, 9094]],
+      ['9092', [9094]],
+    ] as const)
+      t.same(addresses({ ...host, KAFKA_PORT: '9094', KAFKA_ADVERTISED_PORT: advertised }), [
+        'PLAINTEXT://:9092',
+        `PLAINTEXT://kafka:${advertised}`,
+        ports,
+      ])
     t.equal(
       addresses({ ...host, KAFKA_ADVERTISED_PORT: '1', KAFKA_LISTENERS: 'PLAINTEXT://:2' })[1],
       'PLAINTEXT://kafka:1',
