@@ -40,7 +40,10 @@ export async function alterTopics(args: unknown): Promise<void> {
   for (const { name, partitions, replicationFactor } of changes)
     if (partitions === undefined && replicationFactor === undefined)
       throw new CommandError(`Nothing to change for topic ${name}: add --partitions N or --replication-factor N.`)
-  if (changes.some(({ replicationFactor }) => replicationFactor !== undefined)) checkThrottle({ throttle, wait })
+  if (throttle !== undefined && changes.some(({ replicationFactor }) => replicationFactor !== undefined)) {
+    if (wait) checkThrottle({ throttle, wait })
+    else process.stderr.write('--throttle has no effect with --no-wait: the new replicas are copied at full speed.\n')
+  }
   const growing = changes.flatMap(({ name, partitions }) => (partitions === undefined ? [] : name))
   await withClient(bootstrapServer, async (client) => {
     // Refuse internal topics up front, so that a refusal does not leave some of the topics changed.

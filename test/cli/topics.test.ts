@@ -71,9 +71,12 @@ t.test('topics', async (t) => {
     await refused(/missing.*UNKNOWN_TOPIC_OR_PARTITION/, 'offsets', 'missing')
   })
 
-  t.test('topics alter refuses a throttle that it cannot apply', async () => {
+  t.test('topics alter warns that --no-wait cancels --throttle, and refuses a throttle of 0', async (t) => {
     const alter = ['alter', 'orders', '--replication-factor', '1']
-    await refused(/--throttle cannot be combined with --no-wait/, ...alter, '--throttle', '1000', '--no-wait')
+    t.match(await odradek(...alter, '--throttle', '1000', '--no-wait'), {
+      code: 0,
+      stderr: /^--throttle has no effect with --no-wait/,
+    })
     await refused(/--throttle must be at least 1 byte per second/, ...alter, '--throttle', '0')
   })
 
