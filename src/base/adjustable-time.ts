@@ -3,7 +3,7 @@ import type { Clock, Timer, Timers } from './time.ts'
 interface Pending {
   readonly dueMs: number
   readonly task: () => void
-  readonly timer: Timer
+  timer: Timer
 }
 
 /** One adjustment of the wall clock: from the real time `sinceMs` on, the clock is ahead by `aheadMs`. */
@@ -106,15 +106,16 @@ export class AdjustableTime implements Clock, Timers {
 
   /**
    * Runs the tasks that have become due because the clocks were set forward. Each task runs once, the earliest first.
+   * The other tasks are rescheduled, because less real time is left until they are due.
    */
   runDue(): void {
     const nowMs = this.monotonicMs()
-    const due = [...this.#pending].filter(({ dueMs }) => dueMs <= nowMs).sort((one, other) => one.dueMs - other.dueMs)
-    for (const pending of due) {
+    for (const pending of [...this.#pending].sort((one, other) => one.dueMs - other.dueMs)) {
       // An earlier task may have cancelled this one.
       if (!this.#pending.has(pending)) continue
       pending.timer.cancel()
-      pending.task()
+      if (pending.dueMs <= nowMs) pending.task()
+      else pending.timer = this.#timers.after(pending.dueMs - nowMs, pending.task)
     }
   }
 }

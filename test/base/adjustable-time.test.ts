@@ -49,3 +49,20 @@ t.test(
     t.equal(time.ageMs(ofBroker), 1011)
   },
 )
+
+t.test('advancing the test clock by a part of a delay leaves only the rest of the delay to real time', async (t) => {
+  const real = new ManualTime()
+  const shift = new ClockShift()
+  const time = new AdjustableTime({ clock: real, timers: real }, shift)
+  const done: string[] = []
+  time.after(60_000, () => done.push('a'))
+  const never = time.after(60_000, () => done.push('never'))
+  shift.add(50_000, real.wallMs())
+  time.runDue()
+  never.cancel()
+  real.advance(9999)
+  t.same(done, [])
+  real.advance(1)
+  t.same(done, ['a'])
+  t.equal(real.pending, 0)
+})
