@@ -5,7 +5,7 @@ import { buildBatch } from '../../protocol/records/build.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { FaultOptions } from '../../src/api/faults/fault.ts'
 import { coordinator } from './group-harness.ts'
-import { TestBroker } from './harness.ts'
+import { batchOf, TestBroker } from './harness.ts'
 
 const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }]
 const asked = { name: 'a', partitions: [{ partitionIndex: 0 }] }
@@ -248,3 +248,58 @@ t.test('fault injection', async (t) => {
     await t.rejects(fault.hit(), { message })
   })
 })
+
+t.test('a fault that ends while a request is delayed does not affect that request', async (t) => {
+  const broker = await TestBroker.start(t)
+  const { faults } = broker.broker
+  const delay = faults.delay('ListGroups', 1)
+  const error = faults.error('ListGroups', 'COORDINATOR_NOT_AVAILABLE')
+  const removed = delay.hit().then(() => error.remove())
+  t.match(await broker.send(API_KEY.LIST_GROUPS, 0, {}), { errorCode: ErrorCode.NONE })
+  await removed
+  t.equal(error.hits, 0)
+})
+
+t.test('a fault with a probability hits the requests that its seed chooses', async (t) => {
+  const broker = await TestBroker.start(t)
+  /** Sends `count` requests while a fault is in effect, and returns the indexes of the requests that it has hit. */
+  const hitsOf = async (count: number, options: FaultOptions) => {
+    const fault = broker.broker.faults.error('ListGroups', 'INVALID_REQUEST', options)
+    const hits: number[] = []
+    for (let i = 0; i < count; i++)
+      if ((await broker.send(API_KEY.LIST_GROUPS, 0, {})).errorCode === ErrorCode.INVALID_REQUEST) hits.push(i)
+    fault.remove()
+    return hits
+  }
+
+  t.test('a small seed does not make a hit on the first request more likely than the probability says', async (t) => {
+    t.same(await hitsOf(1, { probability: 0.001 }), [])
+    let hits = 0
+    for (let seed = 1; seed <= 20; seed++) hits += (await hitsOf(1, { probability: 0.25, seed })).length
+    t.ok(hits >= 3 && hits <= 7, `${hits} of 20 seeds hit the first request`)
+  })
+
+  t.test('a seed always hits the same requests', async (t) => {
+    t.same(await hitsOf(10, { probability: 0.5 }), [0, 1, 5, 7, 8])
+    t.same(await hitsOf(1, { probability: 0.001, seed: 44_489 }), [0])
+  })
+})
+
+t.test(
+  'a Produce fault for one topic keeps the records of other topics, even if it closes the connection',
+  async (t) => {
+    const broker = await TestBroker.start(t, { topics: { a: 1, b: 1, c: 1, d: 1 } })
+    const { faults, messages } = broker.broker
+    /** Writes one record to each topic in a single request, and returns how many records each topic then has. */
+    const produce = async (acks: number, ...names: string[]) => {
+      const topicData = names.map((name) => ({ name, partitionData: [{ index: 0, records: batchOf(['x']) }] }))
+      await t.rejects((await broker.connect()).send(API_KEY.PRODUCE, 9, { acks, timeoutMs: 1000, topicData }))
+      return Promise.all(names.map(async (name) => (await messages(name)).length))
+    }
+
+    faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { topic: 'a' })
+    t.same(await produce(0, 'a', 'b'), [0, 1], 'after an error with acks=0, the other topic has its record')
+    faults.disconnect('Produce', { topic: 'c', handled: true })
+    t.same(await produce(-1, 'c', 'd'), [1, 1], 'after a disconnect with the option handled, both topics have theirs')
+  },
+)

@@ -25,6 +25,9 @@ interface Waiting {
  * must be above 0 and below the modulus.
  */
 export const MODULUS = 2_147_483_647
+const MULTIPLIER = 48_271
+/** The multiples of this number, which is 2 minus the golden ratio, have evenly spread fractional parts. */
+const SPREAD = (3 - Math.sqrt(5)) / 2
 
 /**
  * A function that waits until an injected fault has affected enough requests, at most for `options.timeoutMs` if that
@@ -59,7 +62,8 @@ export class ActiveFault implements Fault {
   readonly #onEnd: (fault: ActiveFault) => void
   #waiting: readonly Waiting[] = []
   #hasEnded = false
-  #random: number
+  /** The state of the random number generator. It is undefined until the first number is drawn. */
+  #random: number | undefined
   /** Number of requests for the fault's API since the fault was added. */
   #requests = 0
   #lastClientId = ''
@@ -73,7 +77,6 @@ export class ActiveFault implements Fault {
     this.#options = definition.options
     this.#wait = wait
     this.#onEnd = onEnd
-    this.#random = definition.options.seed ?? 1
   }
 
   get isForTopic(): boolean {
@@ -113,7 +116,7 @@ export class ActiveFault implements Fault {
    * the web console except Produce. These exemptions do not apply if the fault names the sender's client id.
    */
   concerns({ key }: Handler, { clientId, connection }: RequestContext): boolean {
-    if (key !== this.#apiKey) return false
+    if (key !== this.#apiKey || this.#hasEnded) return false
     const { clientId: wanted } = this.#options
     const isExempt = isFromNode(connection) || (clientId === CONSOLE_CLIENT_ID && key !== API_KEY.PRODUCE)
     if (isExempt && wanted !== clientId) return false
@@ -139,7 +142,8 @@ export class ActiveFault implements Fault {
    */
   strike(): boolean {
     const { probability = 1, times = Number.POSITIVE_INFINITY } = this.#options
-    if (this.#nextRandom() >= probability) return false
+    // The fault may have ended while the request was waiting for a delay or for its handler.
+    if (this.#hasEnded || this.#nextRandom() >= probability) return false
     this.hits++
     for (const waiting of this.#waiting) if (this.hits >= waiting.times) waiting.resolve()
     if (this.hits >= times) this.remove()
@@ -148,8 +152,12 @@ export class ActiveFault implements Fault {
 
   /** Returns a random number from 0 to 1, using the minimal standard generator of Park and Miller. */
   #nextRandom(): number {
-    this.#random = (this.#random * 48_271) % MODULUS
-    return this.#random / MODULUS
+    const { seed = 1 } = this.#options
+    const isFirstOfSmallSeed = this.#random === undefined && seed * MULTIPLIER < MODULUS
+    this.#random = ((this.#random ?? seed) * MULTIPLIER) % MODULUS
+    // The generator's first number is proportional to a small seed, and 0.00002 for the seed 1. With that number, a
+    // fault would affect the first request at almost any probability.
+    return isFirstOfSmallSeed ? (seed * SPREAD) % 1 : this.#random / MODULUS
   }
 
   hit(timesOrOptions: number | HitOptions = 1, given: HitOptions = {}): Promise<void> {

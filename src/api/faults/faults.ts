@@ -146,16 +146,20 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
     await pause(ports.timers, effect.delayMs)
     return pass(others, run, complete, at)
   }
+  if (effect.kind === 'disconnect') {
+    if (fault.isHandled(handler)) await pass(others, run, complete, at)
+    throw new CloseConnection(fault.description)
+  }
   if (fault.isHandled(handler)) await pass(others, run, parts.meant, at)
-  if (effect.kind === 'disconnect') throw new CloseConnection(fault.description)
   await bringAbout(handler, parts.meant, effect.code, ports.call)
   const code = errorInVersion(handler, effect.code, context)
   const refused = refuseAsKafka(handler, parts.meant, code, context, fault.isForTopic)
-  if (parts.rest === undefined || refused instanceof CloseConnection) return refused
+  if (parts.rest === undefined) return refused
   const answered = isAllOrNothing(handler, context)
     ? handler.refuse(parts.rest, ErrorCode.OPERATION_NOT_ATTEMPTED, context)
     : await pass(others, run, atOnce(handler, parts.rest), at)
-  return mergeResponses(refused, answered)
+  // A failed Produce request with acks=0 closes the connection, but its other partitions still get their records.
+  return refused instanceof CloseConnection ? refused : mergeResponses(refused, answered)
 }
 
 /** The error code NONE cannot be injected, because a request that was not handled must not look successful. */
