@@ -68,20 +68,24 @@ function reasonOf(error: Error): string {
     : `The broker answered with ${name}.`
 }
 
+const rank = ({ severity, kind }: Finding): number =>
+  (severity === 'error' ? 0 : FINDING_KINDS.length) + FINDING_KINDS.indexOf(kind)
+
 /** Builds a report from the detected problems. It sorts them, and limits the number of problems of each kind. */
 export function reportOf(all: readonly Finding[], { sentences, failures }: Unchecked): Report {
-  const rank = ({ severity, kind }: Finding) =>
-    (severity === 'error' ? 0 : FINDING_KINDS.length) + FINDING_KINDS.indexOf(kind)
   const findings = [...groupBy(all, ({ kind }) => kind).values()].flatMap(firstOfKind)
   findings.sort((one, other) => rank(one) - rank(other))
   return { findings, unchecked: [...sentences].sort(), failures: [...failures].sort() }
 }
 
 /**
- * Keeps at most MAX_OF_A_KIND detected problems of one kind. The final entry that is kept says how many were left out.
+ * Keeps at most MAX_OF_A_KIND detected problems of one kind, errors before warnings. The final entry that is kept says
+ * how many were left out.
  */
 function firstOfKind(findings: Finding[]): Finding[] {
-  const first = findings.sort((one, other) => (one.summary < other.summary ? -1 : 1)).slice(0, MAX_OF_A_KIND)
+  const first = findings
+    .sort((one, other) => rank(one) - rank(other) || (one.summary < other.summary ? -1 : 1))
+    .slice(0, MAX_OF_A_KIND)
   if (first.length === findings.length) return first
   const last = first.pop()!
   const rest = `Not shown: ${count(findings.length - MAX_OF_A_KIND, 'more finding')} of this kind.`

@@ -6,7 +6,9 @@ import { Client, Connection } from '../../src/client/client.ts'
 import { ClientError, NotOffered } from '../../src/client/client-error.ts'
 import { downNodes, lostQuorum, nodeFindings } from '../../src/findings/checks/nodes.ts'
 import { replicasOutOfSync } from '../../src/findings/checks/replicas.ts'
+import type { Finding } from '../../src/findings/finding.ts'
 import type { Nodes } from '../../src/findings/nodes.ts'
+import { reportOf, Unchecked } from '../../src/findings/report.ts'
 import { Survey } from '../../src/findings/survey.ts'
 import { PeerError } from '../../src/net/peer.ts'
 import { start } from '../instruments/setup.ts'
@@ -86,6 +88,21 @@ t.test(
     t.equal(survey.unchecked.failures.size, 0)
   },
 )
+
+t.test('a report with more than 20 findings of one kind leaves out warnings before it leaves out errors', async (t) => {
+  const finding = (severity: Finding['severity'], summary: string): Finding => ({
+    kind: 'records-lost',
+    severity,
+    summary,
+    evidence: [],
+    advice: '',
+  })
+  const warnings = Array.from({ length: 20 }, (_, i) => finding('warning', `A ${i}`))
+  const { findings } = reportOf([...warnings, finding('error', 'B')], new Unchecked())
+  t.equal(findings.length, 20)
+  t.match(findings[0], { severity: 'error', summary: 'B' })
+  t.same(findings.at(-1)!.evidence, ['Not shown: 1 more finding of this kind.'])
+})
 
 const BROKER = { id: 1, host: 'a', port: 1, rack: null, isFenced: false, registered: [] }
 
