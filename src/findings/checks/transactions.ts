@@ -29,7 +29,7 @@ export async function openTransactionsOf(survey: Survey): Promise<Finding[]> {
   )
   const open = groupBy(firstOpen, ({ producerId }) => producerId)
   if (open.size === 0) return []
-  const producerIds = [...open.keys()].slice(0, MAX_ASKED)
+  const producerIds = survey.firstOf([...open.keys()], MAX_ASKED, 'open transaction')
   const ids = new Map(
     (await listTransactions(client, { producerIds })).map((one) => [one.producerId, one.transactionalId]),
   )
