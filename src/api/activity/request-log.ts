@@ -80,6 +80,21 @@ const shown = ({ atMs, header, bytes, tookMs, failure }: Entry): SeenRequest => 
   error: typeof failure === 'string' ? failure : failure === 0 ? null : errorName(failure),
 })
 
+interface ErrorFields {
+  readonly errorCode?: number
+  /** The error of a partition in an AddPartitionsToTxn response. */
+  readonly partitionErrorCode?: number
+  /** The error of a partition's acknowledgements in a ShareFetch response. */
+  readonly acknowledgeErrorCode?: number
+}
+
+/**
+ * Returns the error code of one object of a response, without searching the objects in it; 0 if there is none. The
+ * `topicConfigErrorCode` of CreateTopics does not count, because the topic was created.
+ */
+export const ownError = ({ errorCode, partitionErrorCode, acknowledgeErrorCode }: ErrorFields): number =>
+  errorCode || partitionErrorCode || acknowledgeErrorCode || 0
+
 /** Returns the first error code in a response; 0 if there is none. */
 export function errorIn(response: unknown): number {
   if (typeof response !== 'object' || response === null || ArrayBuffer.isView(response)) return 0
@@ -90,8 +105,8 @@ export function errorIn(response: unknown): number {
     for (const element of response) code ||= errorIn(element)
     return code
   }
-  const fields = response as { readonly errorCode?: number; readonly [name: string]: unknown }
-  code = fields.errorCode ?? 0
+  const fields = response as { readonly [name: string]: unknown }
+  code = ownError(fields)
   for (const name in fields) code ||= errorIn(fields[name])
   return code
 }

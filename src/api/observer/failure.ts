@@ -1,6 +1,7 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { LOGIN_ERROR } from '../../../protocol/observations.ts'
+import { ownError } from '../activity/request-log.ts'
 import { shortened } from './bounded.ts'
 
 /** Describes a failed request, or a connection that was closed before the client had logged in. */
@@ -57,8 +58,9 @@ export function subjectOf(request: unknown, response: unknown, code: number, nam
   return {
     topic: first((fields) => topicOf(fields, nameOf), path),
     groupId: first(({ groupId }) => groupId),
-    transactionalId: first(({ transactionalId }) => transactionalId),
-    message: textOf(record?.batchIndexErrorMessage) ?? textOf(path[0]?.errorMessage),
+    transactionalId: first((fields) => fields.transactionalId ?? fields.v3AndBelowTransactionalId),
+    message:
+      textOf(record?.batchIndexErrorMessage) ?? textOf(path[0]?.errorMessage ?? path[0]?.acknowledgeErrorMessage),
   }
 }
 
@@ -67,17 +69,17 @@ export function subjectOf(request: unknown, response: unknown, code: number, nam
  * has no response.
  */
 export function hasTopic(response: unknown, wanted: string, nameOf: NameOf): boolean {
-  const { topics, responses } = (response ?? {}) as { topics?: Fields[]; responses?: Fields[] }
-  return (topics ?? responses ?? []).some((fields) => topicOf(fields, nameOf) === wanted)
+  const { topics, responses, resultsByTopicV3AndBelow } = (response ?? {}) as Record<string, Fields[] | undefined>
+  return (topics ?? responses ?? resultsByTopicV3AndBelow ?? []).some((fields) => topicOf(fields, nameOf) === wanted)
 }
 
 /**
- * Searches a response for the first object whose `errorCode` is `code`. Returns a list of that object and the objects
+ * Searches a response for the first object whose error code is `code`. Returns a list of that object and the objects
  * that contain it, from the innermost to the outermost.
  */
 function pathTo(value: unknown, code: number): Fields[] | undefined {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return undefined
-  if ((value as Fields).errorCode === code) return [value as Fields]
+  if (ownError(value) === code) return [value as Fields]
   for (const inner of Array.isArray(value) ? value : Object.values(value)) {
     const path = pathTo(inner, code)
     if (path !== undefined) return Array.isArray(value) ? path : [...path, value as Fields]

@@ -1,8 +1,11 @@
 import t from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { observationValues } from '../../../protocol/observations.ts'
 import { IN_PROCESS } from '../../../src/api/handler.ts'
 import { ClientHistories } from '../../../src/api/observer/clients.ts'
+import { hasTopic, subjectOf } from '../../../src/api/observer/failure.ts'
+import { firstError } from '../../../src/api/observer/first-error.ts'
 import { GroupHistories } from '../../../src/api/observer/groups.ts'
 import type { IncomingRequest } from '../../../src/base/request.ts'
 
@@ -57,3 +60,27 @@ t.test(
     t.same(JSON.parse(values.map((value) => Buffer.from(value).toString()).join('')), answer)
   },
 )
+
+t.test(
+  'the error of a partition in an AddPartitionsToTxn response is found, with its topic and transactional id',
+  async (t) => {
+    const code = ErrorCode.PRODUCER_FENCED
+    const resultsByPartition = [{ partitionIndex: 0, partitionErrorCode: code }]
+    const response = { errorCode: 0, resultsByTopicV3AndBelow: [{ name: 'orders', resultsByPartition }] }
+    t.equal(firstError(API_KEY.ADD_PARTITIONS_TO_TXN, response), code)
+    const subject = subjectOf({ v3AndBelowTransactionalId: 'shop' }, response, code, () => undefined)
+    t.match(subject, { topic: 'orders', transactionalId: 'shop' })
+    t.ok(hasTopic(response, 'orders', () => undefined))
+  },
+)
+
+t.test('the error of an acknowledgement in a ShareFetch response is found, with its topic and message', async (t) => {
+  const code = ErrorCode.INVALID_RECORD_STATE
+  const partitions = [{ errorCode: 0, errorMessage: null, acknowledgeErrorCode: code, acknowledgeErrorMessage: 'late' }]
+  const response = { errorCode: 0, responses: [{ topicId: 'id', partitions }] }
+  t.equal(firstError(API_KEY.SHARE_FETCH, response), code)
+  t.match(
+    subjectOf({}, response, code, () => 'orders'),
+    { topic: 'orders', message: 'late' },
+  )
+})
