@@ -16,7 +16,7 @@ import { CreateTopicsRequest, CreateTopicsResponse } from '../../protocol/api/19
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { topicAccess } from './authorize.ts'
 import { handlerFor } from './handler.ts'
-import { withinMutationQuota } from './mutation-quota.ts'
+import { chargeForCreating, withinMutationQuota } from './mutation-quota.ts'
 import type { Services } from './services.ts'
 
 export const createTopics = (services: Services) =>
@@ -34,7 +34,9 @@ export const createTopics = (services: Services) =>
         6,
         ({ name, assignments, numPartitions }) => {
           if (controller.image.topics.byName.has(name) || !access.mayCreate(name)) return 0
-          return assignments.length || (numPartitions === -1 ? config['num.partitions'] : numPartitions)
+          return chargeForCreating(
+            assignments.length || (numPartitions === -1 ? config['num.partitions'] : numPartitions),
+          )
         },
       )
       const response = await controller.createTopics({ ...request, topics }, access)

@@ -14,7 +14,7 @@ import { CreatePartitionsRequest, CreatePartitionsResponse } from '../../protoco
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { rightTo, split } from './authorize.ts'
 import { handlerFor } from './handler.ts'
-import { withinMutationQuota } from './mutation-quota.ts'
+import { chargeForCreating, withinMutationQuota } from './mutation-quota.ts'
 import type { Services } from './services.ts'
 
 export const createPartitions = (services: Services) =>
@@ -29,7 +29,7 @@ export const createPartitions = (services: Services) =>
       const { controller } = services
       const [topics, throttled] = withinMutationQuota(allowed, context, 3, ({ name, count }) => {
         const topic = controller.image.topics.byName.get(name)
-        return topic === undefined ? 0 : count - topic.partitions.size
+        return topic === undefined ? 0 : chargeForCreating(count - topic.partitions.size)
       })
       const decided = await controller.createPartitions({ ...request, topics })
       await services.settled()

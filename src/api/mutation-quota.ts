@@ -1,10 +1,13 @@
 import type { RequestContext } from './handler.ts'
 
-/**
- * The maximum total number of partitions that the controller creates for one request. A topic that exceeds this limit
- * on its own is not charged to the quota, because the controller will refuse that topic.
- */
+/** The maximum total number of partitions that the controller creates for one request. */
 const MAX_PARTITIONS = 10_000
+
+/**
+ * Returns how many of a topic's new partitions are charged to the quota. None are charged if they exceed the limit for
+ * one request, because the controller will refuse that topic.
+ */
+export const chargeForCreating = (partitions: number): number => (partitions > MAX_PARTITIONS ? 0 : partitions)
 
 /**
  * Charges the partitions that a request creates or deletes to the quota of its client (KIP-599). Returns the topics
@@ -22,8 +25,7 @@ export function withinMutationQuota<Topic>(
   const throttled: Topic[] = []
   for (const topic of topics) {
     const partitions = usage === undefined ? 0 : partitionsOf(topic)
-    const isFree = partitions <= 0 || partitions > MAX_PARTITIONS
-    if (isFree || usage!.admitMutation(partitions, apiVersion >= strictSince)) admitted.push(topic)
+    if (partitions <= 0 || usage!.admitMutation(partitions, apiVersion >= strictSince)) admitted.push(topic)
     else throttled.push(topic)
   }
   return [admitted, throttled]

@@ -1,6 +1,8 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import type { RequestContext } from '../../src/api/handler.ts'
+import { withinMutationQuota } from '../../src/api/mutation-quota.ts'
 import { NODE_SOFTWARE_NAME } from '../../src/base/request.ts'
 import { startCluster } from '../../src/library/start-cluster.ts'
 import { memoryServer, replyTo, smallRequest } from '../net/harness.ts'
@@ -87,6 +89,12 @@ t.test('the controller enforces the controller mutation quota, whichever broker 
       return (await connect()).send(API_KEY.CREATE_TOPICS, version, { topics, timeoutMs: 10_000 }, client)
     }
     const exceeded = { errorCode: ErrorCode.THROTTLING_QUOTA_EXCEEDED }
+    const tooLarge = [{ name: 'large', numPartitions: 10_001, replicationFactor: 1, assignments: [], configs: [] }]
+    t.match(
+      await (await connect()).send(API_KEY.CREATE_TOPICS, 7, { topics: tooLarge, timeoutMs: 10_000 }, client),
+      { throttleTimeMs: 0, topics: [{ errorCode: ErrorCode.POLICY_VIOLATION }] },
+      'a topic that is too large to create is not charged',
+    )
     const strict = await create(7, 'a', 'b')
     t.match(strict.topics, [{ errorCode: 0 }, exceeded])
     t.equal(strict.throttleTimeMs > 180_000 && strict.throttleTimeMs <= 189_000, true, `${strict.throttleTimeMs}`)
@@ -104,6 +112,14 @@ t.test('the controller enforces the controller mutation quota, whichever broker 
     const old = await create(5, 'b')
     t.same([old.topics[0]!.errorCode, old.throttleTimeMs > 300_000], [0, true], 'old versions are only throttled')
   }
+})
+
+t.test('the controller mutation quota applies to an existing topic with more than 10,000 partitions', async (t) => {
+  const context = { apiVersion: 5, usage: { admitMutation: () => false } } as unknown as RequestContext
+  t.same(
+    withinMutationQuota(['large'], context, 5, () => 10_001),
+    [[], ['large']],
+  )
 })
 
 t.test(
