@@ -421,6 +421,14 @@ function takeBelow(entries: Map<string, Node>, prefix: string): Map<string, Node
   return taken
 }
 
+/** An unsynced truncation of a file, with the values that the file had before it, so that it can be undone. */
+interface Cut {
+  /** The value of the counter `MemoryDisk.changes` just after the truncation. */
+  readonly change: number
+  readonly cutAt: number
+  readonly journaledSize: number
+}
+
 /**
  * Holds the content of a simulated file. Zeros at the end of the file need not be stored, so a preallocated file takes
  * no memory.
@@ -436,11 +444,8 @@ class FileNode {
   #journaledSize = 0
   /** The lowest size to which the file has been truncated since its last sync. */
   #cutAt = Number.POSITIVE_INFINITY
-  /**
-   * When this file was first truncated after its last sync, given as the value of the counter `MemoryDisk.changes`. It
-   * is infinite if there was no such truncation.
-   */
-  #cutChange = Number.POSITIVE_INFINITY
+  /** The truncations since the last sync, oldest first. A disk without a journal does not record them. */
+  #cuts: readonly Cut[] = []
   /** The bytes from `#dirtyFrom` up to `#dirtyTo` have changed since the last sync. */
   #dirtyFrom = 0
   #dirtyTo = 0
@@ -476,7 +481,7 @@ class FileNode {
   }
 
   truncate(size: number, change = 0): void {
-    this.#cutChange = Math.min(this.#cutChange, change)
+    if (change > 0) this.#cuts = [...this.#cuts, { change, cutAt: this.#cutAt, journaledSize: this.#journaledSize }]
     if (size < this.#data.length) {
       this.#data.fill(0, size)
       this.#touch(size, this.#data.length)
@@ -500,7 +505,7 @@ class FileNode {
     if (this.#dirtyTo > this.#dirtyFrom) this.#data.copy(this.#synced, this.#dirtyFrom, this.#dirtyFrom, this.#dirtyTo)
     this.#syncedSize = this.#journaledSize = this.size
     this.#cutAt = Number.POSITIVE_INFINITY
-    this.#cutChange = Number.POSITIVE_INFINITY
+    this.#cuts = []
     this.#dirtyFrom = this.#dirtyTo = 0
   }
 
@@ -511,7 +516,7 @@ class FileNode {
     node.#syncedSize = this.#syncedSize
     node.#journaledSize = this.#journaledSize
     node.#cutAt = this.#cutAt
-    node.#cutChange = this.#cutChange
+    node.#cuts = this.#cuts
     node.#dirtyFrom = this.#dirtyFrom
     node.#dirtyTo = this.#dirtyTo
     node.size = this.size
@@ -522,15 +527,19 @@ class FileNode {
    * Simulates a power failure for this file. Unsynced overwrites are lost. Of the unsynced bytes that were appended, a
    * prefix of random length may survive.
    *
-   * @param lastChange The value of the counter `MemoryDisk.changes` to which the disk is rolled back. If the file's
-   * first unsynced truncation came later, the file returns exactly to its synced content.
+   * @param lastChange The value of the counter `MemoryDisk.changes` to which the disk is rolled back. Unsynced
+   * truncations that came later are undone, and in that case no unsynced bytes survive.
    * @param below The source of random numbers.
    */
   losePower(lastChange: number, below: Below): void {
-    const isLaterCut = this.#cutChange !== Number.POSITIVE_INFINITY && this.#cutChange > lastChange
+    const undone = this.#cuts.find(({ change }) => change > lastChange)
+    if (undone !== undefined) {
+      this.#cutAt = undone.cutAt
+      this.#journaledSize = undone.journaledSize
+    }
     const written = this.content()
-    this.revert(isLaterCut ? 'synced' : 'journaled')
-    const lost = isLaterCut ? 0 : written.length - this.size
+    this.revert('journaled')
+    const lost = undone === undefined ? written.length - this.size : 0
     if (lost > 0) this.write(this.size, written.subarray(this.size, this.size + below(lost + 1)))
     this.sync()
   }
@@ -543,6 +552,7 @@ class FileNode {
     this.#data = Buffer.from(this.#synced)
     this.size = this.#journaledSize = this.#syncedSize
     this.#cutAt = Number.POSITIVE_INFINITY
+    this.#cuts = []
     this.#dirtyFrom = this.#dirtyTo = 0
   }
 

@@ -89,3 +89,34 @@ t.test('a lock excludes processes of other hosts, and is released when its holde
   disk.lock('/d/.lock', 'b').release()
   disk.lock('/d/.lock', 'a')
 })
+
+/** Returns a disk with a journal and the synced file `/d/f`. */
+function journaledDiskWith(content: string): MemoryDisk {
+  const disk = new MemoryDisk({ hasJournal: true })
+  disk.makeDir('/d')
+  disk.replaceFile('/d/f', content, { sync: true })
+  return disk
+}
+
+t.test('a power failure undoes truncations and renames in the reverse of their order', async (t) => {
+  const disk = journaledDiskWith('abcd')
+  const file = disk.open('/d/f')
+  file.truncate(3)
+  disk.rename('/d/f', '/d/g')
+  file.truncate(1)
+  const outcomes = [0, 1, 2, 3].map((keptChanges) => {
+    const copy = disk.copy()
+    copy.losePower(() => keptChanges)
+    return contents(copy)
+  })
+  t.same(outcomes, [{ '/d/f': 'abcd' }, { '/d/f': 'abc' }, { '/d/g': 'abc' }, { '/d/g': 'a' }])
+})
+
+t.test('a power failure can undo a truncation even if an earlier crash has undone another truncation', async (t) => {
+  const disk = journaledDiskWith('abcd')
+  disk.open('/d/f').truncate(3)
+  disk.crash('synced')
+  disk.open('/d/f').truncate(1)
+  disk.losePower(() => 0)
+  t.same(contents(disk), { '/d/f': 'abcd' })
+})
