@@ -43,3 +43,7 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
       - run: npm test
+      # These long tests depend on the operating system: file locks, sendfile, loopback addresses and real sockets.
+      - run: >-
+          node scripts/test.js test/base/system/lock.long.test.ts test/node/sendfile.long.test.ts
+          test/node/loopback.long.test.ts test/library/start-cluster.long.test.ts test/cli/dump.long.test.ts

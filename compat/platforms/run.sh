@@ -41,10 +41,11 @@ under_wine() {
 
 part_wine() { under_wine "Z:$here/rounds.mjs" "Z:$repository"; }
 
-# Runs the tests of one folder or file in test/ under wine, without the long tests.
+# Runs the tests of one folder or file in test/ under wine. A long test runs only if its own file is named.
 tests_under_wine() {
   cd "$repository" || return
-  find "$1" -name '*.test.ts' ! -name '*.long.test.ts' | sort | sed "s#\(.*\)ts\$#import './\1js'#" >dist/under-wine.js
+  find "$1" -name '*.test.ts' \( ! -name '*.long.test.ts' -o -path "$1" \) | sort |
+    sed "s#\(.*\)ts\$#import './\1js'#" >dist/under-wine.js
   TAP_TIMEOUT=900 under_wine -r "Z:$here/wine-sockets.cjs" dist/under-wine.js >"$home/tests.log"
   local status=$?
   grep -aE -A 20 '^ *not ok' "$home/tests.log" || tail -n 5 "$home/tests.log"
