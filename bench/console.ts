@@ -190,8 +190,8 @@ async function keepOpen(routes: readonly string[], load: (route: string) => Prom
       // The rejection is ignored, because it only means that the simulated page was closed during the pause.
       await sleep(restMs(tookMs, lastTookMs), undefined, { signal }).catch(() => {})
       lastTookMs = tookMs
-      // The deadline is checked only after the sleep. Stopping right after a request would make the console look busier
-      // than it is with a real browser.
+      // Check the deadline only after the sleep, so that the measured period includes the idle time after each request.
+      // Otherwise the benchmark would overstate the load that a browser causes.
       if (performance.now() >= endMs) unfinished.delete(route)
       if (unfinished.size === 0) page.abort()
     }

@@ -37,8 +37,8 @@ const socket = connect({
   onread: { buffer: Buffer.allocUnsafe(READ_BYTES), callback: take },
 })
 const request = () => socket.write(fetchRequest(topic, [offset], FETCH_BYTES))
-// The parent process sends a message to have partition 0 read once, from beginning to end. The message is the maximum
-// rate in bytes per second.
+// On each message from the parent process, read partition 0 from beginning to end. `limit` is the maximum read rate in
+// bytes per second.
 process.on('message', (limit: number) => {
   startedAt = performance.now()
   bytesPerSecond = limit

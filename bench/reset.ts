@@ -56,7 +56,7 @@ async function fill({ bootstrapServers }: RunningBroker): Promise<void> {
   await Promise.all(TOPICS.map((topic) => sendOnce(bootstrapServers, produceRequest(topic, 1, batch))))
 }
 
-/** Uses the broker as a short test of an application would: produces one record, and waits until it can be read. */
+/** Imitates a small test file of an application: produces one record, and waits until the record can be read. */
 async function runFile(broker: RunningBroker): Promise<void> {
   await sendOnce(broker.bootstrapServers, produceRequest('orders', 1, batchOf(100, 80)))
   await broker.waitForMessages('orders', 1)

@@ -91,7 +91,7 @@ export function crc32cOf(buffers: readonly Buffer[], sofar = 0): number {
 
 /**
  * Returns the CRC-32 (IEEE, as in gzip) of `buffer[start, end)` as an unsigned 32-bit number. Legacy messages (magic 0
- * and 1) use this checksum.
+ * and 1) use this checksum. To continue a checksum across buffers, pass the previous result as `sofar`.
  */
 export function crc32(buffer: Buffer, start = 0, end = buffer.length, sofar = 0): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end)

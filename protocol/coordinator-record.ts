@@ -10,7 +10,7 @@ import { Writer } from './wire/writer.ts'
  */
 
 interface CoordinatorRecordType {
-  /** The schema of the record's key. The schema object also carries the record's type number, in its property `key`. */
+  /** The schema of the record's key. This schema also holds the number that identifies the record type. */
   readonly key: AnyMessage
   readonly value: AnyMessage
 }

@@ -2,8 +2,8 @@ import { compileWasm, instantiateWasm } from './compression/webassembly.ts'
 import { CRC32C_FOLDING } from './crc32c-folding.ts'
 
 /**
- * A large input is reduced to this many bytes, which have the same CRC-32C. The reduction uses a four-term multiple of
- * the CRC-32C polynomial. The lowest-degree such multiple is x^5275 + x^4508 + x^2751 + 1, hence this number.
+ * The length in bytes to which `Crc32cFolder` shortens its input. It equals the largest distance over which a byte is
+ * XORed into later bytes; see the explanation in `shorten`.
  */
 const DEGREE = 5275
 /** The input is processed in chunks of this size, which is small enough to stay in the processor's cache. */
@@ -24,10 +24,8 @@ interface Folding {
 }
 
 /**
- * Reduces a large buffer to 5,275 bytes that have the same CRC-32C. This takes about 40% less time than checksumming
- * the whole buffer with the native package (ADR 18). A CRC is the remainder of a polynomial division, so XORing a
- * multiple of the divisor into the data does not change the CRC. This class uses such XORs to turn all but the last
- * 5,275 bytes into zeros, which can be dropped.
+ * Speeds up CRC-32C by reducing a large buffer to a short one, from which the same checksum can be computed. This takes
+ * about 40% less time than checksumming the whole buffer with the native package (ADR 18).
  */
 export class Crc32cFolder {
   readonly #fold: Folding['fold']
@@ -44,14 +42,23 @@ export class Crc32cFolder {
   }
 
   /**
-   * Returns 5,275 bytes that have the same CRC-32C as `bytes`. The caller must checksum them with 0xffffffff as the
-   * previous checksum, because that value starts the CRC with an all-zero state. The next call overwrites the result.
+   * Returns a short buffer that stands in for `bytes`. To get the checksum, the caller computes the CRC-32C of that
+   * buffer with 0xffffffff as the previous checksum. The next call overwrites the buffer.
    *
-   * @param bytes the data to checksum, at least 5,279 bytes
-   * @param sofar the checksum of the data before `bytes`, which is merged into the result
+   * @param bytes the data to checksum, at least DEGREE + 4 bytes, since `sofar` is merged into the first four
+   * @param sofar the checksum of the data before `bytes`, or 0 if there is none
    */
   shorten(bytes: Buffer, sofar: number): Buffer {
     const memory = this.#memory
+    // A CRC is the remainder of a polynomial division, so XORing a multiple of the divisor into the data does not
+    // change the CRC. This method uses such XORs to turn all but the last DEGREE bytes into zeros.
+    //
+    // The multiple is x^5275 + x^4508 + x^2751 + 1, the shortest one with four terms. Its first term clears one bit,
+    // and the other terms flip the bits 767, 2524 and 5275 positions later. The same distances work for whole bytes,
+    // because the multiple's eighth power has the same terms with eight times the exponents.
+    //
+    // The leading zeros can be dropped, because they do not change a CRC whose state is zero. The caller gets that
+    // state by passing 0xffffffff, since CRC-32C inverts the previous checksum.
     const cleared = bytes.length - DEGREE
     memory.fill(0, HISTORY_AT, CHUNK_AT)
     for (let at = 0; at < cleared; at += CHUNK_BYTES) {
@@ -59,17 +66,14 @@ export class Crc32cFolder {
       // Merge the checksum of the preceding data into the input. Continuing a CRC is equivalent to XORing the inverted
       // checksum into the next four bytes.
       if (at === 0) memory.writeInt32LE(memory.readInt32LE(CHUNK_AT) ^ ~sofar, CHUNK_AT)
-      // Folding a byte means XORing it into three later bytes, after which it counts as zero. The three distances come
-      // from x^5275 + x^4508 + x^2751 + 1, a multiple of the CRC polynomial: 767 (5275 - 4508), 2524 (5275 - 2751) and
-      // 5275. They can be taken as bytes instead of bits, because squaring a binary polynomial only doubles its
-      // exponents. Squaring three times thus gives another multiple, with exponents eight times as large.
+      // Eliminate each byte of the chunk by XORing it into the bytes 767, 2524 and 5275 positions later.
       this.#fold(CHUNK_AT, CHUNK_AT + length, HISTORY_AT)
       memory.copyWithin(HISTORY_AT, HISTORY_AT + length, CHUNK_AT + length)
     }
-    // The last 5,275 bytes of the input become the result. Earlier bytes must be XORed into them, but they must not be
-    // XORed into each other. `#fold` reads its source bytes from HISTORY_AT on, and continues past CHUNK_AT. So put
-    // zeros at CHUNK_AT, and copy the last bytes to a separate area.
+    // One more `#fold` call follows. It reads past the end of the previous chunk's bytes, into the area at CHUNK_AT.
+    // Zero that area, so that reading it has no effect.
     memory.fill(0, CHUNK_AT, CHUNK_AT + DEGREE)
+    // The last DEGREE bytes of the input are not eliminated. XOR the eliminated bytes into them to get the result.
     bytes.copy(memory, RESULT_AT, cleared)
     this.#fold(RESULT_AT, RESULT_AT + DEGREE, HISTORY_AT)
     return memory.subarray(RESULT_AT, RESULT_AT + DEGREE)

@@ -100,9 +100,8 @@ export interface ObservedGroupEvent {
 /** A group or a compaction that makes no progress for this long is reported as stalled. */
 export const STALL_MS = 10 * 60_000
 /**
- * How long an observation counts as recent. A broker's diagnostic data (`Evidence`) leaves out failed requests, log
- * truncations and similar events that are older than this. It also leaves out groups that have been inactive for
- * longer.
+ * How far back a broker's diagnostic data reaches. Older events, such as failed requests and log truncations, are left
+ * out. So are groups that have been inactive for longer.
  */
 export const RECENT_MS = 30 * 60_000
 
@@ -130,8 +129,8 @@ export interface ClientEvidence {
    */
   readonly hasArrived: boolean
   /**
-   * Describes a client that seems unable to reach the brokers. It is set if the client has asked for broker addresses
-   * several times within a few seconds, and `hasArrived` is still false.
+   * Present if the client seems unable to reach the advertised broker addresses. Such a client has asked for the
+   * addresses several times within a few seconds, but has never got past bootstrapping.
    */
   readonly search?: { readonly listener: string; readonly addresses: readonly string[]; readonly sinceMs: number }
   /**
@@ -268,9 +267,9 @@ export interface OffsetTrend {
   readonly topic: string
   readonly partition: number
   /**
-   * The changes of the high watermark or committed offset, oldest first. `sample` says when the broker saw the change,
-   * as wall-clock time divided by TREND_STEP_MS. `offset` is the new value, or null if the broker no longer had the
-   * partition or the committed offset.
+   * One entry for each periodic sample in which the offset had changed, oldest first. `sample * TREND_STEP_MS` is the
+   * Unix time of the sample in milliseconds. `offset` is null if the partition or the group's commit had disappeared
+   * from this broker.
    */
   readonly changes: readonly (readonly [sample: number, offset: number | null])[]
 }

@@ -13,8 +13,9 @@ export const REQUEST_LIMITS = {
    */
   pieceElements: 100_000,
   /**
-   * The limit on the product of two numbers: the count of array elements in a request, and the length of the request's
-   * longest string. The limit bounds the memory that is needed when a topic's name is copied once for each partition.
+   * The maximum of (array elements in a request) * (bytes in its longest string). A request names a topic only once,
+   * but the broker may copy the name for each listed partition. This product is an upper bound on the memory for those
+   * copies.
    */
   elementTextBytes: 1024 * MIB,
   /**
@@ -45,13 +46,13 @@ export const BROKER_LIMITS = {
    */
   largeRequestElements: 10_000,
   /**
-   * The maximum number of array elements and tagged fields, summed over all requests in progress on a broker. Only
-   * requests with more than `largeRequestElements` elements count. Clients and cluster nodes have separate totals.
+   * The maximum total number of array elements and tagged fields in all large requests in progress (see
+   * `largeRequestElements`). The limit applies separately to requests from clients and requests from cluster nodes.
    */
   elements: 2_000_000,
   /**
-   * The broker answers a request for many items, such as groups, in parts, and collects the answers in memory. This is
-   * the maximum total size of all such unfinished responses on a broker.
+   * The maximum total size of the responses that a broker is still assembling. This applies to responses that are built
+   * in several steps, such as a DescribeGroups response for many groups.
    */
   responseBytes: 256 * MIB,
   /**

@@ -10,9 +10,8 @@ const PAGE = join(ROOT, 'docs/performance.md')
 const TABLE = /(<!-- Written by npm run bench -- compare\. -->\n)(.*)(<!-- End of the written part\. -->)/s
 
 /**
- * Maps each unit of measurement to three table cells: Odradek's result, the other broker's result, and the ratio of the
- * two results. The ratio is computed separately for each round. Each cell shows the median and the range over all
- * rounds.
+ * The table cells for one benchmark, keyed by the unit of the results, such as "MB/s". Each unit has three cells:
+ * Odradek's result, the other broker's result, and their ratio.
  */
 export type Summary = Readonly<Record<string, readonly string[]>>
 
@@ -25,6 +24,7 @@ function withSpread(values: readonly number[]): string {
   return shown(median(values)) + spread
 }
 
+/** Each cell shows the median and the range over all rounds. The ratio is computed separately for each round. */
 export function summarize(rounds: readonly (readonly Figures[])[]): Summary {
   return Object.fromEntries(
     Object.keys(rounds[0]![0]!).map((unit) => {

@@ -43,8 +43,8 @@ const WARM_UPS: Partial<Record<PairName, readonly Workload[]>> = {
   'three nodes': [manySmallRequests],
 }
 /**
- * After a pair of brokers has failed to start this many times, the remaining measurements that need it are given up.
- * Each failed start can take minutes.
+ * How often a setup in `PAIRS` may fail to start. After that, the measurements that need the setup fail at once,
+ * because each further attempt could take minutes.
  */
 const MAX_FAILED_STARTS = 2
 

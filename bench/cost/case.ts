@@ -10,8 +10,8 @@ export type Load = (broker: StartedBroker) => Promise<string>
 /** An input that is expensive for a broker. Each case gets a broker of its own. */
 export interface CostCase {
   /**
-   * Flags for `odradek start`. If a flag starts an HTTP server, the case finds the server's address in the `output` of
-   * the broker.
+   * Flags for `odradek start`. If a flag starts an HTTP server, your `load` function must parse the server's address
+   * from `broker.output`.
    */
   readonly flags?: readonly string[]
   /** Sets up the broker before the expensive input is sent. Stalls of the broker during this step are not measured. */

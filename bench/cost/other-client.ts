@@ -5,9 +5,9 @@ import { cpuSeconds } from '../child.ts'
 import { Connection } from '../connection.ts'
 
 /**
- * This module is a client that measures how long the broker takes to respond. The client sends ApiVersions every few
- * milliseconds, until the parent thread stops the client. The parent thread spends time building expensive requests.
- * The client runs in its own thread so that this time does not count as a stall of the broker.
+ * This worker thread detects stalls of the broker, by sending ApiVersions every few milliseconds and timing the
+ * responses. The benchmark's main thread cannot do this, because its own work would delay the responses and look like a
+ * stall.
  */
 
 export interface Stall {

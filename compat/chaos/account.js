@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict'
 
 /**
- * Computes which record keys the chaos report should list for each kind of problem, such as lost or duplicated records.
- * The report must list the keys in `certain`, and may list those in `possible`. The two differ only where the sample
- * application cannot know what the broker has received or delivered.
+ * Computes what the report of `odradek chaos` should say about the application under test. For each kind of problem,
+ * such as `lost`, returns two lists of record keys. The report must include all keys of the list `certain`, and no key
+ * outside the list `possible`.
  *
- * @param account the event log of the sample application, with an event and a key on each line
+ * @param account the application's event log, with an event and a key on each line
  * @param topics the committed records of the topics `orders` and `invoices`
  */
 function expectedKeys(account, { orders, invoices }) {
@@ -22,13 +22,12 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // `odradek chaos` reports 'gave up' for a record whose write failed and was not retried. It can do so only if a
-    // broker saw the attempt. A write without a response may have gone to a dead broker, so reporting it is `possible`
-    // but not `certain`.
+    // 'gave up' means that a write failed and was not retried. The report must list writes that a broker refused. It
+    // may omit unanswered writes, because those may never have reached a broker.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // A record counts as skipped only if the broker never delivered it. A record that the application did not see
-    // (`unread`) may still have been delivered: the client library may have prefetched it, and dropped it in a crash or
-    // a rebalance. So an unread record is in general only `possible` as a skipped record, and not `certain`.
+    // 'skipped' means that the broker never delivered a record. The report need not list every unread record, because
+    // the client may have prefetched and then dropped it. The report must list those written while the restarted
+    // consumer had no partitions, and so could not prefetch.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
     // The sample application writes one invoice for each record in the topic `orders`, so a duplicate invoice suggests
@@ -38,10 +37,10 @@ function expectedKeys(account, { orders, invoices }) {
 }
 
 /**
- * Checks the report of `odradek chaos` (the first argument) against what the application under test has logged in
- * `account`. Fails if the report omits a record that the log proves was mishandled, or lists a record that was not.
+ * Compares the report of `odradek chaos` with `account`, the event log of the application under test. Fails if the
+ * report misses a mishandled record, or lists a correctly handled record.
  *
- * @param kinds the kinds of problem to check in addition to those that the report mentions
+ * @param kinds kinds of problem, such as `lost`, that are checked even if the report does not mention them
  */
 export function assertAgreement({ verdicts, text }, account, topics, kinds) {
   const expected = expectedKeys(account, topics)

@@ -31,8 +31,8 @@ export class Transformer {
   exits = 0
 
   /**
-   * Prepares to run the `transform` command of a client library's test program. Each time the program ends, its stderr
-   * is appended to `logFile`.
+   * @param client the client library with which to copy the topic `input` to the topic `output` in transactions
+   * @param logFile the file to which the client's stderr is appended each time its process ends
    */
   constructor(client, bootstrap, logFile) {
     this.#logFile = logFile

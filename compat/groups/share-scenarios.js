@@ -129,18 +129,18 @@ class Queue {
   }
 
   /**
-   * Checks that the callback `change`, which may for example move a partition's leader, does not reset a record's
-   * delivery count. The consumers of each share group release a test record twice, and leave its third delivery
-   * unacknowledged while `change` runs. The next delivery must then have a count of at least 3.
+   * Checks that a record keeps its delivery count across a change to the cluster, such as a leader move. The callback
+   * `change` makes that change.
    */
   async holdDuring(change) {
+    // Each share group releases this record twice, and then holds the third delivery without acknowledging it.
     const value = await this.write('release,release,hold')
     await this.delivered(value, [1, 2, 3])
     await change()
     const later = (workers) => workers.deliveries(value).slice(3)
-    // The test now waits for a fourth delivery. That delivery may go to the prefetch buffer of the consumer that is
-    // still blocked on the third delivery, and the test would never see it. So after HOLD_MS, the test tells all
-    // blocked consumers to accept their record and continue.
+    // Wait until each group receives the test record again. The consumer that holds the record has stopped polling, so
+    // it would not report a redelivery that it has prefetched. After HOLD_MS, tell such consumers to accept the record
+    // and poll again.
     const resumeAt = Date.now() + HOLD_MS
     const hasReturned = () => {
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
@@ -148,9 +148,8 @@ class Queue {
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // The record's fourth delivery may repeat the delivery count 3 if the partition's leader has changed. A leader
-    // persists a count only when the delivery ends, for example because the client closes its share session. If the
-    // third delivery had not ended, the new leader continues from the persisted count 2.
+    // In each group, the delivery counts must continue after 1, 2, 3 instead of starting again. The count 3 may appear
+    // twice after a leader change, because a leader persists a count only when that delivery ends.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)
@@ -158,7 +157,8 @@ class Queue {
   }
 
   /**
-   * Fails unless each group has received each record. A record accepted at its first delivery must not arrive twice.
+   * Asserts that each share group has received every record. Also asserts that no record was redelivered after a
+   * consumer had acknowledged its first delivery with ACCEPT.
    */
   check() {
     for (const workers of this.groups) {
@@ -237,8 +237,8 @@ shareScenario('a share group moves to Apache Kafka and back with its state', MIX
     // written.
     await queue.holdDuring(() => move(to, OFFSETS, STATE, 'jobs'))
     assert.deepEqual(await queue.describe(), before)
-    // Moves only the share coordinator back to the previous broker, while the leader of `jobs` stays. One of the two is
-    // then Odradek and the other is Apache Kafka, which tests that they can exchange share state.
+    // Test that Odradek and Apache Kafka can exchange share state. Move the share coordinator back to the node `from`,
+    // while the partition leader stays on the node `to`.
     await move(from, STATE)
     await queue.reject()
   }

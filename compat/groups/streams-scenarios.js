@@ -1,6 +1,6 @@
-// These scenarios run a Kafka Streams word count (Counter.java) with group.protocol=streams, exactly_once_v2, a
-// repartition topic and standby tasks, while words are written continuously. At its end, each scenario checks that the
-// committed output has each count of each word exactly once.
+// These scenarios run a Kafka Streams word count (Counter.java) while words are written continuously. The application
+// uses group.protocol=streams, exactly_once_v2, a repartition topic and standby tasks. For each word, the committed
+// output must have the running counts 1, 2, 3 and so on, with no gap or duplicate.
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -16,9 +16,8 @@ const consumer = new Consumer({
   retryDelay: 200,
 })
 
-// The client has no callback for newly assigned partitions, so this code watches the consumer's `assignments` field.
-// The client sets that field first and reports its partitions to the coordinator afterwards, so this code sees each
-// change before the coordinator gets the report.
+// The client has no callback for assignment changes. So the code below replaces `consumer.assignments` with a setter
+// that prints each change and stores the value in this variable.
 let assignments = null
 const owned = () => (assignments ?? []).flatMap(({ partitions }) => partitions)
 function assign(next) {
@@ -27,6 +26,8 @@ function assign(next) {
   for (const partition of before) if (!owned().includes(partition)) console.log('gave', partition, Date.now())
   for (const partition of owned()) if (!before.includes(partition)) console.log('got', partition, Date.now())
 }
+// The client sets this field before it tells the coordinator. So a member prints `gave` for a partition before the
+// next owner can print `got`.
 Object.defineProperty(consumer, 'assignments', { get: () => assignments, set: assign })
 process.on('exit', () => assign(null))
 

@@ -7,10 +7,9 @@ import { scenario } from '../lib/runner.js'
 
 const LONG = { deadlineMs: 180_000 }
 /**
- * Helper programs that call Confluent's serializers. Each takes a JSON list of test cases, and prints a list of
- * results. For a case with the field `bytes`, the program decodes those bytes. For any other case, it registers the
- * schema, and encodes the value (printed as Base64). In Protobuf cases, each program adds its own name to the schema,
- * so that the two programs get different schema ids.
+ * Command lines of two programs that run Confluent's serializers. Each program takes a JSON list of cases, and prints a
+ * list of results. If a case has the field `bytes`, the program decodes those bytes. Otherwise it registers the schema
+ * and encodes `value` (printed as Base64).
  */
 const PROGRAMS = { python: ['target/bin/python', '-B', 'values.py'], javascript: [process.execPath, 'values.cjs'] }
 const CASES = [
@@ -20,6 +19,8 @@ const CASES = [
     schema: readFileSync('schemas/payment.avsc', 'utf8'),
     value: { total: '1234567890123456.78', notes: { a: 'b' }, payer: { name: 'Jörg' } },
   },
+  // Each program sets the Protobuf option `java_package` to its own name. The registry therefore stores a separate
+  // schema for each program, instead of giving both the same schema id.
   {
     type: 'PROTOBUF',
     message: 'shop.Basket',

@@ -1,4 +1,4 @@
-// Generates pairs of similar Avro schemas. Both schemas of a pair come from the same random choices, except for a few.
+// Generates pairs of Avro schemas: a random schema, and a variant of it with a few random changes.
 import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 
 const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string']
@@ -6,11 +6,13 @@ const KINDS = ['primitive', 'primitive', 'known', 'enum', 'fixed', 'array', 'map
 const KINDS_BY_DEPTH = [[...KINDS, ...Array(30).fill('record')], KINDS, KINDS]
 
 /**
- * Generates a random schema from `seed`. If `isChanged` is set, a few of the random choices are made differently. Each
- * choice is seeded separately with its path in the schema, so changing one choice does not affect the other choices.
+ * Generates a random schema from `seed`. With `isChanged`, returns a slightly different variant of the schema that the
+ * same seed gives otherwise.
  */
 function schemaOf(seed, isChanged) {
   const declared = new Set()
+  // Picks a random item for one place in the schema. Each place has its own seed, so a different pick at one place does
+  // not affect the others.
   function pick(place, items) {
     const hash = [...place].reduce((sum, character) => Math.imul(sum, 31) + character.charCodeAt(0), seed)
     const random = new SeededRandom(hash)
@@ -49,7 +51,8 @@ function schemaOf(seed, isChanged) {
       const branch = type(`${place}|${index}`, depth + 1, true)
       const key = branch.name ?? branch.type ?? branch
       if (keys.size < keys.add(key).size) return [branch]
-      // Forgets the named types that the dropped branch has declared, so that nothing refers to them later.
+      // This branch repeats a type of the union, so it is left out. Forget the named types that it has declared, so
+      // that the rest of the schema cannot refer to them.
       for (const name of declared) if (!before.has(name)) declared.delete(name)
       return []
     })

@@ -121,8 +121,8 @@ scenario(
         for (const id of ids) oldCa.write(`${store}-${id}.pem`, textOf())
         await reloadApacheKafka(ports[2], store)
         for (const port of ports) await until(() => isDoneAt(port))
-        // Apache Kafka applies the new store to its listener first, and to its connections to other nodes a little
-        // later. The test cannot observe the second step, so it waits for a fixed time.
+        // Apache Kafka applies a reloaded key store or trust store to its listener first, and to its outgoing
+        // connections a little later. The test cannot observe the second step, so it waits for a fixed time.
         await pause(3000)
         console.log(`# all nodes have a new ${store}`)
         await recovers()

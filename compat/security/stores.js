@@ -156,9 +156,9 @@ function logsIn(broker, username) {
 }
 
 /**
- * Starts one node with many TLS listeners, and returns how they behave. Each key store gets a listener, to see which
- * certificate chain the node presents from that store. Each test client also gets a listener, with a trust store made
- * for that client's test case, to see whether the node refuses the client's certificate.
+ * Starts a node with a separate TLS listener for each entry of `stores` and `clients`, and connects to each listener.
+ * Returns the certificate chain that the node presents for each key store, and the names of the clients that the node
+ * refuses.
  */
 async function observe(program, stores, clients, common) {
   const all = [...Object.values(stores), ...Object.values(clients).map(({ settings }) => settings)]

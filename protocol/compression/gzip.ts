@@ -20,9 +20,8 @@ const PIECE_BYTES = 256 * 1024
 const GZIP_WINDOW_BITS = 31
 
 /**
- * gzip data may consist of several concatenated streams, called members. These bytes appear where an empty member is
- * followed by another member. They are the all-zero trailer of the empty member, and the first two bytes of the next
- * header.
+ * A byte pattern for detecting empty members (concatenated gzip streams), too many of which crash the Java client. The
+ * pattern is an empty member's all-zero trailer, followed by the start of the next member's header.
  */
 const AFTER_EMPTY_MEMBER = Buffer.concat([Buffer.alloc(TRAILER_BYTES), HEADER.subarray(0, 2)])
 /**
@@ -65,9 +64,9 @@ export class GzipEncoder {
 
 /** Decompresses one or more concatenated gzip members. Each yielded buffer may overwrite the previous buffer. */
 export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
-  // gzip data may consist of several concatenated streams, called members. Too many empty members overflow the Java
-  // client's stack, so strict mode counts them and refuses such data. Node's zlib does not report where a member ends,
-  // so data that may have an empty member is decompressed with the package pako instead.
+  // With `strict`, data that the Java client cannot read must be refused. That includes data with too many empty
+  // members (concatenated gzip streams). Node's zlib cannot count members, so `inflateInPieces` decodes suspicious data
+  // with the package pako.
   if (strict && data.includes(AFTER_EMPTY_MEMBER)) return yield* inflateInPieces(data, strict)
   // The reusable buffer is removed from `idleOutput` while the caller reads from the buffer. Otherwise another call of
   // `gzipPieces` could overwrite the buffer in the meantime.

@@ -137,11 +137,10 @@ const MAX_SCRATCH_PIECES = 512
 let scratch: Scratch | undefined
 
 /**
- * Decompresses the records of a producer's v2 batch into a shared buffer, which the next call overwrites. Data that the
- * Java client cannot read is refused. Returns undefined if the output exceeds 8 MiB, or if the decoder yields the
- * output in more than MAX_SCRATCH_PIECES buffers.
+ * Decompresses the records of a producer's v2 batch into a shared buffer, which the next call overwrites. Returns
+ * undefined if the output is too large for this: more than 8 MiB, or more than MAX_SCRATCH_PIECES chunks.
  *
- * @throws any error that `decompressInPieces` throws
+ * @throws the same errors as `decompressInPieces`, including for data that the Java client cannot read
  */
 export function decompressToScratch(codec: number, data: Buffer): Buffer | undefined {
   scratch ??= new Scratch()

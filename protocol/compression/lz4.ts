@@ -103,8 +103,8 @@ function checkBlockEnd(block: Buffer, maxBytes: number): void {
   if (lastMatch === undefined) return
   if (size - lastMatch.end < LAST_LITERALS)
     throw undecodable('lz4', `a block has fewer than ${LAST_LITERALS} literals after its last match`)
-  // liblz4 measures this distance to the end of its output buffer, which has the maximum block size. So liblz4 accepts
-  // a late match in a block that is well below that size, and this check does too.
+  // The LZ4 format forbids a match that starts in the last 12 bytes of a block. The reference library liblz4 counts
+  // back from the maximum block size instead of the actual size, so this check uses `maxBytes` too.
   if (maxBytes - lastMatch.start < LAST_MATCH_DISTANCE)
     throw undecodable('lz4', `a match begins in the last ${LAST_MATCH_DISTANCE} bytes of a full block`)
 }

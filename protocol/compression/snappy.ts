@@ -84,9 +84,8 @@ function* xerialBlocks(data: Buffer, strict: boolean, scratch: Scratch | undefin
   let at = XERIAL_HEADER_BYTES
   while (at < data.length) {
     if (isXerial(data.subarray(at))) {
-      // The data may consist of several concatenated snappy streams, and this is the header of a later stream. The Java
-      // client's library, snappy-java, refuses too old a version in such a header, though not in the first header.
-      // Strict mode does the same, because it must refuse what the Java client cannot read.
+      // Another snappy stream begins here, with a header of its own. The Java client checks the format version in every
+      // header except the first. With `strict`, make the same check, to refuse data that the Java client cannot read.
       const version = data.readInt32BE(at + XERIAL_MAGIC.length)
       if (strict && version < XERIAL_VERSION) throw undecodable('snappy', `unsupported framing version ${version}`)
       at += XERIAL_HEADER_BYTES

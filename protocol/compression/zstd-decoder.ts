@@ -93,9 +93,8 @@ class Decoder {
   }
 
   /**
-   * The size of the output buffer for the next call of libzstd in strict mode, which must refuse the same frames as the
-   * Java client. The size matters at the start of a frame: libzstd checks the frame's declared window size only if the
-   * decompressed frame does not fit in the output buffer.
+   * The output buffer size to pass to `next` when this decoder must refuse the same frames as the Java client. At the
+   * start of a frame the size may be small, because a large buffer can make libzstd skip a check (see `outputBytesAt`).
    */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)
@@ -133,9 +132,9 @@ class Decoder {
 export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
   let skipped = canDecodeNatively(data) ? yield* nativePieces(data, strict) : 0
   if (skipped === undefined) return
-  // The native decoder could not be used, or has failed. The WebAssembly decoder now starts from the beginning, so that
-  // all versions of Node accept the same data. The native decoder may have yielded some bytes before it failed.
-  // `skipped` counts those bytes, so that they are not yielded twice.
+  // Node's native decoder was not usable, or has failed. What it accepts depends on the Node version, so the
+  // WebAssembly decoder gets the last word and decodes all the data again. The first `skipped` bytes are left out,
+  // because the native decoder has already yielded them.
   for (const piece of wasmPieces(data, strict)) {
     yield piece.subarray(skipped)
     skipped = Math.max(0, skipped - piece.length)

@@ -4,8 +4,8 @@
 /** The maximum number of decompressed bytes that one call into libzstd returns. */
 export const PIECE_BYTES = 1024 * 1024
 /**
- * The maximum number of compressed bytes that are passed to libzstd in one call. This limit and PIECE_BYTES are large
- * so that a whole frame can be decoded in one call. libzstd then needs no extra buffer for earlier output (the window).
+ * The maximum number of compressed bytes that are passed to libzstd in one call. The limit is large because libzstd
+ * needs less memory when it can decode a whole frame in one call.
  */
 export const INPUT_BYTES = 1024 * 1024
 /** A decoder is discarded instead of reused if its memory has grown beyond this size while it decoded a frame. */
@@ -34,10 +34,9 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Chooses the size of the output buffer so that libzstd refuses the same frames as it does in the Java client. A frame
- * may declare a window size that is too large. libzstd notices this only if the decompressed frame does not fit in the
- * output buffer, so a large buffer could hide the error. A frame that declares a window size therefore starts with the
- * Java client's small buffer size.
+ * Returns the output buffer size for the first libzstd call on a frame. If the whole output fits in the buffer, libzstd
+ * takes a shortcut that does not validate the frame's window size. So frames that declare a window size get the Java
+ * client's small buffer, and fail wherever that client fails.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES

@@ -19,10 +19,9 @@ export interface FilterOptions {
 }
 
 /**
- * Copies the records for which `keep` returns true into a new v2 batch. The input may have any message format. The
- * records keep their offsets and timestamps. A v2 input also passes on its offset range, leader epoch and producer.
- * This generator yields so that the caller can let other work run. It returns the new batch, or undefined if no record
- * is kept.
+ * Returns a new v2 batch with the records for which `keep` returns true, or undefined if there are none. The input may
+ * have any message format. The records keep their offsets and timestamps. The generator yields so that the caller can
+ * let other work run.
  *
  * @throws any error that `walkRecords` throws
  */
@@ -40,6 +39,7 @@ export function* filterRecords(
     writer.add(record, record.offset - baseOffset)
   })
   if (writer.recordCount === 0) return undefined
+  // If the input is a v2 batch, the new batch inherits its offset range, leader epoch and producer fields.
   return writer.finish({
     baseOffset: baseOffset!,
     ...(batch.magic === 2 && { lastOffsetDelta: batch.lastOffsetDelta }),

@@ -13,8 +13,8 @@ export interface LazyRecord extends Omit<DecodedRecord, 'headers'> {
 const NO_BYTES = Buffer.alloc(0)
 
 /**
- * Decodes the records of a v2 batch one at a time. The time that it takes to decode a record does not depend on the
- * record's size.
+ * Decodes the records of a v2 batch one at a time. Large records take no longer than small ones, because keys and
+ * values are not copied and headers stay encoded.
  *
  * @param body the records, decompressed
  * @throws ProtocolError INVALID_RECORD if a record is malformed

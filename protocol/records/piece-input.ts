@@ -20,13 +20,13 @@ export interface ByteSink {
 }
 
 /**
- * Reads decompressed records from a codec. The codec returns its output as a series of buffers ("pieces"), each of
- * which may end in the middle of a record. The reading methods yield between pieces.
+ * Reads a decompressor's output, which arrives as a series of buffers ("pieces") that may end in the middle of a
+ * record. `fill` and `skip` are generators, which pause between pieces so that the caller can let other work run.
  */
 export class PieceInput {
   /**
-   * Callers read the decompressed bytes through this `Cursor`, which holds a buffer and a position in it. That buffer
-   * is valid only until a method of this class next yields.
+   * Callers read the decompressed bytes through this cursor. Do not keep its buffer across a call of `fill` or `skip`,
+   * which may overwrite the bytes.
    */
   readonly cursor = new Cursor(EMPTY, 0, 0)
   readonly #pieces: Iterator<Buffer>

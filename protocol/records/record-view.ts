@@ -36,8 +36,9 @@ export class RecordView {
   /** Size of the value and the headers together, in the encoding of a v2 record. */
   restBytes = 0
   /**
-   * To get the record's value and headers, the callback that visits the record stores a `ByteSink` here. After the
-   * callback returns, the bytes of the value and headers are passed to that object's `write` method.
+   * An optional destination for the record's value and headers, which this view does not hold. The callback of
+   * `walkRecords` may set this field. After the callback returns, `walkRecords` writes the value and headers to the
+   * sink.
    */
   sink: ByteSink | undefined = undefined
 

@@ -23,8 +23,8 @@ export class Cursor {
   /** Reads a 32-bit zigzag varint, which has at most 5 bytes. */
   varint(): number {
     const { buffer, at } = this
-    // Most varints have one or two bytes. This fast path is short enough for V8 to inline it for each field of a
-    // record.
+    // This method decodes only varints of one or two bytes, the common case, and leaves the rest to `#anyVarint`. That
+    // keeps the method short enough for V8 to inline.
     if (at + 2 > this.end) return this.#anyVarint()
     let raw = buffer[at]!
     if (raw < 0x80) {

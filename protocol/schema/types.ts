@@ -169,7 +169,7 @@ export const string = field<string>({ kind: 'string' })
 export const bytes = field<Buffer, Uint8Array>({ kind: 'bytes' })
 /**
  * The field type for record batches or message sets, which stay encoded. Reading returns a slice of the input buffer.
- * Writing copies only buffers that are smaller than `BY_REFERENCE_BYTES`.
+ * On writing, a buffer of at least `BY_REFERENCE_BYTES` is referenced instead of copied.
  */
 export const records = field<Buffer, BytesInput>({ kind: 'records' })
 export const uuid = field<string>({ kind: 'uuid' })

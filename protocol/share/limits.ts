@@ -12,8 +12,8 @@ export const SESSION_LIMITS = {
    */
   unknownOfSession: 1000,
   /**
-   * A client may add partitions to its share session that the broker does not know yet. A session may keep such
-   * partitions only while the broker's other sessions together hold fewer than this many partitions, known or unknown.
+   * The point at which the broker stops tolerating unknown partitions in share sessions. Once all other sessions
+   * together hold this many partitions of any kind, a session's allowance drops from `unknownOfSession` to 0.
    */
   unknownOfBroker: 50_000,
 } as const

@@ -23,8 +23,8 @@ export interface ElementLimits {
    */
   readonly pieceElements: number
   /**
-   * The maximum value of the product (number of array elements) * (length of the longest string). It bounds the memory
-   * that is needed when a string, such as a topic name, is copied once for each element.
+   * Limits (all array elements in the message) * (bytes of the message's longest string). This bounds the memory used
+   * if, for example, a topic name is copied for each partition.
    */
   readonly elementTextBytes: number
 }
@@ -50,9 +50,8 @@ export class Reader {
    */
   limits: ElementLimits | undefined
   /**
-   * A large request is decoded in pieces, such as one topic with its partitions, and `limits.pieceElements` limits the
-   * array elements in each piece. This field is the number of elements that had been counted when the current piece
-   * began. Infinity turns the limit off.
+   * The value of `this.elements` when the decoder began the current piece of a request, such as one topic with its
+   * partitions. Infinity means that no piece is being checked against `limits.pieceElements`.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0

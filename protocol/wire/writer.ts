@@ -110,8 +110,8 @@ export class Writer {
   }
 
   /**
-   * Writes an int64. The number 2^63 is out of range, but is accepted and written as Java's Long.MAX_VALUE, because
-   * `Reader.int53` rounds Long.MAX_VALUE up to 2^63.
+   * Like `int64`, but also accepts a JavaScript number (53 bits of precision). Java's Long.MAX_VALUE rounds up to 2^63
+   * when it is read as a number, so 2^63 is written as Long.MAX_VALUE.
    */
   int53(value: Int64): void {
     if (typeof value === 'bigint') this.int64(value)

@@ -3,9 +3,10 @@
  *
  * Behavior:
  * - Requires READ on the group and on each topic.
- * - A partition can be rejected without failing the request, for example if the partition is unknown or the metadata
- *   string of its offset is too long. Writes the offsets of the other partitions in one record batch, and responds when
- *   that batch is committed in `__consumer_offsets`.
+ * - Each partition is accepted or rejected on its own. An unknown partition is rejected, for example, and so is an
+ *   offset whose metadata string is too long.
+ * - The broker writes the accepted offsets to `__consumer_offsets` in one record batch, and responds when that batch is
+ *   committed.
  *
  * Version notes:
  * - A v0 request asks to store offsets in ZooKeeper, so it gets UNSUPPORTED_VERSION for every partition. v2-4 carry a

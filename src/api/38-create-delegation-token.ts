@@ -29,9 +29,8 @@ export const createDelegationToken = (services: Services) =>
       if (owner !== requester && !rightTo(services, context, 'CREATE_TOKENS', 'USER')(owner))
         throw new ProtocolError(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED)
       const renewers = request.renewers.map(textOf)
-      // The owner and the renewers must be principals of the type User. A client that logs in with a token becomes
-      // `User:` plus the owner's name. If the owner had another type, the client would therefore act as a different
-      // principal from the one for which CREATE_TOKENS was checked above.
+      // Only principals of the type User may own or renew a token. A token login always acts as `User:<owner's name>`,
+      // so a token for `Group:admin` would let a client impersonate `User:admin`.
       if ([owner, ...renewers].some((principal) => !principal.startsWith('User:')))
         throw new ProtocolError(ErrorCode.INVALID_PRINCIPAL_TYPE)
       const wanted = { owner, requester, renewers, maxLifetimeMs: request.maxLifetimeMs }

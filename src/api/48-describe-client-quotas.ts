@@ -36,8 +36,6 @@ export const describeClientQuotas = (services: Services) =>
         if (!matches(entity, components, strict)) return []
         return { entity: quotaEntityParts(entity), values: [...values].map(([key, value]) => ({ key, value })) }
       })
-      // If `strict` is set and `components` is empty, `found` is empty. A strict filter rejects an entity that has an
-      // entity type which the filter does not name, and every entity has at least one entity type.
       return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, entries: found }
     },
 
@@ -62,6 +60,8 @@ function check(components: readonly Component[]): void {
 }
 
 function matches(entity: QuotaEntity, components: readonly Component[], strict: boolean): boolean {
+  // A strict filter must name all of the entity's types, such as both user and client-id. An empty strict filter
+  // therefore matches nothing.
   if (strict && entity.size !== components.length) return false
   return components.every(({ entityType, matchType, match }) => {
     const name = entity.get(entityType)

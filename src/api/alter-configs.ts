@@ -124,13 +124,13 @@ function problemOf(services: Services, resource: Resource): string | undefined {
 
 /**
  * Checks the key stores and trust stores named in a config change, and returns an error message if a store is unusable.
- * The store files are read only if the client is authorized to alter the broker's configs. The change of an
- * unauthorized client passes this check, and the controller refuses that change later.
  */
 function problemOfTls(services: Services, context: RequestContext, resource: Resource, replacesAll: boolean) {
   const { resourceType, resourceName, configs } = resource
   if (resourceType !== RESOURCE.BROKER || resourceName === '') return undefined
   if (!replacesAll && !configs.some(({ name }) => name.includes('ssl.'))) return undefined
+  // Do not read any files for a client that may not alter the broker's configs. The controller refuses its request
+  // later.
   if (refusalOfConfigs(services, context, 'ALTER_CONFIGS')(resource) !== NONE) return undefined
   const kept = new Map(replacesAll ? [] : services.image().configs.of(resourceType, resourceName))
   for (const { name, configOperation } of configs) if (configOperation === OPERATION.DELETE) kept.delete(name)

@@ -22,8 +22,8 @@ export const tokenChangeHandler = <Q extends AnyMessage, S extends AnyMessage>(
     requiredClusterAccess: 'none',
     listeners: ['broker', 'controller'],
     forwarded: true,
-    // The broker checks the client before it forwards the request, because an Apache Kafka controller does not refuse a
-    // forwarded request from an anonymous client.
+    // This hook runs before the broker forwards the request to the controller. Anonymous clients must be refused here,
+    // because an Apache Kafka controller would accept their forwarded requests.
     splitRequest(wanted, context) {
       requireOwnCredentials(context)
       return { forController: wanted, isUnchanged: true, mergeResponse: (answer) => answer! }

@@ -16,14 +16,13 @@ import type { Services } from './services.ts'
 type Division = readonly [asked: string, answered: string, elementsInPart: number]
 
 /**
- * Says for each API how a large request is split into smaller requests ("parts"). Where the response entry for one
- * item, such as a group, can be large, each part has only one item. A repeated item then gives an identical part, whose
- * encoded response can be reused. Otherwise a client could cause a lot of work by naming the same large group thousands
- * of times in one request.
+ * Says for each API how a large request is split into smaller requests ("parts"), which are handled one after another.
  */
 export const DIVISIONS: Readonly<Record<string, Division>> = {
   MetadataRequest: ['topics', 'topics', 2048],
   FindCoordinatorRequest: ['coordinatorKeys', 'coordinators', 2048],
+  // In the APIs below, the answer for one item, such as a group, can be large. Each item is therefore handled alone. If
+  // a request names the same group thousands of times, its answer can then be computed once and reused.
   OffsetFetchRequest: ['groups', 'groups', 1],
   DescribeGroupsRequest: ['groups', 'groups', 1],
   DescribeConfigsRequest: ['resources', 'results', 1],
@@ -36,8 +35,8 @@ export const DIVISIONS: Readonly<Record<string, Division>> = {
 }
 
 /**
- * A request for up to this many items, such as groups, is normally handled in one piece. It is still split if it has
- * more than `REQUEST_LIMITS.pieceElements` array elements, counting nested ones such as partitions.
+ * A request that names at most this many groups, topics or similar items is normally handled whole. Longer requests may
+ * be split into smaller ones, so that other clients are served in between.
  */
 const MAX_UNDIVIDED = 8
 /**
@@ -56,7 +55,10 @@ interface Part {
   readonly bytes: Buffer
 }
 
-/** Counts the bytes of all unfinished responses to split requests, so that their total memory can be limited. */
+/**
+ * The total size of the responses that are currently being built piece by piece. It is tracked to limit their memory
+ * use.
+ */
 interface Building {
   bytes: number
 }
@@ -73,6 +75,7 @@ export function inParts(respond: Respond, services: Services): Respond {
     const asked = dividedArray(handler, request)
     if (!asked?.length) return respond(decoded)
     const division = DIVISIONS[handler.request.name]!
+    // Even a request for a few items is split if their nested arrays, such as partition lists, are too long.
     const isSmall =
       asked.length <= Math.max(division[2], MAX_UNDIVIDED) && incoming.body.elements <= REQUEST_LIMITS.pieceElements
     // Large requests are not split while a test has injected faults. Fault injection must edit the response as an

@@ -28,8 +28,8 @@ export function withElementBudget(
       return new CloseConnection(`the requests in progress have more than ${BROKER_LIMITS.elements} elements together`)
     usedElements[sender] += elements
     try {
-      // A pipelined request must not yield to the event loop before it is handled, because the next request on the same
-      // connection could then be handled first.
+      // `pipelined` (set for Produce) lets a connection start its next request before this one is answered. Yielding to
+      // the event loop here could then let the next request overtake this one.
       if (!handler.pipelined) await giveWay()
       const response = await asWorkOf(context.usage, () => respond(decoded))
       await giveWay()

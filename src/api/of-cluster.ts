@@ -7,9 +7,9 @@ import type { DecodedRequest } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * The APIs that both clients and other nodes send to brokers. Requests of nodes are exempt from quotas, and a client
- * could pose as a node to get that exemption. For these APIs the risk is acceptable, because none of them carries
- * records or changes a topic.
+ * Both clients and other nodes use these APIs. A request is exempt from quotas if its sender reports a node's client
+ * software name. A client could fake that name, which is tolerable because these APIs neither carry records nor change
+ * topics.
  */
 const ALSO_OF_NODES: readonly number[] = [
   API_KEY.API_VERSIONS,
@@ -21,15 +21,15 @@ const ALSO_OF_NODES: readonly number[] = [
 type Rights = Pick<Services, 'authorizer'>
 
 /**
- * Returns whether a request comes from another node of the cluster, without reading the request body. For an API that
- * only nodes use, the API itself shows this. Otherwise the sender must have reported the client software name of a
- * node. Any client can imitate that name, so it counts only on a controller listener and for the APIs in
- * `ALSO_OF_NODES`. If there is an authorizer, the sender also needs the CLUSTER_ACTION permission in all cases.
+ * Returns whether a request comes from another node of the cluster, without reading the request body. If there is an
+ * authorizer, only a sender with the CLUSTER_ACTION permission counts as a node.
  */
 export function isOfCluster(services: Rights, handler: Handler, context: RequestContext, kind: ListenerKind): boolean {
   const isForNodes =
     handler.requiredClusterAccess === 'CLUSTER_ACTION' ||
     handler.key === API_KEY.WRITE_TXN_MARKERS ||
+    // Any client can fake the software name by which a node is recognized. So the name is trusted only if the request
+    // either arrives on a controller listener or is for an API in `ALSO_OF_NODES`.
     (isFromNode(context.connection) && (kind === 'controller' || ALSO_OF_NODES.includes(handler.key)))
   return isForNodes && mayOnCluster(services, context, 'CLUSTER_ACTION')
 }

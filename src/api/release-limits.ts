@@ -48,8 +48,8 @@ export class ReleaseLimits {
       finalizedFeatures: finalizedFeatures
         .map(({ name, maxVersionLevel }) => ({ name, level: highest(name, maxVersionLevel) }))
         .flatMap(({ name, level }) => (level > 0 ? [{ name, maxVersionLevel: level, minVersionLevel: level }] : [])),
-      // If the emulated Kafka release is too old to have feature flags, answer as that release does. It runs with
-      // ZooKeeper, and reports the version of its empty features znode here, which is 0.
+      // Kafka releases before 3.3 have no feature flags, and report a features epoch of 0 when they run with ZooKeeper.
+      // Report the same when emulating such a release.
       finalizedFeaturesEpoch: this.#features.size === 0 ? 0n : finalizedFeaturesEpoch,
     }
   }

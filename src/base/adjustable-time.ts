@@ -24,7 +24,8 @@ type TimerKind = 'all' | 'sessions'
 /** Records how far a test has set the time forward. Several clocks can share one instance. */
 export class ClockShift {
   /**
-   * The adjustments of the wall clock, oldest first. Restoring a previous value of this field sets the wall clock back.
+   * The history of the wall clock's forward jumps, oldest first. REAL_TIME is the history without any jump. Assigning
+   * an earlier history to this field undoes the later jumps.
    */
   steps = REAL_TIME
   /** How far the monotonic clocks are ahead of real time. Unlike the wall clock, they are never set back. */
@@ -35,8 +36,10 @@ export class ClockShift {
   }
 
   /**
-   * Sets the wall clock and the monotonic clocks forward by `ms`. `realMs` is the real time of the jump. If
-   * `keepSessions` is true, the clock for session timeouts does not jump, so the jump expires no group members.
+   * Sets the wall clock and the monotonic clocks forward by `ms`.
+   *
+   * @param realMs the current time of the real clock, which records when this jump happened
+   * @param keepSessions if true, the clock for session timeouts does not jump, so no group member expires
    */
   add(ms: number, realMs: number, keepSessions = false): void {
     this.steps = [...this.steps, { sinceMs: realMs, aheadMs: this.aheadMs + ms }]
@@ -72,12 +75,14 @@ export class AdjustableTime implements Clock, Timers {
     return this.#clock.monotonicMs() + this.#shift.monotonicAheadMs[this.#kind]
   }
 
+  /**
+   * Returns the age of a record with this timestamp. A timestamp later than the real time is assumed to come from this
+   * adjustable clock rather than from a producer's clock.
+   */
   ageMs(timestampMs: number): number {
     const realMs = this.#clock.wallMs()
-    // A test may have set this clock forward, but producers stamp records with the real time. Only the jumps after a
-    // record's creation should add to its age, so earlier jumps are subtracted. For example, a record produced just
-    // after a jump of one hour is new, not an hour old. A timestamp in the real future must come from this clock
-    // itself, and needs no correction.
+    // Producers stamp records with the real time, even after a test has set this clock forward. So ignore the jumps
+    // made before the record was created: a record produced just after a one-hour jump is new, not an hour old.
     const aheadMs = timestampMs > realMs ? 0 : this.#shift.aheadAt(timestampMs)
     return this.wallMs() - timestampMs - aheadMs
   }

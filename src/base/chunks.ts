@@ -11,9 +11,8 @@ export interface FileRange extends ExternalBytes {
   readonly file: DiskFile
   readonly position: number
   /**
-   * True in responses to followers, which should be sent with the least delay. While other clients are active,
-   * sendfile(2) normally runs on the thread pool. For an urgent range in the page cache, it is called synchronously
-   * instead.
+   * True if these bytes should be sent with the least delay, as in a response to a follower. If they are in the page
+   * cache, sendfile(2) is then always called synchronously, never on the thread pool.
    */
   isUrgent?: boolean
   /**

@@ -14,9 +14,9 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether a new directory may be kept in memory for a while instead of being created on the disk at once. The
-   * answer must stay true until the directory tree that contains `dir` is removed. The method is called again after
-   * DEFER_MS, and if it then returns false, the in-memory directory is discarded instead of being written.
+   * Returns whether a new directory may be kept in memory for a while instead of being created on the disk at once. It
+   * is called again after DEFER_MS. Returning false then means "the directory has been deleted", and discards its
+   * files.
    */
   mayDefer(dir: string): boolean
 }
@@ -148,9 +148,8 @@ export class DeferringDisk implements Disk {
   }
 
   /**
-   * Prepares an operation on the directory tree at `root`, and returns the underlying disk to run it on. Some
-   * directories may exist only in memory so far. If `root`, its parent or a directory below `root` is among them, that
-   * directory is first written to the disk.
+   * Returns the underlying disk, for an operation such as listing `root`. First writes to that disk any directory that
+   * is still only in memory and is `root`, its parent or a descendant.
    */
   #diskForTree(root: string): Disk {
     const prefix = root + path.sep
@@ -192,8 +191,8 @@ export class DeferringDisk implements Disk {
 }
 
 /**
- * A file that was opened while its directory existed only in memory. Once the directory is on the disk, all calls go to
- * the real file.
+ * An open file whose creation on the disk has been postponed. Small writes are kept in memory at first. A read or a
+ * larger write creates the real file, which then gets all further calls.
  */
 class Handle implements DiskFile {
   readonly path: string

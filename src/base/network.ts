@@ -137,9 +137,9 @@ export interface SocketHandlers {
    */
   onData(chunk: Buffer): void
   /**
-   * Returns a buffer into which the socket may read the next incoming bytes. A socket that supports such buffers calls
-   * `space` before each read, but `onData` may still get a chunk that lies outside the returned buffer. The socket may
-   * write to the returned buffer until the next call of `space`, or until the socket is closed.
+   * Offers the socket a buffer for its next read, to save a copy. The socket may write to the buffer until it calls
+   * `space` again or closes. If this returns undefined, or the socket ignores the offer, the socket uses its own
+   * buffer.
    */
   space?(): Buffer | undefined
   onDrain(): void

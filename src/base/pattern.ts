@@ -12,8 +12,8 @@ const MAX_COST = 40_000
  */
 const MAX_MATCH_COST = MAX_COST * 250
 /**
- * A pattern counts as large if its estimated size is above this many instructions of the regular expression engine RE2.
- * Large patterns are compiled and run without some of RE2's optimizations, which would take more time than they save.
+ * The maximum size of a small pattern, in estimated RE2 instructions. Larger patterns skip some of RE2's optimizations,
+ * which would take more time than they save.
  */
 const SMALL_COST = 500
 

@@ -52,17 +52,14 @@ export function parseRecordLine(line: string, place: string): PlacedRecord | und
 }
 
 /**
- * Parses JSON text that holds Kafka records, either as an array or in an object's field `records` or `record`.
- * JSON.parse can alter a payload, for example by turning `1.0` into `1`. If the text has anything that could be
- * altered, each record's key, value and header values are returned as strings of JSON. Otherwise the result is that of
- * JSON.parse.
+ * Parses JSON that holds Kafka records, as an array or in a field `records` or `record`. Keys, values and header values
+ * may come back as unparsed JSON strings, so that, for example, `1.0` does not become `1`.
  */
 export const parseWithRecords = (text: string): unknown => parseRecords(text, 'the text')
 
 /**
- * Parses JSON text that contains Kafka records, and keeps the numbers in their payloads as written, such as `1.0`. If
- * JSON.parse might alter something, a slower parser is used, which remembers the text of each number. `convert` then
- * turns each record's payloads back into JSON strings, before the remaining numbers become plain numbers.
+ * Parses JSON text that contains Kafka records. Unlike JSON.parse, it keeps the numbers in keys, values and headers as
+ * written: `1.0` does not become `1`.
  */
 function parseRecords(text: string, place: string, hint = '', convert = withTextsInRecords): unknown {
   try {
@@ -71,6 +68,8 @@ function parseRecords(text: string, place: string, hint = '', convert = withText
     // The error is ignored. The slower parser below fails on the same text, and reports the line and column.
   }
   const fail = (problem: string) => new RecordJsonError(`${place} ${problem}${hint}`)
+  // This slower parser keeps the original text of each number. `convert` uses that text to turn keys, values and header
+  // values into strings. Numbers elsewhere, such as a timestamp, become ordinary numbers.
   return withNumbers(convert(parseExactJson(text, { maxDepth: MAX_DEPTH, fail })), Number)
 }
 

@@ -82,9 +82,8 @@ export interface Authenticator {
   /** True if the next frame is a SASL token without a request header. */
   readonly takesToken: boolean
   /**
-   * Why the client's credentials were refused, for the broker to log if the connection closes before the SASL exchange
-   * has ended. This can happen with OAUTHBEARER, where the client must acknowledge a refusal. The authenticator clears
-   * the field when it closes the connection itself, so that the reason is not logged twice.
+   * The reason for a failed login that has not been logged yet. The broker logs it when the connection closes. With
+   * OAUTHBEARER, for example, a client may disconnect instead of acknowledging the failure.
    */
   readonly refusal?: string | undefined
   token(token: Buffer, connection: ClientConnection): Reply | Promise<Reply>

@@ -2,20 +2,12 @@ import { assert } from './assert.ts'
 import { type Chunk, isFileRange } from './chunks.ts'
 
 /**
- * Reusable buffers ("slabs") for large requests. Ordinary buffers for requests and cached batches live long enough to
- * reach the old generation of the garbage collector, where collecting them costs a busy broker a third of its CPU time.
- * Slabs are reference-counted instead. Code that needs the bytes after a call has returned takes a reference. When the
- * last reference is released, the slab becomes available to the next request.
+ * Reusable buffers ("slabs") for large requests. With ordinary buffers, a busy broker spends a third of its CPU time on
+ * garbage collection, because the buffers live long enough to reach the old generation.
  *
- * A missing release is harmless: the slab is not reused, and the garbage collector frees it like any buffer. An early
- * release corrupts data. There are two pairs of functions for taking and releasing a reference:
- *
- * - Use `hold` and `release` if the same code takes and releases the reference. They accept any view of the slab.
- * - Use `lend` and `giveBack` if different code releases it. For example, the log calls `lend` on the records for a
- *   Fetch response. After sending, the connection passes all buffers of the response to `giveBack`, which releases the
- *   ones that are still lent and skips the rest.
- *
- * All four ignore memory that is not a slab.
+ * Slabs are reference-counted, and are reused once the last reference is released. Code that keeps the bytes after a
+ * call has returned must take a reference. Releasing too early corrupts data. Forgetting to release is harmless: the
+ * garbage collector then frees the slab.
  */
 
 /**
@@ -46,7 +38,10 @@ interface Slab {
 const slabs = new WeakMap<ArrayBufferLike, Slab>()
 const lent = new WeakMap<Uint8Array, Slab>()
 
-/** Prevents the reuse of the pooled buffer (slab) that contains these bytes, until a matching call of `release`. */
+/**
+ * Prevents the reuse of the pooled buffer (slab) that contains these bytes, until `release` is called with any view of
+ * that slab. Both functions ignore memory that is not pooled.
+ */
 export function hold(part: Uint8Array): void {
   const slab = slabs.get(part.buffer)
   if (slab === undefined) return
@@ -64,8 +59,8 @@ export function release(part: Uint8Array): void {
 }
 
 /**
- * Prevents the reuse of the pooled buffer (slab) that contains these bytes, until the same `part` object is passed to
- * `giveBack`.
+ * Prevents the reuse of a pooled buffer (slab) until other code passes this same `part` object to `giveBack`. For
+ * example, the log lends the records for a Fetch response, and the connection gives them back after sending.
  */
 export function lend(part: Uint8Array): void {
   const slab = slabs.get(part.buffer)

@@ -19,8 +19,8 @@ export class Slices {
   readonly #timers: Timers
   readonly #sliceMs: number
   /**
-   * A factor for how long the task may run before it yields to the event loop. Raise it to give urgent work more CPU
-   * time. With a factor above 1, the method `rest()` also yields without sleeping.
+   * Multiplies the time that the task may run before it yields to the event loop. Raise it to give urgent work more CPU
+   * time. Above 1, `rest()` skips the short sleep that it normally takes when the event loop is busy.
    */
   urgency = 1
   #startMs: number

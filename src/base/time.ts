@@ -6,9 +6,8 @@ export interface Clock {
   wallMs(): number
   monotonicMs(): number
   /**
-   * Returns the age of a record with this timestamp. Only a clock that a test can set forward has this method. Such a
-   * clock differs from the clocks of the producers, so subtracting the timestamp from `wallMs()` could give a wrong
-   * age.
+   * Returns the age of a record with this timestamp. Only clocks that tests can set forward need this method. They
+   * leave out the jumps made before the record was produced, because producers stamp records with the real time.
    */
   ageMs?(timestampMs: number): number
 }

@@ -19,8 +19,8 @@ export interface ChaosOptions {
    */
   readonly expect?: readonly string[] | undefined
   /**
-   * If true, the report counts it as a fault when a key reaches the output topic twice, or when a record is reported as
-   * processed twice.
+   * If true, duplicates count as faults. A duplicate is a key that an output topic of `expect` has more often than its
+   * input topic, or a record that the test passes to `processed()` twice.
    */
   readonly exactlyOnce?: boolean | undefined
   /**

@@ -70,8 +70,8 @@ export class DisruptedCluster {
   }
 
   /**
-   * Keeps further failures from being injected into a cluster that is stopping. Every call of `pause`, whether in
-   * progress or made later, then rejects with a ChaosError.
+   * Aborts the chaos run because the cluster is stopping. The run waits in `pause()` during and between injected
+   * failures. All current and future `pause()` calls now reject with a ChaosError, which ends the run.
    */
   close(): void {
     this.#isClosed = true

@@ -62,8 +62,8 @@ export const FAILURES: Readonly<Record<FailureKind, Failure>> = {
 }
 
 /**
- * Kills the leader of a partition, or cuts the leader off from the other nodes. A leader that is cut off still accepts
- * writes with acks=1. This function kills such a leader too, once another broker has taken over the partition.
+ * Kills the leader of a partition. With `how` set to 'cut off', the leader is first isolated from the other nodes until
+ * it has been replaced. Meanwhile it still accepts writes with acks=1, which are then lost.
  */
 async function loseLeader(context: FailureContext, how: 'cut off' | 'killed'): Promise<string | undefined> {
   const { cluster, begin, holdMs } = context

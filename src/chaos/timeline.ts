@@ -8,9 +8,10 @@ import type { Judgement, Verdict } from './verdicts/verdict.ts'
 const MAX_LOST_RANGES = 100
 
 /**
- * Returns the timeline of a chaos run, which the web console draws. `judgement` is the run's final result, or undefined
- * until that exists. The lost records are taken from the problems of the kind `lost` in `losses`, so they can be shown
- * while the run is still going on.
+ * Returns the timeline of a chaos run, which the web console draws.
+ *
+ * @param judgement the run's final result, or undefined while the run is still going on
+ * @param losses the problems found so far, from which the timeline takes the lost records
  */
 export function timelineOf(
   history: History,

@@ -48,9 +48,8 @@ export class TextLines implements LineParser {
   readonly #skipsBlankLines: boolean
   #lineNumber = 0
   /**
-   * The number of the last input line that has been dealt with. It lags behind `#lineNumber` while empty lines are held
-   * back. Those lines become records only if a non-empty line follows, so that empty lines at the end of the input are
-   * dropped.
+   * The line number of the last line that became a record or was skipped. Empty lines after that line become records
+   * only when a non-empty line follows, so empty lines at the end of the input are dropped.
    */
   #lastRecord = 0
   #withoutKey = 0
@@ -99,8 +98,8 @@ export class TextLines implements LineParser {
 }
 
 /**
- * Yields the items of `source`, and also yields `undefined` whenever the waits for items add up to `waitMs`. The sum
- * then restarts at zero. An `undefined` lets the caller send its buffered records while input arrives slowly.
+ * Yields the items of `source`, and measures the total time spent waiting for them. After every `waitMs` of waiting it
+ * also yields `undefined`, so that the caller can send its buffered records when input is slow.
  */
 export async function* withPauses<T>(source: AsyncIterator<T>, waitMs: number): AsyncGenerator<T | undefined> {
   let leftMs = waitMs

@@ -253,7 +253,8 @@ async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArgumen
  */
 function httpSettings({ metrics, controls }: StartArguments): Record<string, string> {
   if (controls === undefined) return metrics === undefined ? {} : { 'odradek.admin.listener': metrics }
-  // The --controls server is enough if --metrics asks for the same address, or for any free port (`0`).
+  // Metrics get their own HTTP server only if --metrics names an address other than that of --controls. `0` means any
+  // free port, so the --controls server will do.
   const isSeparate = metrics !== undefined && metrics !== controls && metrics !== '0'
   return {
     'odradek.admin.listener': controls,

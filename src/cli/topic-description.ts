@@ -32,8 +32,8 @@ interface TopicDescription {
   readonly name: string
   readonly configs: readonly Config[]
   /**
-   * Returns the topic's header line, which ends with `overrides`, the text of the topic's config overrides. Returns an
-   * empty string if a partition filter is set.
+   * Returns the topic's header line, given the topic's config overrides as text. With a filter such as
+   * --under-replicated-partitions, only partition lines are printed, so the header is empty.
    */
   head(overrides: string): string
   /** The printed output for the topic's partitions, with one line for each partition. */

@@ -19,7 +19,7 @@ export class ClientError extends ExpectedError {
 }
 
 /**
- * Thrown when the cluster does not make the requested information available to this client, even while it is healthy. A
- * retry would fail again.
+ * Thrown when information is unavailable for a reason other than a failure, so a retry would not help. For example,
+ * Apache Kafka brokers do not keep Odradek's history of clients and groups.
  */
 export class NotOffered extends ClientError {}

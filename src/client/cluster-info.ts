@@ -60,8 +60,8 @@ export async function clusterInfo(client: Client, broker: Sender = client): Prom
 }
 
 /**
- * Asks one broker for the list of registered brokers. If the bootstrap server does not support DescribeCluster v2, the
- * list has only the live brokers.
+ * Asks `broker` for the list of registered brokers. Fenced brokers are included only if the cluster supports
+ * DescribeCluster v2.
  */
 export async function brokersAt(client: Client, broker: Sender): Promise<readonly BrokerInfo[]> {
   if (client.serves(API_KEY.DESCRIBE_CLUSTER)) return (await clusterInfo(client, broker)).brokers

@@ -6,9 +6,8 @@ import type { Client } from './client.ts'
  */
 const PART_SIZE = { besideBroker: 50, elsewhere: 2000 }
 /**
- * When a client inside a broker's process splits a list over several requests, it sends them one at a time. If such a
- * request is still unanswered after this time, the next one in the client's queue is sent anyway. This limit keeps an
- * unresponsive broker from delaying the requests to other brokers.
+ * A client inside a broker's process sends the parts of a large request one at a time, through a single queue for all
+ * brokers. Each part holds up the queue for at most this long, so that an unresponsive broker cannot block the others.
  */
 const MAX_TURN_MS = 20
 
@@ -42,14 +41,12 @@ async function takeTurn(client: Client): Promise<() => void> {
   }
 }
 
-/**
- * Splits a long list into sublists that each fit into one request. If the client runs inside a broker's process, each
- * sublist waits until the client's previously queued request has been answered, or has taken MAX_TURN_MS. The broker
- * can then serve other clients in between. A list that fits into one request does not wait.
- */
+/** Splits a list, such as a list of partitions, into sublists that each fit into one request. */
 export async function* inParts<Item>(client: Client, items: readonly Item[]): AsyncGenerator<Item[]> {
   const size = partSize(client)
   for (let start = 0; start < items.length; start += size) {
+    // A client inside a broker's process sends the requests for a long list one at a time, so that the broker can serve
+    // other clients in between.
     const endTurn = items.length > size ? await takeTurn(client) : undefined
     try {
       yield items.slice(start, start + size)

@@ -33,8 +33,8 @@ export interface Position {
   /** The next offset to read. */
   offset: number
   /**
-   * The offset at which reading stops if `read` is called with `stopsAtEnd`. It is usually the end offset that the
-   * partition had when reading began.
+   * The offset at which reading stops if `read` is called with `stopsAtEnd`. Examples are the partition's end offset
+   * when reading began, or the offset for the time given with --until.
    */
   readonly end: number
 }

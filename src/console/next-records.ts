@@ -24,8 +24,11 @@ const MAX_PARTITIONS = 24
 const MAX_BATCHES = 8
 
 /**
- * For each of the first MAX_PARTITIONS offsets, returns the first record at or after that offset. `offsets` must be
- * sorted by lag, with the highest lag first. `led` lists the partitions together with their leaders.
+ * Returns the record that a consumer group will read next from each partition.
+ *
+ * @param offsets the group's committed offset in each partition, with the partition that lags most first. Only the
+ *   first MAX_PARTITIONS partitions are read.
+ * @param led the partitions together with their leaders
  */
 export async function nextRecords(
   { client, clock }: Call,

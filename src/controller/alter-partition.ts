@@ -57,8 +57,8 @@ export function alterPartition(
         const { record, after } = accept(image, topic, partition, wanted, isr, config)
         if (record) records.push(record)
         changed.set(before, after)
-        // The partition's leader changes here only if the new ISR completes a reassignment that removes the leader that
-        // sent this request.
+        // The new ISR may have completed a reassignment that moves the partition off its current leader. That broker
+        // sent this request, so tell it with NEW_LEADER_ELECTED that it no longer leads.
         return after.leader === partition.leader ? accepted(after) : refused(wanted, ErrorCode.NEW_LEADER_ELECTED)
       }),
     }

@@ -62,15 +62,14 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
 }
 
 /**
- * Returns whether the controller must refuse a broker's report that a replica is in `directory`, because the log there
- * may lack committed records. This keeps the broker from becoming leader with that log. For example, a replica moves
- * from disk A to disk B and receives more records. The broker then restarts with only disk A, while the partition has
- * no leader. The partition must wait for disk B or for an unclean election.
+ * Returns whether `directory` may hold a stale copy of the replica, with which the broker must not become leader. For
+ * example, a replica has moved from disk A to disk B, and the broker restarts with only the old copy on disk A.
  */
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition
   const assigned = directories[replicas.indexOf(broker.id)]!
-  // The broker repeats a refused report. Once the partition has a leader to catch up from, the report is accepted.
+  // A stale copy is harmless if the partition has a leader to catch up from. Until then, the broker keeps retrying its
+  // AssignReplicasToDirs request. A leaderless partition must wait for the offline disk or for an unclean election.
   if (leader !== NO_LEADER || assigned === directory || isOnlineDirectory(broker, assigned)) return false
   return assigned !== DIRECTORY.LOST && [...isr, ...elr, ...lastKnownElr].includes(broker.id)
 }

@@ -314,9 +314,8 @@ export class Controller {
   }
 
   /**
-   * Returns the live registration that this request would replace, provided that the request lists all log directories
-   * of that registration. The new broker process holds the locks on those directories, so the former process cannot be
-   * writing to the directories.
+   * Detects a broker that has restarted on the same log directories before its old session has expired. Returns the
+   * registration of the broker's former process in that case.
    */
   #replacedRegistration(
     { brokerId, incarnationId, logDirs }: BrokerRegistrationRequest,
@@ -324,6 +323,8 @@ export class Controller {
   ): BrokerImage | undefined {
     const former = this.image.cluster.brokers.get(brokerId)
     if (former === undefined || former.incarnationId === incarnationId) return undefined
+    // A broker process locks its log directories. If the new process has all directories of the former process, the
+    // former process can no longer write to them. This is a condition for ending its session early.
     const isSame = former.logDirs.length > 0 && former.logDirs.every((id) => logDirs.includes(id))
     return isSame && this.#sessions.isLive(former, nowMs) ? former : undefined
   }

@@ -100,15 +100,14 @@ export class DecisionLog {
     return response
   }
 
-  /**
-   * Calls `decide`, which computes the records and the response of an operation. A ProtocolError or an AssertionFailure
-   * is only rethrown. Any other error also makes this controller resign, because its state may be wrong.
-   */
+  /** Calls `decide`, which computes the records and the response of an operation. All errors are rethrown. */
   #decide<Response>(decide: (context: DecisionContext) => Decision<Response>, access: Access): Decision<Response> {
     const { log, rules, ignoresCase, config, system, logger, onUnexpectedError } = this.#options
     try {
       return decide({ random: system.random, config, rules, ignoresCase, access, nextOffset: log.nextOffset })
     } catch (error) {
+      // The controller carries on after a ProtocolError or an AssertionFailure. After any other error it resigns,
+      // because its state may be wrong.
       if (error instanceof ProtocolError || error instanceof AssertionFailure) throw error
       logger.error('unexpected error in the controller; resigning leadership', { error })
       onUnexpectedError?.()

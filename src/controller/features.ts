@@ -31,8 +31,8 @@ export const freshFeatureRecords = (release: KafkaRelease | null = null): Metada
   })
 
 /**
- * Returns the level that a feature has in a new cluster of the given Apache Kafka release. A release that runs with
- * ZooKeeper has no metadata.version, so for that feature the result is Infinity, which means no limit.
+ * Returns the highest level that a feature may start with when imitating an Apache Kafka release. This is the level in
+ * a new cluster of that release. ZooKeeper-based releases have no metadata.version, so its level is not capped.
  */
 function freshLevelOf(release: KafkaRelease, feature: string): number {
   const isUnlimited = feature === FEATURE.METADATA_VERSION && !featuresOf(release).has(feature)

@@ -173,8 +173,8 @@ class TargetState {
       // all committed records, so they stay eligible.
       this.elr = this.elr.filter((id) => id !== leader)
     }
-    // Electing a leader from outside the ISR can complete a reassignment, but only one that keeps no replica except the
-    // new leader. The partition then has no other replicas, so its list of eligible leader replicas must be empty.
+    // The election may have made the new leader the only ISR member. That completes a reassignment whose target is just
+    // this broker. No other replica then remains, so clear the eligible leader replicas.
     if (this.#maybeCompleteReassignment()) this.elr = []
   }
 

@@ -5,8 +5,8 @@ import { crc32c } from '../../protocol/checksum.ts'
 import { BatchField, type BatchView } from '../../protocol/records/batch.ts'
 
 /**
- * The stored checksum of a batch is reused only if the batch has at least this size. For a smaller batch, checksumming
- * its bytes again is faster than combining two checksums.
+ * A segment file's checksum can be computed from the CRCs in its batch headers. That pays off only for batches of at
+ * least this size. For a smaller batch, reading its bytes is faster.
  */
 const COMBINE_FROM_BYTES = 8 * 1024
 /** The polynomial of CRC-32C. In all polynomials of this file, the highest bit is the coefficient of x^0. */

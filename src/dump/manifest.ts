@@ -42,8 +42,8 @@ export interface DumpedPartition {
    */
   readonly startOffset: number
   /**
-   * The log end offset that the partition gets when a broker imports it. The partition's final batch ends exactly at
-   * this offset.
+   * The log end offset that the partition gets when a broker imports it. It is the last offset of the partition's final
+   * batch plus one.
    */
   readonly endOffset: number
   readonly segments: readonly DumpedSegment[]

@@ -13,10 +13,10 @@ const ENTRY = join('bin', 'odradek.js')
  * Unpacks the npm package embedded in this executable to disk if necessary, and returns the path of its entry script.
  */
 function entryScript(): string {
-  // `child_process.fork(script)` starts this executable again, with the script's path as the first argument. The parent
-  // process has already unpacked the npm package that contains the script, so use that path. Remove it from
-  // `process.argv`, so that it is not parsed as a command-line argument.
+  // In a child process started by `child_process.fork`, the first argument is the path of the entry script. The parent
+  // has already unpacked that script, so its path can be returned as it is.
   const first = process.argv[2]
+  // Remove the script's path from `process.argv`, so that it is not parsed as a command-line argument.
   if (process.send !== undefined && first !== undefined && isAbsolute(first) && first.endsWith(ENTRY))
     return process.argv.splice(2, 1)[0]!
   const { name, files } = JSON.parse(getAsset(INDEX_ASSET, 'utf8')) as ProgramIndex

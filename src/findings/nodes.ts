@@ -173,11 +173,13 @@ const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
 /**
- * Returns true if polling DescribeQuorum can stop. The polling is meant to tell which unreachable brokers and which
- * voters are still running. It stops when that is known, or when more responses would not help.
+ * Returns whether polling DescribeQuorum can stop. The goal is to learn whether each voter is running, and likewise
+ * each broker that this client cannot reach.
  */
 function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
+  // Without fetch times, the responses cannot show whether a node is running.
   if (!hasFetchTimes(last)) return true
+  // The polling has lasted long enough for every running node to have fetched the metadata log.
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS

@@ -51,7 +51,7 @@ export const endpointsOf =
 /** Returns the names of the parameters in a path. */
 export const namesInPath = (path: string): string[] => [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name!)
 
-/** Returns a route's query fields and body fields. A route has either query fields or body fields, never both. */
+/** Returns where a route expects its fields: in the body for POST, and in the query string for all other methods. */
 export const fieldsByPlace = ({ method, fields = {} }: EndpointDescription): { query: Fields; body: Fields } =>
   method === 'POST' ? { query: {}, body: fields } : { query: fields, body: {} }
 

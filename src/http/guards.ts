@@ -9,9 +9,8 @@ export const allOf =
   }
 
 /**
- * Refuses every request that has an Origin header, since a browser would let any site reach a server on this machine.
- * Browsers add that header to all requests of a web page that use a method other than GET or HEAD, and to those whose
- * response a page of another origin wants to read.
+ * Refuses requests that have an Origin header. Otherwise any website could call this server through the user's browser.
+ * Browsers send Origin with CORS requests, and with every method except GET and HEAD.
  */
 export const noWebPages =
   (message: string): Guard =>

@@ -32,11 +32,12 @@ export interface LongList {
 }
 
 /**
- * Counts the values in JSON text without parsing it, and finds where its long arrays can be split. It does not check
- * the syntax. The outermost value is not counted, and an empty array or object counts as if it had one item.
+ * Scans JSON text before it is parsed. The scan counts the values, and finds where long arrays can be split for parsing
+ * in pieces. It does not check the syntax.
  */
 export class JsonOutline {
   readonly longLists: LongList[] = []
+  /** The approximate number of JSON values. Each comma, `[` and `{` outside a string counts as one value. */
   values = 0
   #valuesInLongLists = 0
   #mostValuesInItem = 0
@@ -60,9 +61,8 @@ export class JsonOutline {
   }
 
   /**
-   * The number of JSON values in the largest part of the text that must be parsed in one go. The arrays in `longLists`
-   * can be parsed piece by piece, but a single item cannot be split. All the text outside those arrays is parsed as one
-   * part.
+   * The size, counted in JSON values, of the largest text that cannot be split for parsing. That text is either one
+   * item of a long array, or everything outside the long arrays.
    */
   get indivisibleValues(): number {
     return Math.max(this.#mostValuesInItem, this.values - this.#valuesInLongLists)

@@ -84,14 +84,15 @@ export class ClusterView {
   }
 
   /**
-   * Returns the leader of a partition in the current leader epoch. Returns undefined if there is no leader, or if a
-   * newly elected leader is still catching up its high watermark.
+   * Returns a partition's leader, or undefined if none is ready. A new leader is ready once its high watermark has
+   * reached the first offset of its leader epoch.
    */
   findLeader(topic: string, index: number): Leader | undefined {
     const known = this.findTopic(topic)
     for (const broker of this.brokers) {
       const partition = broker.replicas.partition(topic, index)
       if (partition?.check(-1, true) !== ErrorCode.NONE || partition.log.topicId !== known?.id) continue
+      // A replaced leader may not know yet that it was replaced, so compare its epoch with the cluster metadata.
       const isCurrent = partition.leaderEpoch === known.partitions.get(index)?.leaderEpoch
       // With too few in-sync replicas the high watermark cannot advance, so do not wait for it to be up to date.
       if (isCurrent && (partition.knowsLatest || !partition.hasEnoughInSync)) return { broker, partition }

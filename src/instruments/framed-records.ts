@@ -23,8 +23,8 @@ const asRangeError = (prefix: string) => (cause: Error) =>
   Promise.reject(cause.name === 'ValueError' ? new RangeError(prefix + cause.message, { cause }) : cause)
 
 /**
- * Encodes each key or value for which the record names a schema registry subject, using that subject's schema. Throws a
- * RangeError that identifies the record if encoding fails.
+ * Encodes keys and values with schemas from the schema registry. A record's optional `subjects` field selects the
+ * schemas. If encoding fails, throws a RangeError that identifies the record.
  */
 export async function encodedRecords(
   view: ClusterView,

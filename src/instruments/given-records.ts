@@ -66,8 +66,8 @@ function checkedRecord(record: unknown, place: string): PlacedRecord {
 }
 
 /**
- * Converts a record to its JSON form: an object without byte arrays or dates. A bare value, which is shorthand for a
- * record, is expanded to an object too.
+ * Converts a record to its JSON form: an object without byte arrays or dates. A plain string or byte array is taken as
+ * the record's value, so `'a'` becomes `{ value: 'a' }`.
  */
 function asJson(record: unknown): unknown {
   if (typeof record === 'string' || ArrayBuffer.isView(record)) return encoded('value', record)

@@ -94,8 +94,8 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
     if (partition === undefined) return `${topic}-${index} has no leader`
     const { offset = -1 } = offsets.find((one) => one.topic === topic && one.partition === index) ?? {}
     if (!(await hasRecordsFrom(partition, offset))) {
-      // Conclude that there is no lag only if the leader's high watermark is current. After a restart of all replicas,
-      // the high watermark comes from an old checkpoint, and committed records may lie above it.
+      // The group seems to have read everything. Trust that only if the leader's high watermark is up to date. After
+      // all replicas restart, it comes from an old checkpoint and may be too low.
       if (partition.knowsLatest) continue
       return `the new leader of ${topic}-${index} does not know its high watermark, since too few replicas are in sync`
     }

@@ -24,8 +24,8 @@ const DEFAULT_SNAPSHOT = 'default'
 
 export interface InstrumentsOptions {
   /**
-   * The logger for warnings to the author of a test: that an injected fault matched no request, or that a call such as
-   * `waitForMessages` is still waiting after several seconds or when the broker is reset or stopped.
+   * Logs warnings for the author of a test. One example is an injected fault that matched no request. Another is a
+   * `waitForMessages` call that is still waiting after several seconds.
    */
   readonly logger: Logger
   /**

@@ -1,5 +1,5 @@
-// This module converts the option `schemaRegistry`. It is loaded only if a broker or cluster starts with a schema
-// registry.
+// Turns the library's `schemaRegistry` option into broker settings and a list of schemas to register. This module is
+// loaded only if a schema registry is started.
 import { readFileSync, statSync } from 'node:fs'
 import { decodeTextFile } from '../base/text-file.ts'
 import { ConfigError } from '../node/config/config-sources.ts'

@@ -57,9 +57,8 @@ export function noteEpochs(epochs: LeaderEpochs, batches: readonly BatchView[]):
   for (const batch of batches) {
     bytes += batch.sizeInBytes
     if (batch.magic < 2) epochs.clear()
-    // `assign` also removes any higher epochs from the leader epoch cache. For example, the cache ends with epoch 5,
-    // but no record of epoch 5 reached this replica. If a batch of epoch 4 arrives next, the cache then ends with epoch
-    // 4.
+    // Record where the batch's leader epoch begins. The epochs in the cache must stay in ascending order, so `assign`
+    // also removes any higher epochs.
     else if (batch.partitionLeaderEpoch >= 0) epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset)
   }
   return bytes

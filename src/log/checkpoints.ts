@@ -68,14 +68,14 @@ export class Checkpoints {
   }
 
   /**
-   * Synchronously rewrites each checkpoint file whose offset for this log is too high because the log was truncated.
-   * After a crash, such an offset would make new segments count as flushed, compacted or deleted. Usually there is
-   * nothing to do, because the asynchronous write that the truncation started has already corrected the file. Throws a
-   * DiskError if the write fails.
+   * Call this before a log rolls a new segment. If the log was truncated, the checkpoint files may still hold its old,
+   * higher offsets. This method rewrites such files synchronously.
    *
-   * @throws DiskError
+   * @throws DiskError if a write fails
    */
   ensureNotAbove(log: Log): void {
+    // After a crash, a stale offset would be applied to the new records. For example, a recovery point that is too high
+    // would make unflushed records count as flushed.
     for (const [checkpoint, limitOf] of LIMITS) this.#lower(checkpoint, log, limitOf(log))
   }
 

@@ -38,12 +38,11 @@ export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<
 }
 
 /**
- * Reads from a file asynchronously into pooled buffers. The generator `reading` yields each byte range that it needs,
- * and receives the bytes. When the generator finishes, the buffers return to the pool. To keep a buffer for longer, the
- * generator must call `hold` on it (see base/slabs.ts).
+ * Reads byte ranges of a file asynchronously into pooled buffers, which return to the pool at the end. To keep a buffer
+ * for longer, call `hold` on it (see base/slabs.ts).
  *
- * @param readAhead asked before each read from the file. It returns the bytes in a pooled buffer, for example if they
- *   were prefetched. If it returns undefined, the file is read.
+ * @param reading a generator that yields each byte range it needs, and receives the bytes.
+ * @param readAhead may supply a range's prefetched bytes in a pooled buffer, which saves reading the file.
  */
 export async function runLending<T>(
   file: DiskFile,

@@ -10,15 +10,8 @@ const memory = new IndexMemory(128 * 1024 * 1024)
 const BLOCK_ENTRIES = 4096
 
 /**
- * The base class that reads and writes an index file. Entries have a fixed size, and are added and removed only at the
- * end. The subclass keeps the entries in memory. The memory for a closed segment's entries may be freed, and the
- * entries are then read again on demand.
- *
- * As in Apache Kafka, the active segment's index is a sparse file of full size, and is trimmed when the segment is
- * closed. Apache Kafka maps that file into memory, but this class writes the entries only when the segment is closed. A
- * crash before then does no harm, because recovery rebuilds the active segment's indexes anyway.
- *
- * Invariant: the first `#persisted` entries are the same in the file and in memory.
+ * The base class of a segment's indexes. It reads and writes the index file, while a subclass holds the entries in
+ * memory. Entries have a fixed size, and are added and removed only at the end.
  */
 export abstract class IndexFile implements Releasable {
   path: string
@@ -27,6 +20,7 @@ export abstract class IndexFile implements Releasable {
   readonly #entryBytes: number
   readonly #maxBytes: number
   #count: number | undefined
+  /** The number of entries, counted from the start, that are the same in the file and in memory. */
   #persisted = 0
   #unsynced = false
   /** True if the index file holds exactly the entries that are in memory. */
@@ -102,7 +96,7 @@ export abstract class IndexFile implements Releasable {
     memory.add(this, this.sizeBytes)
   }
 
-  /** Frees the memory of a closed index. */
+  /** Frees the memory of a closed segment's index. The entries are read from the file again when they are needed. */
   release(): void {
     if (!this.#isStored) return
     this.#changed()
@@ -111,13 +105,16 @@ export abstract class IndexFile implements Releasable {
     this.free()
   }
 
-  /** Extends the index file to its maximum size. This is done for the indexes of the active segment. */
+  /** Extends the active segment's index file to its maximum size, as a sparse file. Apache Kafka does the same. */
   preallocate(): void {
     this.#changed()
     this.#write((file) => file.truncate(this.#maxBytes))
   }
 
-  /** Writes the entries that are only in memory so far, and cuts the unused space off the end of the file. */
+  /**
+   * Writes the new entries to the file, and cuts off the unused space. New entries stay in memory until the segment is
+   * closed. That is safe, because crash recovery rebuilds the active segment's indexes.
+   */
   trim(): void {
     const { count } = this
     this.#write((file) => {
@@ -204,8 +201,8 @@ export abstract class IndexFile implements Releasable {
   }
 
   /**
-   * Reads the index entries from the file, block by block, and stops at the zero padding of a preallocated file.
-   * Returns the number of slots that were decoded.
+   * Reads the index file into memory, and returns the number of entries read. A preallocated file ends in zero padding,
+   * so the count may include all-zero entries, which the caller must drop.
    */
   #readEntries(): number {
     const size = this.disk.stat(this.path)?.size ?? 0

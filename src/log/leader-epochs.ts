@@ -18,18 +18,14 @@ const NO_EPOCH = -1
 const UNKNOWN: EpochEnd = { epoch: NO_EPOCH, endOffset: -1 }
 
 /**
- * Tracks the start offset of each leader epoch (KIP-101), and stores these offsets in `leader-epoch-checkpoint`.
- *
- * Invariant: epochs and start offsets both increase from entry to entry.
- *
- * A restarted broker does not read the records below the recovery point, so the file must list the epochs of those
- * records. Therefore `save` runs before the recovery point advances, and `saveNow` runs when the log is truncated below
- * the recovery point. Recovery finds later epochs in the batches, so the file need not be written when a new epoch
- * starts. Every version of the file is synced before it replaces the previous version.
+ * Tracks the start offset of each leader epoch (KIP-101), and stores these offsets in `leader-epoch-checkpoint`. That
+ * file needs only the epochs that begin below the recovery point. After a crash, recovery finds the rest in the log's
+ * batches.
  */
 export class LeaderEpochs {
   readonly #disk: Disk
   #path: string
+  /** Epochs and start offsets both increase from entry to entry. */
   #entries: EpochEntry[] = []
   /** The text that leader-epoch-checkpoint currently holds. */
   #saved = ''
@@ -147,7 +143,7 @@ export class LeaderEpochs {
 
   /**
    * Writes the epochs that begin below `endOffset` to the checkpoint file, unless the file already has exactly these
-   * epochs.
+   * epochs. Call this before the recovery point advances to `endOffset`.
    *
    * @returns true if the file was replaced, in which case the caller must sync the directory
    */

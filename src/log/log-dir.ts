@@ -226,8 +226,8 @@ export class LogDir {
   }
 
   /**
-   * Returns a partition's offset in a checkpoint file, or 0 if it has none. While the file is being rewritten, a crash
-   * could leave either the old or the new version on disk. The higher of the two offsets is then returned.
+   * Returns the highest offset that a checkpoint file could hold for a partition if the broker crashed now, or 0 if
+   * there is none. During a rewrite, either the old or the new file could survive.
    */
   highestStored(checkpoint: Checkpoint, partition: TopicPartition): number {
     const name = partitionDirName(partition)

@@ -38,8 +38,8 @@ export interface LogManagerOptions {
    */
   identity?: Identity
   /**
-   * Returns the configuration of a topic while its logs are being loaded. If this option is omitted, the logs use the
-   * broker's defaults.
+   * Returns the configuration that a topic's logs start with when they are loaded from disk. Without this option, they
+   * start with the broker's defaults.
    */
   topicConfig?: (topic: string) => TopicConfig
   /**
@@ -359,8 +359,8 @@ export class LogManager {
   #delete(from: Map<string, Log>, name: string): void {
     const log = from.get(name)
     from.delete(name)
-    // If the log's disk has failed, its files cannot be deleted now. When the broker later starts with that disk, it
-    // finds a log that is no longer assigned to it. `retainOnly` then sets that log aside.
+    // A log on a failed disk cannot be deleted. If the broker later starts with that disk, it finds the leftover log
+    // and renames its directory with the suffix `-stray`.
     if (log === undefined || log.failure !== undefined) return
     this.#retire(log, 'delete')
   }

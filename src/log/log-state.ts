@@ -165,9 +165,8 @@ export class LogState {
   }
 
   /**
-   * Handles a failed read, and returns the error to throw. A DiskError normally takes the log offline. But if the log
-   * was already closed, the DiskError is replaced with NOT_LEADER_OR_FOLLOWER, or with KAFKA_STORAGE_ERROR if the log
-   * had failed earlier. Other errors are returned unchanged.
+   * Handles a failed read, and returns the error to throw. A DiskError takes an open log offline. For a closed log, a
+   * DiskError is replaced with a Kafka error that says why the log is unavailable.
    */
   failRead(error: unknown): unknown {
     return this.#isClosed && error instanceof DiskError ? this.#closedError(error) : this.fail(error)

@@ -200,8 +200,8 @@ export class Log {
   }
 
   /**
-   * The offset ranges between segments whose records may have been lost (see `SegmentGaps`). They are detected only
-   * when the log is loaded.
+   * The gaps between segments where records may have been lost, for example because a segment file was removed. Such
+   * gaps are detected only when the log is loaded.
    */
   get holes(): readonly SegmentGap[] {
     return this.#state.gaps.holes
@@ -384,11 +384,8 @@ export class Log {
 
   /**
    * Appends batches fetched from the leader, keeping their offsets and leader epochs. An incomplete last batch is
-   * ignored. Batches larger than the segment size are accepted, because compaction can enlarge batches and
-   * `segment.bytes` may have been larger before.
+   * ignored. A leader also uses this method to import records, for example from a dump, and then sets `isFilling`.
    *
-   * @param isFilling true if the batches come from a saved copy of a partition instead. A leader loads such a copy into
-   *   a new log with this method, because the records must keep their offsets.
    * @throws ProtocolError if a batch is invalid, for example CORRUPT_MESSAGE if its checksum is wrong
    */
   appendAsFollower(
@@ -397,14 +394,15 @@ export class Log {
   ): AppendInfo {
     const state = this.#state
     state.ensureOnline()
+    // Batches larger than `segment.bytes` are accepted. Compaction can enlarge a batch, and the setting may have been
+    // higher when the batch was written.
     const batches = validateForFollower(records, state.logEndOffset, leaderEpoch)
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
-      // Offsets that the fetched batches skip may have held tombstones that compaction has removed. Raise `purge.to`
-      // past these batches. If this replica later becomes the leader, it uses that offset to detect followers that
-      // missed the tombstones and still hold the deleted records (ADR 14). When a new log is filled from a saved copy,
-      // no follower can hold such records.
+      // A gap in the fetched offsets may mean that compaction has removed tombstones. Remember that, so that this
+      // replica can later, as leader, detect followers that missed them (ADR 14). An imported log is new and has no
+      // such followers.
       if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
@@ -595,8 +593,8 @@ export class Log {
   }
 
   /**
-   * A promise that resolves when the checkpoint write for the latest change by `advanceLogStart` has ended. It never
-   * rejects: it also resolves if the offset could not be stored, for example because the disk is full.
+   * Resolves when the log start offset set by `advanceLogStart` has been written to its checkpoint file. The promise
+   * also resolves if the write fails, for example because the disk is full.
    */
   get logStartSaved(): Promise<void> | undefined {
     return this.#logStartSaved

@@ -52,8 +52,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Writes a snapshot file without syncing it. A later flush of the log syncs only the newest snapshot at or below the
-   * start of the active segment. A checksum reveals a partly written file.
+   * Writes a snapshot file without syncing it. If a crash leaves the file incomplete, recovery notices the wrong
+   * checksum and falls back to an older snapshot.
    */
   write(offset: number, bytes: Buffer): void {
     writeInPlace(this.#disk, this.path(offset), bytes)

@@ -1,12 +1,14 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 
 /**
- * Holds the offset below which compaction may have removed tombstones and transaction markers from a log. A follower
- * that has missed those records would keep deleted or aborted data, so it must copy the log again (ADR 14). The log
- * creates a new `Purge` object for each removal. A leader can therefore compare objects to see whether anything was
- * removed since a follower began its copy.
+ * Describes compaction's latest removal of tombstones or transaction markers from a log. The log replaces this object
+ * at every removal, so a different object means that more has been removed.
  */
 export interface Purge {
+  /**
+   * Tombstones and transaction markers may be gone below this offset. A follower that never fetched them would keep
+   * deleted or aborted data, so it must copy the log again (ADR 14).
+   */
   readonly to: number
 }
 

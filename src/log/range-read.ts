@@ -38,10 +38,9 @@ export function* findExtent(segment: Segment, options: ReadOptions): Reading<Ext
 }
 
 /**
- * Returns whether the batches before the file position `end` are known to be committed, and to lie below `upTo`, the
- * offset at which the fetch must stop. Only such batches are sent with sendfile. Uncommitted batches may be truncated
- * while a socket is still sending them. To keep their bytes intact, the truncation would have to work on a copy of the
- * segment file.
+ * Returns whether the batches before the file position `end` are known to lie below both the high watermark and the
+ * offset `upTo`. Only such batches are sent with sendfile, because uncommitted batches could be truncated during the
+ * send.
  */
 export function isCommitted(log: LogState, segment: Segment, end: number, upTo: number): boolean {
   const bound = Math.min(upTo, log.highWatermark)

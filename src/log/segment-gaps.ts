@@ -36,8 +36,8 @@ export class SegmentGaps {
   }
 
   /**
-   * Loads the list of offset gaps that compaction has left between segments. Odradek keeps this list in its own file,
-   * `segment-gap-checkpoint`, which must exist. A damaged file is treated as an empty list.
+   * Reads the offset gaps left by compaction from the file `segment-gap-checkpoint`. The caller must first check that
+   * the file exists. A damaged file counts as an empty list.
    */
   load(): void {
     this.#hasFile = true
@@ -48,7 +48,7 @@ export class SegmentGaps {
     }
   }
 
-  /** The ranges of lost records that were found at start-up and are still in the log, in the order of their offsets. */
+  /** The offset ranges in which this log has lost records, in ascending order. They are detected at startup. */
   get holes(): readonly SegmentGap[] {
     return this.#holes
   }

@@ -599,8 +599,8 @@ export class Segment {
     this.movedTo(this.#dir)
     SEGMENT_SUFFIXES.forEach((kind, i) => {
       if (!this.#disk.exists(present[i]!)) return
-      // Remove an existing .deleted file first. It belongs to an earlier segment with this base offset that may still
-      // be read, and Windows cannot rename onto an open file.
+      // An earlier segment with this base offset may have left a .deleted file that a reader still has open. Windows
+      // can remove an open file but cannot rename onto it, so remove the file first.
       if (suffix === DELETED_SUFFIX) this.#disk.remove(this.#file(kind))
       this.#disk.rename(present[i]!, this.#file(kind))
     })

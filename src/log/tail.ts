@@ -35,8 +35,8 @@ const ALWAYS_COPY_BYTES = 4 * 1024
  */
 const NEVER_COPY_BYTES = 12 * 1024
 /**
- * A batch whose size lies between ALWAYS_COPY_BYTES and NEVER_COPY_BYTES is copied if the pooled buffer that holds it
- * is more than this many times the size of the batch.
+ * Caching a batch in its receive buffer keeps that whole buffer in memory. So a medium-sized batch is copied out if the
+ * buffer's size divided by the batch's size exceeds this ratio.
  */
 const MAX_SLAB_RATIO = 4
 const MIN_ARENA_BYTES = 4 * 1024
@@ -133,8 +133,8 @@ export class TailMemory {
   evictIdle(beforeMs: number): boolean {
     for (let chunk = this.#oldest; chunk !== undefined; ) {
       const { newer } = chunk
-      // `evictOldest` removes the oldest chunk of a log. Here that is `chunk`: every older chunk of the same log has
-      // been idle at least as long, so this loop has already evicted the older chunks.
+      // The chunks of a log become idle from oldest to newest, and this loop visits them in that order. So an idle
+      // `chunk` is the oldest one left in its log.
       if (chunk.touchedMs < beforeMs) chunk.tail.evictOldest()
       chunk = newer
     }
@@ -252,8 +252,7 @@ export class Tail {
    */
   #touchFrom(index: number): void {
     const nowMs = this.#memory.nowMs()
-    // Usually this chunk's last-used time is still recent, so the update can be skipped. The times of the later chunks
-    // are at least as recent, because each update covers all later chunks too.
+    // Skip the loop below if this chunk was marked as used a moment ago. The later chunks were then marked too.
     if (this.#chunks[index]!.touchedMs > nowMs - TOUCH_INTERVAL_MS) return
     for (let at = index; at < this.#chunks.length; at++) {
       const chunk = this.#chunks[at]!

@@ -252,12 +252,11 @@ export class EffectiveConfig {
   }
 
   /**
-   * Returns the synonyms that DescribeConfigs reports for a config, highest precedence first. Each synonym is a broker
-   * setting that could supply the config's value, and consists of a name, a value and a source.
+   * Returns the synonyms that DescribeConfigs reports for a config, highest precedence first. A synonym is a broker
+   * setting that could supply the config's value.
    *
-   * @param primary the main broker config name, such as `log.retention.ms`. The list begins with the first synonym of
-   *   this name, and is empty if there is none.
-   * @param keys all broker config names to look up, such as `log.retention.ms` and `log.retention.hours`
+   * @param primary the main name of the broker setting, such as `log.retention.ms`.
+   * @param keys all names of that setting, such as `log.retention.ms` and `log.retention.hours`.
    */
   #synonyms(image: MetadataImage, primary: string, keys: readonly string[]): ConfigSynonym[] {
     const keysByName = this.#allKeys()
@@ -277,6 +276,7 @@ export class EffectiveConfig {
       const value = key?.default === undefined ? null : key.format(key.default)
       if (value !== null) found.push({ name, value, source: CONFIG_SOURCE.DEFAULT })
     }
+    // Start the result at the first entry that is named `primary`. Without such an entry, report no synonyms.
     const first = found.findIndex(({ name }) => name === primary)
     return first < 0 ? [] : found.slice(first)
   }

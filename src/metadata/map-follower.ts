@@ -9,7 +9,10 @@ export interface MapIndex<V> {
   remove(value: V, key: string): void
 }
 
-/** Keeps an index up to date with a map of the metadata image, at a cost that depends only on the changed entries. */
+/**
+ * Maintains a secondary index (a lookup table by another key) for one of the maps in the metadata image. Each update
+ * processes only the map entries that have changed.
+ */
 export class MapFollower<V, Index extends MapIndex<V>> {
   readonly #index: Index
   #indexed = PersistentMap.empty<V>()

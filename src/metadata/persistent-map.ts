@@ -135,7 +135,10 @@ function insert<V>(node: Node<V> | undefined, leaf: Leaf<V>, shift: number): Nod
   return { bitmap: node.bitmap, slots: node.slots.with(index, insert(node.slots[index], leaf, shift + BITS)) }
 }
 
-/** Inserts a leaf into a chain. Chains are sorted by key, so that equal maps iterate in the same order. */
+/**
+ * Inserts a map entry (`leaf`) into a linked list of entries with the same hash (`chain`). The list is sorted by key,
+ * so that equal maps iterate in the same order.
+ */
 function chained<V>(chain: Leaf<V> | undefined, leaf: Leaf<V>): Leaf<V> {
   if (!chain || leaf.key < chain.key) return { ...leaf, next: chain }
   if (leaf.key === chain.key) return { ...leaf, next: chain.next }

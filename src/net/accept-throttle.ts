@@ -1,17 +1,14 @@
 import type { Socket } from '../base/network.ts'
 import type { Timer, Timers } from '../base/time.ts'
 
-/**
- * The limits for the rate of new connections (KIP-612). Each call of a method also counts one new connection toward the
- * rate that the method checks. A connection that `refusalMs` refuses is not counted.
- */
+/** Measures the rate of new connections, and checks it against the configured limits (KIP-612). */
 export interface AcceptRates {
   /**
-   * Returns 0 if the client's address is within its connection rate quota. Otherwise it returns the delay in ms after
-   * which the new connection must be closed.
+   * Checks a new connection against the rate quota of the client's address. Within the quota, counts the connection and
+   * returns 0. Otherwise returns the delay in ms after which to close the connection.
    */
   refusalMs(listener: string, host: string): number
-  /** Returns how long a connection waits before it is accepted. */
+  /** Counts a new connection on `listener`, and returns how long it must wait before it is accepted. */
   delayMs(listener: string): number
 }
 
@@ -24,9 +21,8 @@ export interface AcceptThrottleOptions {
 }
 
 /**
- * Limits two kinds of waiting connections. On each listener, at most this many wait to be accepted. On all listeners
- * together, at most this many refused connections wait to be closed, which slows down their clients. Any further
- * connection is closed at once.
+ * The most connections that may wait to be accepted on one listener. The same limit applies to the refused connections,
+ * of all listeners together, that wait to be closed. Further connections are closed at once.
  */
 const MAX_HELD = 1000
 

@@ -25,16 +25,15 @@ export interface BudgetWaiter {
 
 /**
  * Limits the memory for the requests of all connections (queued.max.request.bytes, KIP-72). As in Apache Kafka, a
- * request is admitted if any memory is left, so the total can exceed the limit. It can exceed it by more than one
- * request, because `take` admits a complete request without counting the partly received ones. Unlike in Apache Kafka,
- * a partly received request is charged only for the memory allocated so far. So a client that sends the size of a
- * request and nothing more delays no other client. A client that stalls in the middle of a request is disconnected when
- * other clients need the memory.
+ * request is admitted if any memory is left, so the total can exceed the limit.
  */
 export class RequestBudget {
   readonly #limitBytes: number
   readonly #waiting = new Set<BudgetWaiter>()
-  /** The number of bytes charged to the budget for each partly received request, oldest request first. */
+  /**
+   * The bytes charged for each partly received request, oldest request first. Unlike in Apache Kafka, only the memory
+   * allocated so far is charged. So a client that merely announces a large request delays no other client.
+   */
   readonly #arriving = new Map<BudgetWaiter, number>()
   #arrivingBytes = 0
   #wholeBytes = 0
@@ -58,7 +57,8 @@ export class RequestBudget {
    */
   take(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0
-    // Count only the memory of complete requests, so that a slow sender cannot delay a request that has fully arrived.
+    // When checking the limit, ignore the memory of partly received requests. Otherwise slow senders could fill the
+    // budget and block this complete request.
     if (reserved < bytes && this.#wholeBytes >= this.#limitBytes) return this.#wait(waiter)
     this.#wholeBytes += bytes
     this.#dropReservation(waiter)
@@ -112,6 +112,7 @@ export class RequestBudget {
     return false
   }
 
+  /** While connections wait for memory, disconnects the clients that stall in the middle of a request. */
   #watchProgress(): void {
     if (this.#progressTimer !== undefined || this.#waiting.size === 0 || this.#arriving.size === 0) return
     this.#due.clear()

@@ -9,8 +9,7 @@ export const SIZE_BYTES = 4
  */
 export const MAX_ALLOCATION_FACTOR = 4
 /**
- * The maximum number of bytes in one socket read into a frame's buffer, so that a long read does not delay other
- * connections.
+ * Limits how many bytes of a large frame are read from the socket at once, so that other connections are not delayed.
  */
 const MAX_READ_BYTES = 1024 * 1024
 

@@ -19,10 +19,7 @@ export interface ClusterEventsOptions {
   readonly nodeId: number
   readonly system: Pick<System, 'clock' | 'timers'>
   readonly logger: Logger
-  /**
-   * Returns whether this node is the active controller. Only that node logs changes of brokers and partitions. Every
-   * node logs changes of the active controller.
-   */
+  /** Returns whether this node is the active controller. Changes to brokers and partitions are logged only if it is. */
   isActive(): boolean
 }
 
@@ -83,8 +80,8 @@ export class ClusterEvents {
     this.#controllerId = id
     this.#noController?.cancel()
     this.#noController = undefined
-    // A change of the quorum's leader is not logged until this node has caught up with the metadata. Until then,
-    // `former` may be a stale leader that the quorum-state file recorded before this node restarted.
+    // Log nothing while this node is still catching up with the metadata (`#image` is undefined). During that time, the
+    // previous leader (`former`) may be a stale id from before this node's restart.
     if (former === undefined || this.#image === undefined || (former === id && afterMs < NO_CONTROLLER_MS)) return
     if (epoch <= (writtenEpochs.get(logger) ?? -1)) return
     writtenEpochs.set(logger, epoch)

@@ -132,7 +132,8 @@ interface Parts {
 }
 
 /**
- * Returns the services for API handlers. Handlers on controller listeners do not use the services of the broker role.
+ * Returns the services for API handlers. On a node without the broker role, accessing a broker service such as
+ * `replicas` fails an assertion.
  */
 function servicesOf(
   { system, setup, live, logger, logs, quorum, tls, registry }: NodeResources,

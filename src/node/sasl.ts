@@ -38,8 +38,8 @@ export interface NodeSasl {
   /** SASL settings by listener name. Listeners without SASL are left out. */
   readonly listeners: ReadonlyMap<string, SaslSettings>
   /**
-   * The credentials for the inter-broker listener. They are undefined if that listener does not use SASL, or if a
-   * single node needs none and has no valid ones.
+   * The credentials with which this node connects to other brokers. Undefined if the inter-broker listener does not use
+   * SASL. They may also be undefined in a one-node cluster, which has no other broker to connect to.
    */
   readonly toBrokers: OwnCredentials | undefined
   readonly toControllers: OwnCredentials | undefined

@@ -133,8 +133,8 @@ export class NodeTls {
     const loaded = this.#loaded.get(name ?? '')
     const certificate = loaded?.stores.identities[0]?.chain[0].raw
     if (loaded === undefined || certificate === undefined) return undefined
-    // If this node uses the listener only as a client, the node cannot know the listener's ssl.client.auth setting. The
-    // node then assumes that client authentication is enabled.
+    // With ssl.client.auth=none, other nodes do not ask for this node's certificate. The setting is known only for
+    // listeners that this node opens itself. For others, such as a broker's controller listener, assume that they ask.
     if (loaded.server !== undefined && loaded.config['ssl.client.auth'] === 'none') return undefined
     return loaded.rules(subjectOf(certificate))
   }

@@ -78,7 +78,7 @@ interface RunningNode {
 /**
  * Starts a node and resolves when it is ready. If the node fails, the process exits.
  *
- * @param end the handler of the process's shutdown, which is given the task of stopping the node
+ * @param end the process's shutdown handler. This function registers a callback there that stops the node.
  * @param extraPorts the ports on which the broker listens in addition to 9092. Only the Docker image uses them.
  */
 export async function runNode(

@@ -84,8 +84,8 @@ export class MetadataLog implements LogView {
     if (latest && (latest.offset > this.log.logEndOffset || latest.epoch > this.log.latestEpoch)) {
       this.log.truncateFullyAndStartAt(latest.offset)
     } else if (latest && this.log.holeOffset !== undefined) {
-      // The log still has gaps in its offsets, but only among the records that the latest snapshot covers. Start the
-      // log at the end of that snapshot, so that the gaps are never read.
+      // Some records are missing from the log, but the latest snapshot covers all of them. Move the log's start to the
+      // snapshot's end offset, so that the missing records are never needed.
       this.startAt(latest.offset)
     }
     if (this.startOffset > (latest?.offset ?? 0)) {

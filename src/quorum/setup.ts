@@ -41,9 +41,8 @@ interface Formatted {
 }
 
 /**
- * Formats a controller's directory if its metadata log is empty. It writes bootstrap.checkpoint, unless the directory
- * already has bootstrap records. If no voters are known and no bootstrap server is another node, it also records this
- * node as the only voter.
+ * Formats a controller's directory if its metadata log is empty. Writes the cluster's initial metadata records to
+ * bootstrap.checkpoint, unless the directory already has such records.
  */
 export function formatIfEmpty(
   log: MetadataLog,
@@ -58,6 +57,8 @@ export function formatIfEmpty(
   const isFresh = records.length === 0
   const files = isFresh ? [formatBootstrap(disk, dir, freshRecords(), { nowMs })] : []
   if (log.voterSet === undefined && staticVoters.length === 0) {
+    // No voters are known. This node becomes the only voter, unless controller.quorum.bootstrap.servers names another
+    // node.
     if (areAllLocal(bootstrapServers, endpoints)) {
       const voter: Voter = { id, directoryId, endpoints: [...endpoints], kRaftVersionFeature: KRAFT_VERSIONS }
       files.push(formatVoters(disk, dir, [voter], { nowMs }, records))

@@ -58,10 +58,11 @@ export function observeLeader(quorum: QuorumState, info: LeaderInfo): void {
 }
 
 /**
- * Handles the leader information and the error code of a response. Call it before using the rest of the response.
- * Returns `current` if the rest of the response can be used, and `failed` if the request has to be repeated later.
- * Returns `moved` if the response is obsolete and has changed this node's role, because it reports a higher epoch or
- * redirects this node to the leader.
+ * Updates this node's role from the epoch, leader and error code in a response. Call it before using the rest of the
+ * response.
+ *
+ * @returns `current` if the rest of the response can be used, or `failed` if the request must be repeated later.
+ *   `moved` means that this node's role has changed, so the request no longer matters.
  */
 export function observeResponse(
   quorum: QuorumState,

@@ -64,9 +64,8 @@ function join(quorum: QuorumState, leader: Peer): boolean {
 }
 
 /**
- * Handles an AddRaftVoter response. Returns false if further requests to the leader must wait for the retry backoff. No
- * backoff is needed after a success, or if this node was already a voter. A timeout needs none either: a node that is
- * still not a voter repeats the request anyway, once per fetch timeout.
+ * Handles an AddRaftVoter response. Returns false if the next request to the leader must wait for the retry backoff.
+ * REQUEST_TIMED_OUT needs no backoff, because `requestMembership` already spaces out the attempts to join.
  */
 export const handleAddRaftVoterResponse = (_: QuorumState, { errorCode }: AddRaftVoterResponse): boolean =>
   isTemporary(errorCode) || errorCode === ErrorCode.DUPLICATE_VOTER

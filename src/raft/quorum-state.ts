@@ -66,9 +66,9 @@ export class QuorumState {
 
   constructor(options: RaftOptions) {
     this.options = options
-    // A voter that lost its log may safely vote if the number of voters is even. Any two majorities then share at least
-    // two voters (3 of 4 and 3 of 4, for example), so another voter in the election still has each committed record.
-    // Besides, a quorum of two could never elect a leader if one voter refused to vote.
+    // This flag stops a voter that lost its log from voting. That is needed only with an odd number of voters. With an
+    // even number, any two majorities share two voters, and the second one still has the committed records. Besides, a
+    // quorum of two could never elect a leader if one voter refused to vote.
     this.mayHaveLostLog = options.mayHaveLostLog === true && options.staticVoters.length % 2 === 1
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })

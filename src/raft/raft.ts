@@ -109,7 +109,8 @@ export class Raft {
   }
 
   /**
-   * Called when a downloaded snapshot was damaged and has been removed. The next Fetch response names a snapshot again.
+   * Called when a downloaded snapshot was damaged and has been removed. After a pause this node fetches again, and the
+   * leader's response starts a new download.
    */
   snapshotFailed(): void {
     const quorum = this.#quorum

@@ -117,8 +117,8 @@ export interface LogView {
    */
   readonly voterSet: { readonly voters: VoterSet; readonly offset: Offset } | undefined
   /**
-   * The voter set before the newest set. It is undefined if there is none, or if that set was replaced before the end
-   * of the snapshot that this node has loaded.
+   * The voter set that `voterSet` replaced, or undefined if this node knows none. Loading a snapshot discards the
+   * earlier sets, since a snapshot holds only one.
    */
   readonly previousVoters?: VoterSet | undefined
   readonly kraftVersion: 0 | 1
@@ -311,17 +311,16 @@ export interface Leadership {
 }
 
 /**
- * The I/O actions that the Raft state machine asks its caller to carry out. They are carried out in the order of these
- * fields, except that `highWatermark` comes after `snapshot`, when the log has all its changes. An undefined field or
- * an empty list needs no action. The caller must call `logChanged` after each action that changes the log (truncateTo,
- * beginEpoch, append, controls), after each append of its own, and after each sync.
+ * The I/O actions that the Raft state machine asks its caller to carry out, in field order unless a field says
+ * otherwise. An undefined field or an empty list needs no action. The caller must call `logChanged` after any
+ * truncation, new epoch, append or sync of the log, even one that was not requested here.
  */
 export interface Ready {
   /** The new content of the quorum-state file. It must be written and synced before any other action. */
   readonly electionState: ElectionState | undefined
   /**
    * The offset below which all records are committed. It never decreases, and is at least the end of an installed
-   * snapshot.
+   * snapshot. Apply it after the `snapshot` steps, so that all changes to the log come first.
    */
   readonly highWatermark: Offset | undefined
   /**

@@ -136,9 +136,9 @@ export class Candidate {
   }
 
   /**
-   * Returns a version of the subject that has this schema. If several do, the newest is chosen, except that without
-   * `normalize` an exact match of the stored text comes first. Metadata and rules are compared only if the request has
-   * them.
+   * Finds the newest version of the subject that has this schema, even if the version's text is formatted differently.
+   * A version with identical text is preferred, unless the `normalize` option is set. Metadata and rules are compared
+   * only if the request has them.
    */
   async findVersion(withDeleted = false): Promise<Version | undefined> {
     const { state, subject, normalize, printed, jobs, schema } = this.#options
@@ -155,10 +155,9 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // A stored schema without `keepsSpelling` may have passed through JSON.parse and JSON.stringify, which rounds
-      // numbers and reorders numeric keys such as "404". `rounded` is the fingerprint of the client's schema after the
-      // same treatment. Compare it with the stored fingerprint first: the reformatting below can change the order of
-      // the keys in an Avro schema, and the match would be missed.
+      // Older versions were stored after a JSON.parse round trip, which alters numbers and moves keys such as "404". So
+      // also try the client's schema in that form. Do this before the stored schema is reformatted below, which could
+      // reorder Avro keys and hide the match.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')

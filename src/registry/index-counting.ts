@@ -30,15 +30,16 @@ export function countingOf(schema: string, client = ''): ClientCounting {
   // Confluent's Go serializer numbers the message types by their order in its compiled descriptor. The `.proto` text
   // that it sends does not reveal that order, so the registry cannot tell which number stands for which type.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // Any client that sends `.proto` text, except the Go client, numbers only the message types that the text declares.
-  // The entry type of a `map` field thus gets a number only if the text spells that type out, with `option map_entry`.
+  // All other clients count only the message types that their `.proto` text declares. The type generated for a `map`
+  // field is normally not declared there. If it is, the text contains `option map_entry`.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 
 /**
- * Returns the `_schemas` record that adds `counting` to a stored schema version. `counting` says whether a client
- * includes the types generated for `map` fields when it numbers Protobuf message types. The registry needs that to
- * decode the client's records. The list is empty if there is nothing to add, or if the version is deleted or read-only.
+ * Returns the records to write to `_schemas` to save a client's way of numbering Protobuf message types with a schema
+ * version. Returns no records if there is nothing new to save, or if the version is deleted or read-only.
+ *
+ * @param counting whether the client counts the types generated for `map` fields
  */
 export function countingRecords(
   state: RegistryState,

@@ -94,11 +94,11 @@ export class Registry {
 }
 
 function lookupIn(store: Store): SchemaLookup {
-  // Resolves with what `find` finds, or with undefined if the item does not exist. A miss is passed through
-  // `store.read` as a 404 error. If this node's copy of `_schemas` may be outdated, `store.read` turns a 404 into a
-  // "cannot be read" error. So a 404 that reaches the `catch` means that the item really does not exist.
+  // Resolves with the item that `find` returns, or with undefined if the item does not exist. Rejects if the item is
+  // missing from a copy of `_schemas` that may be outdated.
   const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
     store
+      // Report a missing item as a 404. If the copy may be outdated, `store.read` replaces the 404 with another error.
       .read((state) => find(state) ?? Promise.reject(schemaNotFound('')))
       .catch((error: RegistryError) => (error.status === 404 ? undefined : Promise.reject(error)))
   // Looks in the local copy of `_schemas` first, and reads the topic only on a miss. Even an outdated copy is safe

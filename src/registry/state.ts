@@ -27,15 +27,14 @@ export interface Version extends Content {
    */
   readonly keepsSpelling: boolean
   /**
-   * A Protobuf record names its message type by the type's position in the schema. Some clients include the types
-   * generated for `map` fields in these positions, and others skip them. This field lists the conventions of the
-   * clients that have sent this version. It is empty if both conventions give the same positions.
+   * The ways of numbering Protobuf message types that clients used when they registered or looked up this schema
+   * version. Some clients count the types generated for `map` fields, and others skip them. The list is empty if that
+   * makes no difference for this schema.
    */
   readonly countings: readonly ClientCounting[]
   /**
-   * Whether producers include or skip the types generated for `map` fields when they number this Protobuf schema's
-   * message types. A record names its type by such numbers. The field is set only if the `countings` of all versions
-   * with this schema id agree.
+   * The way of numbering Protobuf message types (with or without the types generated for `map` fields) to assume when
+   * decoding. Set only if all clients seen with this schema id are known to use the same way.
    */
   messageIndexes?: IndexCounting | undefined
   /** True if this version has been soft-deleted. */
@@ -91,8 +90,7 @@ class Index<Key> {
 
 /**
  * Returns the schema context (namespace) of a subject: `.context` for the subject `:.context:name`, and `.` for a
- * subject without such a prefix. Other registries assign ids separately in each context, so an id that they wrote may
- * stand for different schemas in different contexts.
+ * subject without such a prefix.
  */
 export const contextOf = (subject: string): string => /^:(\.[^:]*):/.exec(subject)?.[1] ?? '.'
 
@@ -265,7 +263,10 @@ export class RegistryState {
     throw new RegistryError(CODE.VERSION_NOT_FOUND, `Version ${name} not found.`)
   }
 
-  /** Returns a version that has this schema id. It prefers one in the schema context (namespace) of `subject`. */
+  /**
+   * Returns a version that has this schema id, preferably in the schema context (namespace) of `subject`. If another
+   * registry product wrote `_schemas`, the same id may stand for different schemas in different contexts.
+   */
   byId(id: number, subject = ''): Version | undefined {
     return this.#ids.find(id, inContextOf(subject)) ?? this.#ids.find(id)
   }

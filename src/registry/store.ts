@@ -10,8 +10,8 @@ import { TopicCopy, type TopicCopyOptions } from './topic-copy.ts'
 import { encodeRecords, type TopicRecord } from './topic-records.ts'
 
 /**
- * How long a change to the registry is retried. A read waits as long if this node has no copy of `_schemas` to fall
- * back on. This time is longer than the controller takes to replace a broker that no longer answers.
+ * The time limit for writing to `_schemas`, and for reading it when this node has no copy to fall back on. The limit is
+ * long enough for the controller to replace a partition leader that no longer answers.
  */
 const GIVE_UP_MS = 15_000
 /**
@@ -22,8 +22,8 @@ const RETRY_MS = 20
 /** A node pauses after this many writes to `_schemas`, so that other nodes get to write too. */
 const WRITES_BETWEEN_PAUSES = 16
 /**
- * When a node pauses to let other nodes write, the pause lasts this many times as long as the node's most recent write
- * took. A write counts as at most 100 ms.
+ * The length of the pause that lets other nodes write, as a multiple of the last write's duration. That duration is
+ * capped at 100 ms.
  */
 const PAUSE_IN_WRITES = 3
 
@@ -45,8 +45,8 @@ interface Write<T> {
    */
   readonly unanswered: Map<string, T>
   /**
-   * An append to `_schemas` can succeed although its response is lost. If this node later reads the appended batch from
-   * the topic, this field gets the result for the caller, and the batch is not written again.
+   * Set if a batch whose append got no response turns up in `_schemas` after all. `Store.write` then resolves with this
+   * result, and does not write the batch again.
    */
   found?: { readonly result: T }
   /** The reason why the last attempt to write the change failed. */
@@ -115,8 +115,8 @@ export class Store {
   async write<T>(decide: Decide<T>): Promise<T> {
     const { clock } = this.#system
     let deadlineMs = clock.monotonicMs() + GIVE_UP_MS
-    // This node writes one change at a time. Call `decide` once before joining that queue, so that its expensive work
-    // does not hold up other changes. A change that has nothing to write skips the queue.
+    // Changes wait in a queue and are written one at a time. Compute this change once before it joins the queue.
+    // `decide` caches its expensive work, so the second call, inside the queue, does not hold up other changes.
     if (this.#copy.isCurrent || (await this.#updateWithin(STALE_AFTER_MS)) === undefined) {
       const { records, result } = await decide(this.#copy.last.state)
       if (records.length === 0) return result

@@ -30,8 +30,8 @@ export class TimeSlicer {
   }
 
   /**
-   * Pauses the registry's work, so that the event loop can serve Kafka clients. The longer the work ran, the longer the
-   * pause: it lasts as long as the work overran `SLICE_MS`, but at most `LONGEST_PAUSE_MS`.
+   * Pauses the registry's work, so that the event loop can serve Kafka clients. The pause equals the time that the work
+   * used beyond `SLICE_MS`, capped at `LONGEST_PAUSE_MS`.
    */
   #pause(): void {
     const ms = Math.min(Math.ceil(this.#usedMs - SLICE_MS), LONGEST_PAUSE_MS)

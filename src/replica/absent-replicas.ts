@@ -6,7 +6,10 @@ const GATHER_MS = 1000
 /** The maximum number of partitions that are listed in one log message. */
 const MAX_NAMED = 10
 
-/** Tracks the replicas that are assigned to this broker but have no log on it, and logs why they are missing. */
+/**
+ * Tracks the replicas that are assigned to this broker but are missing from its disks, and reports the reasons to the
+ * logger.
+ */
 export class AbsentReplicas {
   readonly #timers: Timers
   readonly #logger: Logger

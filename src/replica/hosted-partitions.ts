@@ -17,9 +17,8 @@ export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
   /**
-   * The cluster metadata at start-up, kept only if a log directory was offline then (otherwise an empty image). The
-   * replicas that it assigns to this broker may have their logs in the offline directory, so the broker must not take
-   * them for new replicas and create empty logs.
+   * The cluster metadata at start-up if a log directory was offline then, and otherwise an empty image. A replica that
+   * existed at start-up may have its log in the offline directory. Such a replica must not get a new, empty log.
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
@@ -72,8 +71,9 @@ export class HostedPartitions {
   }
 
   /**
-   * Handles the logs that have lost a range of records. A follower outside the ISR truncates its log, so that it
-   * fetches those records from the leader again. A leader accepts the loss. Other replicas wait for a later call.
+   * Repairs the logs that have lost a range of records. A follower outside the ISR truncates its log, to fetch those
+   * records again. A leader has nowhere to fetch from, and keeps the gap for good. A follower that is in the ISR or has
+   * no leader is checked again on the next call.
    *
    * @param image a metadata image that already includes this broker's current registration
    * @returns the replicas that must be fetched again
@@ -89,9 +89,8 @@ export class HostedPartitions {
 
   /** Applies metadata changes. Returns the replicas that have a new leader epoch or were deleted. */
   apply(changes: LocalChanges, changedConfigs: ReadonlySet<string>, image: MetadataImage): Partition[] {
-    // On the first call after start-up, remember the metadata if a log directory is offline. The replicas that are
-    // already assigned to this broker may have their logs in that directory, and must not be created anew with empty
-    // logs.
+    // If a log directory is offline at start-up, keep the first metadata image. `#mayBeOld` uses the image to recognize
+    // replicas whose logs may be in that directory, so that they do not get new, empty logs.
     if (this.#atStart === undefined) this.#atStart = this.#logs.dirs.every(isOnline) ? EMPTY_IMAGE : image
     const restarted: Partition[] = []
     // This set collects the changed partitions. Requests that are waiting on these partitions are checked only after
@@ -132,8 +131,8 @@ export class HostedPartitions {
       return isNewEpoch ? partition : undefined
     } catch (error) {
       if (!isStorageFailure(error)) throw error
-      // `#absent` tracks only the replicas that have no log on this broker. If the replica exists, it does have a log,
-      // and the storage error means that its log directory has failed.
+      // If the replica was already open, the error means that its log directory has failed. Only a replica that could
+      // not be created is recorded as absent.
       if (this.get(topic, index) !== undefined) return undefined
       this.#absent.add(topic, index, error.message)
       if (error instanceof DiskError && error.code === 'EEXIST')

@@ -57,24 +57,24 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether compaction may remove tombstones and transaction markers below `end`. The removal waits for
-   * followers that are behind but still fetching, because they would otherwise have to copy the whole log again (ADR
-   * 14).
+   * Returns whether compaction may remove tombstones and transaction markers below the offset `end`. Followers that are
+   * behind but still fetching delay the removal. A follower that misses a tombstone would keep the deleted record, and
+   * so must copy the whole log again (ADR 14).
    */
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
     const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
-    // Earlier compactions may have removed tombstones up to `log.purge.to`, which can lie beyond `end`. Any new removal
-    // can force a follower below that offset to start over, so wait for such followers too.
+    // Active followers must also have passed the offsets that earlier compactions have removed tombstones from. The
+    // leader cannot tell old gaps in the offsets from new ones, so a follower there would seem to have missed a
+    // tombstone.
     const needed = Math.max(end, log.purge.to)
     return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
   }
 
   /**
-   * Makes the check for missed tombstones apply to all followers again. A follower that began to fetch with an empty
-   * log is normally exempt from that check (see `copyBeganAt`). This method is called when the metadata has skipped a
-   * leader epoch. Another broker may have been the leader in between, so this leader can no longer be sure that such a
-   * follower has seen every tombstone.
+   * Forgets which followers began to fetch with an empty log. Such followers are trusted not to have missed a
+   * tombstone. Call this method if another broker may have been the leader in the meantime, because the followers may
+   * have fetched from that broker.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined

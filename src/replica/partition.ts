@@ -48,10 +48,7 @@ export interface FutureCopy {
   readonly logStartOffset: Offset
   /** Called when the log that is being copied has been truncated to `offset`. */
   truncated(offset: Offset): void
-  /**
-   * Tells the move to another log directory to continue, because the source log or the partition's metadata has
-   * changed.
-   */
+  /** Resumes the copying of the log. Called when the source log or the partition's metadata has changed. */
   wake(): void
 }
 
@@ -333,11 +330,10 @@ export class Partition {
   }
 
   /**
-   * Appends batches from another log to this leader's log, and keeps their offsets. Each batch gets this leader's
-   * epoch. The producer fields of each batch are cleared, since the source's producer ids, sequence numbers and
-   * transactions mean nothing here. The caller must then schedule a write of the log to its file.
+   * Restores saved batches, such as those from `odradek dump`, into this leader's log at their original offsets. The
+   * caller must then schedule a write of the log to its file.
    *
-   * @param start the offset at which a new log begins, unless the first batch begins earlier
+   * @param start The saved log start offset. An empty log starts there, or at the first batch if that is earlier.
    */
   fill(stored: readonly BatchView[], start: Offset): void {
     assert(this.isLeader, `${this.topic}-${this.index} has another leader`)
@@ -350,6 +346,7 @@ export class Partition {
     }
     for (const batch of stored) {
       if (batch.magic === 2) batch.setPartitionLeaderEpoch(leaderEpoch)
+      // The saved producer ids, sequence numbers and transactions mean nothing in this cluster.
       batch.clearProducer()
       this.log.appendAsFollower(batch.bytes, { leaderEpoch, isFilling: true })
     }

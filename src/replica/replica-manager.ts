@@ -313,8 +313,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Returns the id of the log directory that the metadata should name for a replica. That is the directory that holds
-   * the replica now, unless the target directory of a move has already been reported to the controller.
+   * Returns the id of the log directory that holds a replica. If the replica is moving, and its target directory has
+   * already been reported to the controller, returns the id of the target directory instead.
    */
   directoryOf(topic: string, index: number): string | undefined {
     const partition = this.#hosted.get(topic, index)

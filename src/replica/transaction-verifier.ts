@@ -81,9 +81,9 @@ export class TransactionVerifier {
   }
 
   /**
-   * Returns whether `verification` was cancelled while the broker waited for the coordinator's answer. This happens
-   * when the marker that ends the producer's previous transaction is appended during the wait. A second verification
-   * can then succeed.
+   * Returns whether `verification` was cancelled while the broker waited for the coordinator's answer. Every
+   * transaction marker cancels its producer's pending verification, even a late marker of the previous transaction. The
+   * client then gets CONCURRENT_TRANSACTIONS and retries.
    */
   #hasEnded(verification: Verification, name: PartitionName): boolean {
     const partition = this.#options.find(name)

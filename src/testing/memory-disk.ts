@@ -38,8 +38,8 @@ interface JournalEntry {
   readonly change: number
   readonly entries: Map<string, Node>
   /**
-   * True if the disk operation that follows this snapshot of the directory tree is a truncation. A truncation changes
-   * no path, so the next snapshot can share this snapshot's map instead of copying the tree.
+   * True if this journal entry was added for a file truncation, which changes no file names. The next journal entry can
+   * then reuse `entries` instead of making a copy.
    */
   readonly keepsNames?: boolean
 }
@@ -89,7 +89,7 @@ export class MemoryDisk implements Disk {
    * the whole journal durable, and so empties this list.
    */
   readonly #journal: JournalEntry[] | undefined
-  /** Counts the creations, renames, removals, truncations and syncs. It stays 0 on a disk without a journal. */
+  /** Counts the creations, renames, removals, truncations and syncs, but only if the option `hasJournal` is set. */
   #changes = 0
   /**
    * The number of simulated crashes so far. Each crash begins a new life of the disk, and file handles from an earlier
@@ -370,8 +370,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * The number of creations, renames, removals, truncations and syncs so far. `losePower` uses this counter to tell
-   * whether a truncation came after the moment to which it rolls back. It stays 0 on a disk without a journal.
+   * The number of creations, renames, removals, truncations and syncs so far. It serves as a logical clock for
+   * simulated power failures. Without the option `hasJournal`, it stays 0.
    */
   get changes(): number {
     return this.#changes

@@ -345,8 +345,9 @@ class Pipe {
   }
 
   /**
-   * Stops this direction for good, without telling the receiver. It is used by `loseHost` and `silence`. Queued bytes
-   * are lost, and later writes are never sent. Bytes in transit still arrive, possibly after a lost host is back.
+   * Permanently stops one direction of a connection without telling the receiver, as when the sender loses power.
+   * Queued bytes and later writes are dropped. Bytes already in transit still arrive, possibly after the sender has
+   * restarted.
    */
   lose(): void {
     this.#queued.length = 0

@@ -10,10 +10,7 @@ import { SeededRandom } from './seeded-random.ts'
  */
 export interface MemorySystem extends System {
   time: ManualTime
-  /**
-   * The simulated network that connects all hosts. The `network` property is the view that the host `localhost` has of
-   * this network.
-   */
+  /** The simulated network that connects all hosts. */
   wires: MemoryNetwork
   disk: MemoryDisk
   random: SeededRandom
@@ -41,6 +38,7 @@ export function createMemorySystem(
     random,
     disk: new MemoryDisk({ wallMs: () => time.wallMs() }),
     wires,
+    // Code that uses this system runs on the simulated host `localhost`.
     network: wires.host('localhost'),
   }
 }

@@ -124,7 +124,7 @@ t.test('Metadata creates no topics with auto.create.topics.enable=false', async 
   t.equal(topics[0]?.errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 })
 
-t.test('topics that Metadata creates have num.partitions partitions', async (t) => {
+t.test('when a Metadata request auto-creates a topic, num.partitions sets the partition count', async (t) => {
   const broker = await TestBroker.start(t, { config: { 'num.partitions': '4' } })
   const { topics } = await broker.send(API_KEY.METADATA, 9, { topics: [{ name: 'four' }] })
   t.equal(topics[0]?.partitions.length, 4)

@@ -92,9 +92,8 @@ t.test('DescribeConfigs', async (t) => {
         { name: 'log.segment.bytes', value: '1073741824', source: 5 },
       ],
     })
-    // The value of retention.ms comes from the broker config log.retention.hours, yet the reported source is
-    // DEFAULT_CONFIG (5). The reason is that Kafka reports the source of only the first broker synonym of retention.ms.
-    // That synonym is log.retention.ms, which is not set.
+    // Kafka decides the source of retention.ms by looking only at log.retention.ms, which is not set here. So the
+    // source is DEFAULT_CONFIG (5), even though the value comes from this broker's log.retention.hours=24.
     t.match(named(topic, 'retention.ms'), { value: '86400000', configSource: 5 })
     t.match(named(topic, 'flush.messages'), { value: '9223372036854775807', configSource: 5 })
     t.strictSame(named(await ask(1, TOPIC, 't'), 'segment.bytes')?.synonyms, [], 'only when asked for')

@@ -49,14 +49,14 @@ t.test('every API refuses clients that lack the needed permissions, and serves c
     // message is null. FindCoordinator is exempt, since Apache Kafka leaves its message empty too.
     if (key !== API_KEY.FIND_COORDINATOR)
       t.notMatch(inspect(refused, { depth: null }), /errorCode: [1-9]\d*,\s+errorMessage: ''/, nameOf(one))
-    // The request must be refused if the client lacks the permissions in `needed`, even if the client has every other
-    // permission. This loop runs before the loop that permits the request, because a permitted request may change the
-    // cluster.
+    // Each list in `grants` is enough to allow the request. So withhold one permission from each list, grant everything
+    // else, and expect a refusal.
     for (const needed of oneOfEach(grants)) {
       await node.allowNothing()
       await node.allowAllBut(...needed)
       t.not((await ask()).length, 0, `${nameOf(one)} without ${needed.join(' and ')}`)
     }
+    // The allowed requests come last, because they may change the cluster.
     for (const enough of grants) {
       await node.allowNothing()
       await node.allow(...enough)

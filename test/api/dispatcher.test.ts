@@ -102,7 +102,10 @@ t.test('an unexpected error with acks=0 closes the connection, as there is no re
   t.match(await broken(new TypeError('not a thing'))(API_KEY.PRODUCE, 9, produce(0)), { kind: 'close' })
 })
 
-t.test('a failed assertion in a handler is not turned into a response', async (t) => {
-  const send = broken(new AssertionFailure('impossible'))
-  await t.rejects(Promise.resolve(send(API_KEY.METADATA, 9, { topics: null })), AssertionFailure)
-})
+t.test(
+  'if an assertion fails in a request handler, the dispatcher rethrows the failure instead of sending an error response',
+  async (t) => {
+    const send = broken(new AssertionFailure('impossible'))
+    await t.rejects(Promise.resolve(send(API_KEY.METADATA, 9, { topics: null })), AssertionFailure)
+  },
+)

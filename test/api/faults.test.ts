@@ -115,16 +115,19 @@ t.test('fault injection', async (t) => {
     },
   )
 
-  t.test('DescribeLogDirs reports an injected error for the directory, and DescribeGroups for the group', async (t) => {
-    const describe = () => broker.send(API_KEY.DESCRIBE_LOG_DIRS, 4, { topics: null })
-    const { errorCode, results } = await during('DescribeLogDirs', 'KAFKA_STORAGE_ERROR', describe)
-    t.match({ errorCode, results }, { errorCode: 0, results: [{ errorCode: ErrorCode.KAFKA_STORAGE_ERROR }] })
-    t.same(results[0]!.topics, [])
-    const groups = () => broker.send(API_KEY.DESCRIBE_GROUPS, 5, { groups: ['g'] })
-    t.match(await during('DescribeGroups', 'GROUP_ID_NOT_FOUND', groups), {
-      groups: [{ groupId: 'g', errorCode: ErrorCode.GROUP_ID_NOT_FOUND, groupState: 'Dead' }],
-    })
-  })
+  t.test(
+    'an injected error appears in each log directory of a DescribeLogDirs response, and in each group of a DescribeGroups response',
+    async (t) => {
+      const describe = () => broker.send(API_KEY.DESCRIBE_LOG_DIRS, 4, { topics: null })
+      const { errorCode, results } = await during('DescribeLogDirs', 'KAFKA_STORAGE_ERROR', describe)
+      t.match({ errorCode, results }, { errorCode: 0, results: [{ errorCode: ErrorCode.KAFKA_STORAGE_ERROR }] })
+      t.same(results[0]!.topics, [])
+      const groups = () => broker.send(API_KEY.DESCRIBE_GROUPS, 5, { groups: ['g'] })
+      t.match(await during('DescribeGroups', 'GROUP_ID_NOT_FOUND', groups), {
+        groups: [{ groupId: 'g', errorCode: ErrorCode.GROUP_ID_NOT_FOUND, groupState: 'Dead' }],
+      })
+    },
+  )
 
   t.test('LeaveGroup reports an injected error for the member', async (t) => {
     const leave = () => broker.send(API_KEY.LEAVE_GROUP, 5, { groupId: 'g', members: [{ memberId: 'm' }] })
@@ -165,7 +168,7 @@ t.test('fault injection', async (t) => {
   )
 
   t.test(
-    'a Fetch fault for one topic disables fetch sessions so that requests list all their partitions, and other topics can still be fetched',
+    'while a Fetch error is injected for one topic, the broker disables fetch sessions but still serves other topics',
     async (t) => {
       const fetch = await fetching('b')
       const { sessionId } = await fetch({ sessionEpoch: 0 })

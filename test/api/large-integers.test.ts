@@ -7,19 +7,24 @@ import { batchOf, requestBytes, SERVED, TestBroker } from './harness.ts'
 const LARGE = 2n ** 60n + 1n
 const config = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 }
 
-t.test('each request with an int64 beyond 2^53 is answered', async (t) => {
-  const broker = await TestBroker.start(t, { config, topics: [KNOWN] })
-  await broker.send(API_KEY.FIND_COORDINATOR, 4, { keyType: 0, coordinatorKeys: [KNOWN] })
-  for (const [key, [oldest, newest]] of Object.entries(SERVED)) {
-    const api = apiByKey(Number(key) as ApiKey)
-    for (const version of new Set([oldest, Math.min(oldest + 2, newest), newest])) {
-      const [large, negative] = [LARGE, -LARGE].map((int64) => extremeRequest(api.request, version, { int64 }) as never)
-      if (requestBytes(api.key, version, large!).equals(requestBytes(api.key, version, negative!))) continue
-      const wire = await broker.connect()
-      for (const request of [large!, negative!]) await t.resolves(wire.send(api.key, version, request), api.name)
+t.test(
+  'every API sends a response, rather than closing the connection, when the int64 fields of a request exceed 2^53',
+  async (t) => {
+    const broker = await TestBroker.start(t, { config, topics: [KNOWN] })
+    await broker.send(API_KEY.FIND_COORDINATOR, 4, { keyType: 0, coordinatorKeys: [KNOWN] })
+    for (const [key, [oldest, newest]] of Object.entries(SERVED)) {
+      const api = apiByKey(Number(key) as ApiKey)
+      for (const version of new Set([oldest, Math.min(oldest + 2, newest), newest])) {
+        const [large, negative] = [LARGE, -LARGE].map(
+          (int64) => extremeRequest(api.request, version, { int64 }) as never,
+        )
+        if (requestBytes(api.key, version, large!).equals(requestBytes(api.key, version, negative!))) continue
+        const wire = await broker.connect()
+        for (const request of [large!, negative!]) await t.resolves(wire.send(api.key, version, request), api.name)
+      }
     }
-  }
-})
+  },
+)
 
 t.test(
   'a fetch at an offset beyond 2^53 fails with OFFSET_OUT_OF_RANGE, but a commit of such an offset stores the exact value',

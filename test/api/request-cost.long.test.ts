@@ -55,19 +55,22 @@ const CONFIG = {
   'transaction.state.log.num.partitions': 1,
 }
 
-t.test('the broker keeps serving after requests of any API with extreme numbers in their fields', async (t) => {
-  const broker = await TestBroker.start(t, { config: CONFIG })
-  const choices = fc.sample(fc.nat(), 50_000)
-  const choose = (count: number) => choices.pop()! % count
-  for (const { api, versions } of served) {
-    await ensureTopic(broker)
-    for (let round = 0; round < 8; round++)
-      await send(broker, api.key, versions[0] + choose(versions[1] - versions[0] + 1), { choose })
-    t.ok(await broker.isResponding(), api.name)
-  }
-  await broker.createTopic('afterwards')
-  t.equal((await broker.produce('afterwards', 0, batchOf(['value']))).errorCode, 0)
-})
+t.test(
+  'for every API, the broker stays responsive after it receives requests that contain extreme numbers',
+  async (t) => {
+    const broker = await TestBroker.start(t, { config: CONFIG })
+    const choices = fc.sample(fc.nat(), 50_000)
+    const choose = (count: number) => choices.pop()! % count
+    for (const { api, versions } of served) {
+      await ensureTopic(broker)
+      for (let round = 0; round < 8; round++)
+        await send(broker, api.key, versions[0] + choose(versions[1] - versions[0] + 1), { choose })
+      t.ok(await broker.isResponding(), api.name)
+    }
+    await broker.createTopic('afterwards')
+    t.equal((await broker.produce('afterwards', 0, batchOf(['value']))).errorCode, 0)
+  },
+)
 
 t.test('work, heap use and response size grow linearly with the length of each array in each request', async (t) => {
   const broker = await TestBroker.start(t, { config: CONFIG })

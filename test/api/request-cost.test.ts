@@ -90,7 +90,7 @@ t.test('docs/limits.md documents every limit on requests', async (t) => {
 })
 
 t.test(
-  'the array fields by which the broker splits large requests and joins their responses all exist in the protocol schemas',
+  'the table of request and response arrays that the broker processes in chunks names only fields that exist in the protocol schemas',
   async (t) => {
     for (const key of Object.keys(SERVED)) {
       const { request, response } = apiByKey(Number(key))!
@@ -103,7 +103,7 @@ t.test(
 )
 
 t.test(
-  'a large request that the broker splits up gets an answer for each array element, in the original order',
+  'when the broker processes a long list of topics in chunks, the response has a result for every topic, in request order',
   async (t) => {
     const broker = await TestBroker.start(t)
     await broker.createTopic('a')
@@ -155,7 +155,7 @@ t.test(
 )
 
 t.test(
-  'if a Metadata request is split into sub-requests, the response lists all brokers, and each sub-request counts against the request quota',
+  'when the broker processes a large Metadata request in chunks, it merges the broker lists of all chunks and charges each to the request quota',
   async (t) => {
     let parts = 0
     const respond = inParts(() => ({ topics: [], brokers: [{ nodeId: 1 }, { nodeId: 10 + parts++ }] }), services)
@@ -175,7 +175,7 @@ t.test(
 )
 
 t.test(
-  "when the broker is too busy with large requests to accept a client's large Fetch, it still serves a follower's",
+  'a broker that is overloaded with large requests refuses a large Fetch from a consumer, but serves one from a follower',
   async (t) => {
     let answer!: (response: string) => void
     const answered = new Promise<string>((resolve) => {

@@ -44,25 +44,28 @@ const table = configTable({
   'rack.id': string({ default: '', doc: 'Rack.' }),
 })
 
-t.test('values are parsed to the type of their key', async (t) => {
-  const { values, errors, unknown } = parseConfig(table, {
-    'log.segment.bytes': ' 2048 ',
-    'auto.create.topics.enable': 'FALSE',
-    'log.dirs': 'a, b',
-    'compression.type': 'gzip',
-    'log.retention.ms': '-1',
-  })
-  const config: ConfigOf<typeof table> = values
-  const bytes: number = config['log.segment.bytes']
-  const retention: number | null = config['log.retention.ms']
-  const codec: 'producer' | 'gzip' = config['compression.type']
-  const dirs: readonly string[] | null = config['log.dirs']
-  t.same([bytes, retention, codec, dirs], [2048, -1, 'gzip', ['a', 'b']])
-  t.equal(config['auto.create.topics.enable'], false)
-  t.equal(config['log.retention.hours'], 168, 'default')
-  t.same(errors, [])
-  t.same(unknown, [])
-})
+t.test(
+  'parseConfig converts each config value from a string to its declared type, such as number, boolean or list',
+  async (t) => {
+    const { values, errors, unknown } = parseConfig(table, {
+      'log.segment.bytes': ' 2048 ',
+      'auto.create.topics.enable': 'FALSE',
+      'log.dirs': 'a, b',
+      'compression.type': 'gzip',
+      'log.retention.ms': '-1',
+    })
+    const config: ConfigOf<typeof table> = values
+    const bytes: number = config['log.segment.bytes']
+    const retention: number | null = config['log.retention.ms']
+    const codec: 'producer' | 'gzip' = config['compression.type']
+    const dirs: readonly string[] | null = config['log.dirs']
+    t.same([bytes, retention, codec, dirs], [2048, -1, 'gzip', ['a', 'b']])
+    t.equal(config['auto.create.topics.enable'], false)
+    t.equal(config['log.retention.hours'], 168, 'default')
+    t.same(errors, [])
+    t.same(unknown, [])
+  },
+)
 
 t.test('all config errors are reported together, each with the key, the value and the accepted values', async (t) => {
   const { errors, values } = parseConfig(table, {

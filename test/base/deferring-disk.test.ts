@@ -22,7 +22,7 @@ function setUp() {
 }
 
 t.test(
-  'DeferringDisk keeps a new directory with a tiny file in memory, and writes both to the underlying disk after DEFER_MS',
+  'a new directory and a tiny file in it are first held in memory, and are written to disk after a delay',
   async (t) => {
     const { time, below, disk } = setUp()
     const file = disk.open(LOG, { create: true })
@@ -37,7 +37,7 @@ t.test(
 )
 
 t.test(
-  'DeferringDisk holds back only tiny files: even a 61-byte write, the smallest record batch, reaches the underlying disk at once',
+  'a write of 61 bytes, the size of the smallest record batch, goes to disk at once instead of being deferred',
   async (t) => {
     const { below, disk } = setUp()
     disk.open(join(DIR, 'index'), { create: true }).truncate(1000)

@@ -40,7 +40,7 @@ t.test('a pattern matches the same texts as in Java', async (t) => {
   }
 })
 
-t.test('a pattern that Java refuses is refused', async (t) => {
+t.test('JavaPattern throws a SyntaxError for regular expressions that are invalid in Java', async (t) => {
   const invalid = ['(', 'a)', '[a', '[]', '*a', 'a**', 'a{', 'a{2,1}', '[z-a]', '\\y', '\\', '\\p{No such}', '(?P<a>b)']
   for (const source of invalid) t.throws(() => new JavaPattern(source), SyntaxError, source)
 })

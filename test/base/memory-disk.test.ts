@@ -79,7 +79,7 @@ t.test(
   },
 )
 
-t.test('a lock excludes processes of other hosts, and is released when its holder dies', async (t) => {
+t.test('a file lock on the in-memory disk cannot be taken twice, and a simulated crash releases it', async (t) => {
   const disk = new MemoryDisk()
   disk.makeDir('/d')
   disk.lock('/d/.lock', 'a')

@@ -21,7 +21,7 @@ t.test('a regular expression is refused if its repetitions would make its compil
 })
 
 t.test(
-  'a regular expression with consecutive repetitions such as {1,10} is accepted, but one whose nested repetitions would compile too large is refused',
+  'a regular expression may have several repetition counts in a row, but is refused if nested counts multiply beyond the size limit',
   async (t) => {
     t.ok(compilePattern('([a-z]+[.]){1,10}([a-z]+-){0,10}(v[0-9]+[.]){0,10}events')('shop.eu-v1.events'))
     const part = '[0-9a-fA-F]{1,4}'

@@ -105,7 +105,7 @@ t.test('records that compaction has removed are reported neither as lost nor as 
 })
 
 t.test(
-  'a Fetch request names no group, so the chaos report assumes that a group received the fetched records unless the client belongs to another group',
+  'the chaos report says that a group skipped a record fetched by an unknown client only once that client commits offsets for a different group',
   async (t) => {
     const scene = await Scene.open(t)
     await sendEach(scene, 'ab')
@@ -192,7 +192,7 @@ t.test(
 )
 
 t.test(
-  'when the chaos report says how many records it could not check, a record that missed two checks counts only once',
+  'the chaos report counts an unchecked input record only once, even if the record should cause both an output record and a side effect',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'a')

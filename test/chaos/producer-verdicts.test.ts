@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  'a record sent again with a new timestamp after a lost response is not reported as a duplicate, because Java client retries keep the timestamp',
+  'after a lost response, a repeated record with a new timestamp is not reported as a duplicate, since the application may have sent it deliberately',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['tick'])
@@ -160,7 +160,7 @@ t.test(
 )
 
 t.test(
-  'the chaos report shows no reordering if records are stored in the order of their timestamps or sequence numbers, even if they first arrived out of order',
+  'the chaos report finds no reordering if a record overtakes an older one, is refused, and is then retried in the right order',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendRefused(['second'], SAME_TIME)
@@ -193,7 +193,7 @@ t.test('a refused record is reported as abandoned once its producer has gone on 
 })
 
 t.test(
-  'after an application has finished normally, the chaos report says that the producer gave up on a record that was never stored and never retried',
+  'if an application exits normally without retrying a record that got a retriable error, the chaos report says that the producer gave up',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['stored'])

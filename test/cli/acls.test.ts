@@ -108,15 +108,18 @@ t.test(
   },
 )
 
-t.test('odradek cluster shows the cluster id, features and brokers to a client without any permission', async (t) => {
-  const node = await GuardedNode.start(t)
-  const { host, port } = node.broker.listeners[0]!.advertised
-  const server = ['--bootstrap-server', `${host}:${port}`]
-  const { code, stdout, stderr } = await runCommand(['cluster', ...server])
-  t.strictSame([code, stderr], [0, ''])
-  t.match(stdout, /^Cluster: \S+\nController: unknown; needs DESCRIBE on the cluster\nFeatures: .*\n\nBROKER/)
-  t.match(await runCommand(['quorum', 'status', ...server]), {
-    code: 1,
-    stderr: /^odradek: Quorum: Not authorized for the cluster\. \(CLUSTER_AUTHORIZATION_FAILED\)\n$/,
-  })
-})
+t.test(
+  'the command `odradek cluster` shows the cluster id, features and brokers even to a user who has no permissions',
+  async (t) => {
+    const node = await GuardedNode.start(t)
+    const { host, port } = node.broker.listeners[0]!.advertised
+    const server = ['--bootstrap-server', `${host}:${port}`]
+    const { code, stdout, stderr } = await runCommand(['cluster', ...server])
+    t.strictSame([code, stderr], [0, ''])
+    t.match(stdout, /^Cluster: \S+\nController: unknown; needs DESCRIBE on the cluster\nFeatures: .*\n\nBROKER/)
+    t.match(await runCommand(['quorum', 'status', ...server]), {
+      code: 1,
+      stderr: /^odradek: Quorum: Not authorized for the cluster\. \(CLUSTER_AUTHORIZATION_FAILED\)\n$/,
+    })
+  },
+)

@@ -56,38 +56,41 @@ t.test('commands for clusters', async (t) => {
     )
   })
 
-  t.test('reassign start carries out a plan file, and balances the cluster if no plan is given', async (t) => {
-    const file = join(home, 'plan.json')
-    const partitions = [0, 1, 2, 3, 4, 5].map((partition) => ({ topic: 'orders', partition, replicas: [1, 2] }))
-    writeFileSync(file, JSON.stringify({ version: 1, partitions }))
-    t.match(await odradek('reassign', 'start', '--file', file), /^\d partitions reassigned\.\n$/)
-    const crowded = await describe('orders')
-    t.same(
-      [1, 2, 3].map((id) => held(crowded, id)),
-      [6, 6, 0],
-    )
-    t.same(
-      [1, 2, 3].map((id) => led(crowded, id)),
-      [6, 0, 0],
-    )
-    const plan = await odradek('reassign', 'plan')
-    t.match(plan, /^TOPIC +PARTITION +FROM +TO +COPIED-TO\n/)
-    t.match(plan, / partitions change, 4 replicas are copied\.\n/)
-    const json = JSON.parse(await odradek('reassign', 'plan', '--json')) as { partitions: { topic: string }[] }
-    t.ok(json.partitions.every(({ topic }) => topic === 'orders'))
-    await odradek('reassign', 'start', '--throttle', '10000000', '--max-moves', '2')
-    const even = await describe('orders')
-    t.same(
-      [1, 2, 3].map((id) => held(even, id)),
-      [4, 4, 4],
-    )
-    t.same(
-      [1, 2, 3].map((id) => led(even, id)),
-      [2, 2, 2],
-    )
-    t.notMatch(await odradek('topics', 'describe', 'orders'), /throttled/, 'the throttle is gone')
-    t.equal(await odradek('reassign', 'plan'), 'Nothing to do: the cluster is balanced.\n')
-  })
+  t.test(
+    '`odradek reassign start` moves replicas as a plan file specifies, or balances the cluster if no file is given',
+    async (t) => {
+      const file = join(home, 'plan.json')
+      const partitions = [0, 1, 2, 3, 4, 5].map((partition) => ({ topic: 'orders', partition, replicas: [1, 2] }))
+      writeFileSync(file, JSON.stringify({ version: 1, partitions }))
+      t.match(await odradek('reassign', 'start', '--file', file), /^\d partitions reassigned\.\n$/)
+      const crowded = await describe('orders')
+      t.same(
+        [1, 2, 3].map((id) => held(crowded, id)),
+        [6, 6, 0],
+      )
+      t.same(
+        [1, 2, 3].map((id) => led(crowded, id)),
+        [6, 0, 0],
+      )
+      const plan = await odradek('reassign', 'plan')
+      t.match(plan, /^TOPIC +PARTITION +FROM +TO +COPIED-TO\n/)
+      t.match(plan, / partitions change, 4 replicas are copied\.\n/)
+      const json = JSON.parse(await odradek('reassign', 'plan', '--json')) as { partitions: { topic: string }[] }
+      t.ok(json.partitions.every(({ topic }) => topic === 'orders'))
+      await odradek('reassign', 'start', '--throttle', '10000000', '--max-moves', '2')
+      const even = await describe('orders')
+      t.same(
+        [1, 2, 3].map((id) => held(even, id)),
+        [4, 4, 4],
+      )
+      t.same(
+        [1, 2, 3].map((id) => led(even, id)),
+        [2, 2, 2],
+      )
+      t.notMatch(await odradek('topics', 'describe', 'orders'), /throttled/, 'the throttle is gone')
+      t.equal(await odradek('reassign', 'plan'), 'Nothing to do: the cluster is balanced.\n')
+    },
+  )
 
   t.test('topics alter raises and lowers the replication factor', async (t) => {
     await odradek('topics', 'alter', 'orders', '--replication-factor', '3')

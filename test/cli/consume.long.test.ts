@@ -75,41 +75,44 @@ t.test('consume', async (t) => {
     t.match(chosen, { code: 1, stderr: /--group cannot be combined with partitions/ })
   })
 
-  t.test('--group shares a topic with a kafkajs consumer, and leaves the group on SIGTERM', async (t) => {
-    const kafka = new Kafka({ brokers: [broker.broker.bootstrapServers], logLevel: logLevel.NOTHING })
-    const other = kafka.consumer({ groupId: 'shared', heartbeatInterval: 100, sessionTimeout: 10_000 })
-    t.teardown(() => other.disconnect())
-    const assigned = (count: number) =>
-      new Promise<void>((resolve) => {
-        other.on('consumer.group_join', ({ payload }) => {
-          if (payload.memberAssignment.shared?.length === count) resolve()
+  t.test(
+    'with --group, the command splits the partitions with a kafkajs consumer in the same group, and leaves the group on SIGTERM',
+    async (t) => {
+      const kafka = new Kafka({ brokers: [broker.broker.bootstrapServers], logLevel: logLevel.NOTHING })
+      const other = kafka.consumer({ groupId: 'shared', heartbeatInterval: 100, sessionTimeout: 10_000 })
+      t.teardown(() => other.disconnect())
+      const assigned = (count: number) =>
+        new Promise<void>((resolve) => {
+          other.on('consumer.group_join', ({ payload }) => {
+            if (payload.memberAssignment.shared?.length === count) resolve()
+          })
+        })
+      const received: string[] = []
+      await other.connect()
+      await other.subscribe({ topic: 'shared', fromBeginning: true })
+      const alone = assigned(4)
+      const bothReceived = new Promise<void>((resolve) => {
+        void other.run({
+          eachMessage: async ({ message }) => {
+            if (received.push(String(message.value)) === 2) resolve()
+          },
         })
       })
-    const received: string[] = []
-    await other.connect()
-    await other.subscribe({ topic: 'shared', fromBeginning: true })
-    const alone = assigned(4)
-    const bothReceived = new Promise<void>((resolve) => {
-      void other.run({
-        eachMessage: async ({ message }) => {
-          if (received.push(String(message.value)) === 2) resolve()
-        },
-      })
-    })
-    await alone
-    const half = assigned(2)
-    const consumer = new Program({ args: ['consume', 'shared', '--group', 'shared', '-o', 'beginning', ...server] })
-    await half
-    for (const partition of [0, 1, 2, 3]) await broker.produce('shared', partition, batchOf([`record ${partition}`]))
-    await consumer.waitFor('two records', ({ stdout }) => stdout.split('\n').length === 3)
-    await bothReceived
-    const printed = consumer.stdout.trimEnd().split('\n')
-    t.strictSame([...printed, ...received].sort(), ['record 0', 'record 1', 'record 2', 'record 3'])
-    const all = assigned(4)
-    consumer.signal('SIGTERM')
-    const { code, signal } = await consumer.exited
-    t.ok(signal === 'SIGTERM' || code === 143, 'the exit status names the signal')
-    t.equal(consumer.stderr, '')
-    await all
-  })
+      await alone
+      const half = assigned(2)
+      const consumer = new Program({ args: ['consume', 'shared', '--group', 'shared', '-o', 'beginning', ...server] })
+      await half
+      for (const partition of [0, 1, 2, 3]) await broker.produce('shared', partition, batchOf([`record ${partition}`]))
+      await consumer.waitFor('two records', ({ stdout }) => stdout.split('\n').length === 3)
+      await bothReceived
+      const printed = consumer.stdout.trimEnd().split('\n')
+      t.strictSame([...printed, ...received].sort(), ['record 0', 'record 1', 'record 2', 'record 3'])
+      const all = assigned(4)
+      consumer.signal('SIGTERM')
+      const { code, signal } = await consumer.exited
+      t.ok(signal === 'SIGTERM' || code === 143, 'the exit status names the signal')
+      t.equal(consumer.stderr, '')
+      await all
+    },
+  )
 })

@@ -88,7 +88,7 @@ function asOtherUser(): () => void {
 }
 
 t.test(
-  'dump-log --verify checks the cluster metadata, and the files that all partitions of a log directory share',
+  '`odradek dump-log --verify` reports damage to recovery-point-offset-checkpoint, meta.properties, quorum-state and metadata snapshots',
   async (t) => {
     const cases: [file: string, problem: RegExp][] = [
       ['recovery-point-offset-checkpoint', /it is damaged: offset checkpoint/],

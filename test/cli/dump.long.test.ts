@@ -77,12 +77,15 @@ t.test('odradek dump copies the topics and groups of a cluster to files', async 
     t.same(new Set(files.map((file) => statSync(path('all', file)).mode & 0o777)), new Set([0o700, 0o600]))
   })
 
-  t.test('--topic also dumps the groups of the topic, and --group also dumps the topics of the group', async (t) => {
-    await dump(source, path('topic'), '--topic', 'orders')
-    t.same(await contentOf(path('topic')), ['billing', 'orders'])
-    await dump(source, path('group'), '--group', 'audit')
-    t.same(await contentOf(path('group')), ['audit', 'other'])
-  })
+  t.test(
+    '--topic also dumps the groups that have committed offsets for the topic, and --group also dumps the topics for which the group has committed offsets',
+    async (t) => {
+      await dump(source, path('topic'), '--topic', 'orders')
+      t.same(await contentOf(path('topic')), ['billing', 'orders'])
+      await dump(source, path('group'), '--group', 'audit')
+      t.same(await contentOf(path('group')), ['audit', 'other'])
+    },
+  )
 
   t.test(
     '--since and --until can select part of a batch, and a group whose committed offset is outside the dumped range is reported',
@@ -99,7 +102,7 @@ t.test('odradek dump copies the topics and groups of a cluster to files', async 
   )
 
   t.test(
-    'if --until stops the dump just before a gap in the offsets, a broker that loads the dump continues the partition after the gap',
+    'if --until keeps offset 10 and excludes the next record, at offset 20, a broker that loads the dump has log end offset 20',
     async (t) => {
       await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
       const { broker } = await start(t, {}, { load: path('gap') })
@@ -337,7 +340,7 @@ t.test(
 )
 
 t.test(
-  'odradek dump stops when it cannot write a file, even if an earlier Fetch has failed with a retriable error',
+  '`odradek dump` fails if it cannot write a file, and does not retry just because another partition had a retriable Fetch error',
   async (t) => {
     const path = pathsOf(t)
     const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([0])], [batchAt([0])]] }])

@@ -52,7 +52,7 @@ t.test('topics', async (t) => {
     },
   )
 
-  t.test('topics offsets shows the first and last offsets, or the offsets at a given time', async (t) => {
+  t.test('`odradek topics offsets` shows the start and end offsets, or the offsets at a given time', async (t) => {
     for (const [index, at] of ['2026-01-01', '2026-01-02', '2026-01-03'].entries())
       await broker.produce('orders', 1, batchOf([`record ${index}`], { timestamp: Date.parse(at) }))
     t.equal(
@@ -71,14 +71,17 @@ t.test('topics', async (t) => {
     await refused(/missing.*UNKNOWN_TOPIC_OR_PARTITION/, 'offsets', 'missing')
   })
 
-  t.test('topics alter warns that --no-wait cancels --throttle, and refuses a throttle of 0', async (t) => {
-    const alter = ['alter', 'orders', '--replication-factor', '1']
-    t.match(await odradek(...alter, '--throttle', '1000', '--no-wait'), {
-      code: 0,
-      stderr: /^--throttle has no effect with --no-wait/,
-    })
-    await refused(/--throttle must be at least 1 byte per second/, ...alter, '--throttle', '0')
-  })
+  t.test(
+    '`odradek topics alter` warns that --throttle has no effect with --no-wait, and refuses a throttle of 0',
+    async (t) => {
+      const alter = ['alter', 'orders', '--replication-factor', '1']
+      t.match(await odradek(...alter, '--throttle', '1000', '--no-wait'), {
+        code: 0,
+        stderr: /^--throttle has no effect with --no-wait/,
+      })
+      await refused(/--throttle must be at least 1 byte per second/, ...alter, '--throttle', '0')
+    },
+  )
 
   t.test('topics truncate deletes all records, or the records before a given time or offset', async (t) => {
     const truncated = (...args: string[]) => printed('truncate', ...args)

@@ -45,7 +45,7 @@ t.test(
 )
 
 t.test(
-  'a client that does not share a process with the broker asks about 2000 topics per request, and concurrent callers do not wait for each other',
+  'a client outside the broker process splits long lists of topics into requests of at most 2000 topics, and can send several requests at once',
   async (t) => {
     t.match(await stepsOf(false, 2001, 2001), /^0-1999 0-1999 answer/)
   },

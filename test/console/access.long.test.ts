@@ -108,7 +108,7 @@ t.test(
 )
 
 t.test(
-  "if the console has reached its session limit and so cannot ask the broker for a user's permissions, it denies access to the test controls",
+  'if the web console has too many logins to check the permissions of one more user, it denies that user access to the fault injection endpoints',
   async (t) => {
     await using broker = await startBroker({ sasl: { users: { admin: 'a' } } })
     const real = createSystem()

@@ -90,20 +90,23 @@ t.test(
   },
 )
 
-t.test('a search finds the number or the hex digits that the console displays for binary data', async (t) => {
-  const int = Buffer.from([0, 0, 0x12, 0x67])
-  const long = Buffer.concat([Buffer.alloc(4), int])
-  await broker.produce('binary', [
-    { key: int, value: null },
-    { value: long },
-    { value: Buffer.from([1, 0xff, 0xfe]) },
-    { value: null, headers: { offset: long } },
-  ])
-  t.strictSame(await offsetsOf('binary', { text: '4711' }), [0, 1, 3])
-  t.strictSame(await offsetsOf('binary', { key: '4711' }), [0])
-  t.strictSame(await offsetsOf('binary', { where: 'value = 4711 or header.offset > 4710' }), [1, 3])
-  t.match(await search('binary', { text: 'FF fe' }), { records: { length: 1 }, undecoded: { count: 0 } })
-})
+t.test(
+  'a search finds binary data by its hex digits, and finds a 4-byte or 8-byte integer by its decimal value',
+  async (t) => {
+    const int = Buffer.from([0, 0, 0x12, 0x67])
+    const long = Buffer.concat([Buffer.alloc(4), int])
+    await broker.produce('binary', [
+      { key: int, value: null },
+      { value: long },
+      { value: Buffer.from([1, 0xff, 0xfe]) },
+      { value: null, headers: { offset: long } },
+    ])
+    t.strictSame(await offsetsOf('binary', { text: '4711' }), [0, 1, 3])
+    t.strictSame(await offsetsOf('binary', { key: '4711' }), [0])
+    t.strictSame(await offsetsOf('binary', { where: 'value = 4711 or header.offset > 4710' }), [1, 3])
+    t.match(await search('binary', { text: 'FF fe' }), { records: { length: 1 }, undecoded: { count: 0 } })
+  },
+)
 
 t.test('a filter that does not parse is refused, but the same text is accepted in a plain text search', async (t) => {
   await broker.produce('plain', ['cents > (', 'other'])
@@ -142,7 +145,7 @@ t.test(
 )
 
 t.test(
-  'a search returns the requested headers, and a request for a single record can return a long header in full',
+  'search results include only the record headers that were asked for, and fetching a single record can return a long header in full',
   async (t) => {
     const trace = `${'\tat a.b.C\n'.repeat(500)}Caused by: the end`
     await broker.produce('dead', [{ value: 'x', headers: { trace, reason: 'late' } }])

@@ -144,7 +144,7 @@ t.test(
 )
 
 t.test(
-  'a filter on a JSON field returns an error for a value that is not JSON, unless the record key alone determines whether the record matches',
+  'the filter "a = 1" gives an error for a record value with invalid JSON, but "a = 1 or key = null" still matches if the key is null',
   async (t) => {
     t.match(tested('a = 1', '{"a":').verdict, /^it is not JSON/)
     t.match(tested('a != 1', '{"a":').verdict, /^it is not JSON/)

@@ -65,7 +65,7 @@ t.test(
 )
 
 t.test(
-  'a query parameter sent in the body is refused, because ignoring a misplaced partition parameter would delete the records of the whole topic',
+  'the HTTP API rejects a misplaced parameter instead of ignoring it, such as a partition number in the body of a request to delete records',
   async (t) => {
     t.match(await refusal('DELETE', 'topics/orders/records', { partition: 1 }), /^400 there is no field partition/)
     t.match(

@@ -79,12 +79,15 @@ t.test(
   },
 )
 
-t.test('the charts of offsets have no history if a broker has too many offsets to sample', async (t) => {
-  const { sample, past } = samplers(1)
-  sample([{ ...ORDERS, offset: 1 }])
-  sample(Array.from({ length: 2001 }, (_, partition) => ({ ...ORDERS, partition, offset: 1 })))
-  t.same(past(), [])
-})
+t.test(
+  'the console gets no past offsets for its charts from a broker with over 2000 partitions, because such a broker stops recording them',
+  async (t) => {
+    const { sample, past } = samplers(1)
+    sample([{ ...ORDERS, offset: 1 }])
+    sample(Array.from({ length: 2001 }, (_, partition) => ({ ...ORDERS, partition, offset: 1 })))
+    t.same(past(), [])
+  },
+)
 
 t.test('a chart has a gap where its value was unknown, and computes no rate across the gap', async (t) => {
   const totals = [0, 50, null, 9000, 9100].map((value, at) => ({ atMs: 5000 * at, value }))

@@ -76,12 +76,15 @@ t.test(
   },
 )
 
-t.test('failed directories are ignored below metadata.version 17', async (t) => {
-  const old = replayed(broken(), [
-    record('FeatureLevelRecord', 0, { name: FEATURE.METADATA_VERSION, featureLevel: 16 }),
-  ])
-  t.strictSame(beat(old, [ONE]).records, [])
-})
+t.test(
+  'the controller ignores failed log directories in a broker heartbeat if metadata.version is older than 3.7-IV2',
+  async (t) => {
+    const old = replayed(broken(), [
+      record('FeatureLevelRecord', 0, { name: FEATURE.METADATA_VERSION, featureLevel: 16 }),
+    ])
+    t.strictSame(beat(old, [ONE]).records, [])
+  },
+)
 
 interface Assignment {
   directory?: string
@@ -128,7 +131,7 @@ t.test('a replica in an offline directory leaves the ISR and cannot lead', async
 })
 
 t.test(
-  'if the disk of a replica is gone, AssignReplicasToDirs rejects a copy on another disk while that possibly outdated copy could be elected leader',
+  'AssignReplicasToDirs refuses to move a leader candidate from a missing disk to another disk, because the data on that other disk may be outdated',
   async (t) => {
     const gone = directoryOf(5)
     const only = { replicas: [1, 2], leader: -1, directories: [gone, directoryOf(2)] }

@@ -85,7 +85,7 @@ t.test('if one credential change of a user is invalid, all changes of that user 
 })
 
 t.test(
-  'if one request changes the credentials of a user for both SCRAM mechanisms, that user is refused, as in Apache Kafka',
+  'if one request sets credentials for both SCRAM mechanisms of a user, both changes fail with DUPLICATE_RESOURCE, as in Apache Kafka',
   async (t) => {
     const { codes, keys } = alter([set('a'), set('a', SHA_512), set('b')])
     t.strictSame([codes, keys], [{ a: DUPLICATE_RESOURCE, b: NONE }, ['1:b']])

@@ -10,7 +10,7 @@ const GIB = 2 ** 30
 const OF_CONSOLE = { clientId: 'odradek-console' }
 
 t.test(
-  'a disk is reported as nearly full if its free space is below 1% of its size, or below both 10% and 1 GiB',
+  'a disk is reported as nearly full if under 1% is free, and also if under 10% is free and that is less than 1 GiB',
   async (t) => {
     const broker = { id: 1, host: 'a', port: 1, rack: null, isFenced: false }
     const of = (totalBytes: number, usableBytes: number) =>
@@ -73,7 +73,7 @@ t.test('in a cluster with replication or network faults', async (t) => {
   )
 
   await t.test(
-    'waitForNoLag does not resolve while a restarted leader has only the high watermark from its disk, which may be stale',
+    'waitForNoLag() does not trust the possibly stale high watermark that a restarted leader has loaded from disk',
     async (t) => {
       const consumer = await consume(t, clientOf(cluster), 'orders')
       await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })

@@ -55,12 +55,15 @@ t.test(
   },
 )
 
-t.test('a producer that creates its topics automatically, and has no consumer, is not reported', async (t) => {
-  const { broker, kafka } = await start(t)
-  const producer = await producerOf(t, kafka)
-  for (const topic of ['order-picked', 'order-packed']) await send(producer, topic)
-  await staysHealthy(t, broker)
-})
+t.test(
+  'the health checks find no problem when a producer writes to auto-created topics that no consumer reads',
+  async (t) => {
+    const { broker, kafka } = await start(t)
+    const producer = await producerOf(t, kafka)
+    for (const topic of ['order-picked', 'order-packed']) await send(producer, topic)
+    await staysHealthy(t, broker)
+  },
+)
 
 t.test('producers that use the same transactional id one after another are not reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
@@ -97,15 +100,18 @@ t.test(
   },
 )
 
-t.test('retention that deletes only records which the group has read is not reported', async (t) => {
-  const { broker, kafka } = await start(t, { orders: { config: { 'retention.ms': 60_000 } } })
-  await broker.produce('orders', ['a', 'b', 'c'])
-  const consumer = await consume(t, kafka, 'orders')
-  await broker.waitForNoLag('billing')
-  await consumer.disconnect()
-  await staysHealthy(t, broker)
-  t.same(await broker.messages('orders'), [])
-})
+t.test(
+  'the health checks find no problem when retention deletes records that a consumer group has already read',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: { config: { 'retention.ms': 60_000 } } })
+    await broker.produce('orders', ['a', 'b', 'c'])
+    const consumer = await consume(t, kafka, 'orders')
+    await broker.waitForNoLag('billing')
+    await consumer.disconnect()
+    await staysHealthy(t, broker)
+    t.same(await broker.messages('orders'), [])
+  },
+)
 
 t.test(
   'errors caused by injected faults are listed among the failed requests of the client, but are not reported as a problem',
@@ -154,13 +160,16 @@ t.test('no problems are reported after a rolling restart of a cluster with a run
   await staysHealthy(t, cluster)
 })
 
-t.test('a group that starts at the end of a topic with old records is not reported', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await broker.produce('orders', [{ value: 'a', timestamp: Date.now() - 2 * 3_600_000 }, 'b'])
-  await consume(t, kafka, 'orders', { fromBeginning: false })
-  await fetched(broker)
-  t.same(await kindsOf(broker), [])
-})
+t.test(
+  'the health checks find no problem when a new consumer group skips old records by starting at the end of a topic',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await broker.produce('orders', [{ value: 'a', timestamp: Date.now() - 2 * 3_600_000 }, 'b'])
+    await consume(t, kafka, 'orders', { fromBeginning: false })
+    await fetched(broker)
+    t.same(await kindsOf(broker), [])
+  },
+)
 
 t.test(
   'a group is not reported as stuck if it lags only by a transaction marker and a record that has just arrived',

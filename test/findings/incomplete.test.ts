@@ -34,12 +34,15 @@ const withoutHistory = (key: ApiKey, body: object) =>
     ? Promise.resolve({ results: [{ errorCode: 0, configs: [] }] })
     : undefined
 
-t.test('doctor exits with 0 for a healthy Kafka cluster that lacks the event history of Odradek brokers', async (t) => {
-  const { broker } = await start(t, { orders: {} })
-  intercept(t, withoutHistory)
-  const stdout = /^Not checked:\n.*Only Odradek brokers.*\n\nNo findings in what could be checked\.\n$/
-  t.match(await doctor(broker.bootstrapServers), { code: 0, stdout })
-})
+t.test(
+  '`odradek doctor` exits with code 0 for a healthy Apache Kafka cluster, although the checks that need Odradek brokers cannot run',
+  async (t) => {
+    const { broker } = await start(t, { orders: {} })
+    intercept(t, withoutHistory)
+    const stdout = /^Not checked:\n.*Only Odradek brokers.*\n\nNo findings in what could be checked\.\n$/
+    t.match(await doctor(broker.bootstrapServers), { code: 0, stdout })
+  },
+)
 
 t.test('doctor exits with 0 for a healthy Kafka that cannot describe its cluster, quorum or disks', async (t) => {
   const { broker } = await start(t, { orders: {} })
@@ -133,7 +136,7 @@ t.test('a controller that has not fetched for 5 seconds, or has never fetched, i
 })
 
 t.test(
-  'no controller is reported as down if the cluster does not report the last fetch times of its controllers',
+  'the health checks do not assume that a controller is down just because its last fetch time is unknown',
   async (t) => {
     t.same(findingsOf(withControllers(-1, -1, -1)), [])
   },
@@ -154,7 +157,7 @@ t.test(
 )
 
 t.test(
-  'the health check for out-of-sync replicas ignores a replica that a reassignment is still adding, even if the leader supplies only the current ISR',
+  'when the health checks look for out-of-sync replicas in topic metadata, they ignore a replica that a reassignment is still adding',
   async (t) => {
     const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2, 3], isrNodes: [1] }]
     const topics = [{ name: 'orders', topicId: '', isInternal: false, partitions }]

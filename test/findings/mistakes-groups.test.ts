@@ -225,7 +225,7 @@ t.test(
 )
 
 t.test(
-  'the health checks report a group as stuck after 15 minutes without progress, even if its consumer was just replaced by one that crashes',
+  'the health checks report a group as stuck after 15 minutes without progress, and replacing its consumer does not restart the 15 minutes',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a', 'b'])

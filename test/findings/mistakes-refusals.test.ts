@@ -18,7 +18,7 @@ async function afterFailures(t: Test, broker: TestControls, attempt: () => Promi
 }
 
 t.test(
-  'until a client with a wrong password logs in successfully, the health checks report it, and timeout errors of helpers like waitForMessages() mention it',
+  'repeated logins with a wrong password show up in the health checks and in timeout errors of waitForMessages(), until the client uses the right password',
   async (t) => {
     const config = { 'connection.failed.authentication.delay.ms': 0 }
     const { broker } = await start(t, { orders: {} }, { sasl: { users: { alice: 'secret' } }, config })

@@ -40,7 +40,7 @@ t.test(
   },
 )
 
-t.test('invalid JSON is refused, no matter where the parser splits a long array into parts', async (t) => {
+t.test('a request body is refused if it has a JSON syntax error after a very long array element', async (t) => {
   const url = await serve(t, echo)
   const item = `"${'a'.repeat(70_000)}"`
   for (const list of [`[${item},]`, `[${item},,1]`, `[${item},1}`, `[${item},1`, `[${item},x]`, `[${item},1],"a":2`])

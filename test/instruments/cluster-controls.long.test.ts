@@ -65,7 +65,7 @@ t.test('the test control API of a cluster', async (t) => {
   )
 
   await t.test(
-    'a node that starts after the clock was advanced has the same time as the other nodes, and can lead at once',
+    'a node that was stopped while the clock was advanced uses the advanced time after its restart, so retention keeps new records',
     async (t) => {
       await cluster.node(3).stop()
       await cluster.clock.advance('8d')

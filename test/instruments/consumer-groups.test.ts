@@ -36,7 +36,7 @@ function memberOf(test: TestBroker, memberId: string) {
   }
 }
 
-t.test('a consumer group of KIP-848', async (t) => {
+t.test('a group that uses the new consumer protocol (KIP-848)', async (t) => {
   const test = await TestBroker.start(t, {
     topics: { orders: { partitions: 1, seed: ['a', 'b'] }, other: { partitions: 1, seed: ['c'] } },
     controls: 0,
@@ -65,11 +65,14 @@ t.test('a consumer group of KIP-848', async (t) => {
     },
   )
 
-  await t.test('accepts odradek consume as a classic member', async (t) => {
-    t.equal(await odradek('consume', 'other', '--group', groupId, '-o', 'beginning', '-e'), 'c\n')
-    t.equal(await member.heartbeat(), ErrorCode.NONE)
-    t.match(await odradek('groups', 'describe', groupId), /Stable, 1 members.* other +0 +1 +1 +0 /s)
-  })
+  await t.test(
+    'lets the command `odradek consume` join, although that command uses the classic protocol',
+    async (t) => {
+      t.equal(await odradek('consume', 'other', '--group', groupId, '-o', 'beginning', '-e'), 'c\n')
+      t.equal(await member.heartbeat(), ErrorCode.NONE)
+      t.match(await odradek('groups', 'describe', groupId), /Stable, 1 members.* other +0 +1 +1 +0 /s)
+    },
+  )
 
   await t.test('refuses commands that change its offsets while it has members', async (t) => {
     const reset = () =>

@@ -229,11 +229,11 @@ for (const [where, topic, partition] of [
       renameSync(path('dump', 'late-0'), path('away'))
       await t.rejects(node.start(), /cannot be loaded/)
       renameSync(path('away'), path('dump', 'late-0'))
-      // In a cluster, another node can accept a client's record while the dump is being loaded. To imitate that with
-      // one broker, start the broker without the dump and produce a record. The file that marks the load as unfinished
-      // would prevent that start, so move the file aside in the meantime.
+      // The failed start has left a file that marks the load as unfinished. Move the file aside, so that the broker can
+      // start without the dump.
       const unfinished = unfinishedLoadFile(dataDir)
       renameSync(unfinished, path('aside'))
+      // Imitate a cluster in which another node accepts a client's record while the dump is still being loaded.
       await withBroker({ dataDir }, (broker) => broker.produce(topic, [{ value: 'mine', partition }]))
       renameSync(path('aside'), unfinished)
       await t.rejects(
@@ -303,7 +303,7 @@ t.test(
 )
 
 // The fixture was written by the first release that had `odradek dump`. It must never be changed.
-t.test('a dump of format 1 is loaded', async (t) => {
+t.test('the broker can load a dump that was written in version 1 of the dump format', async (t) => {
   const { broker } = await start(t, {}, { load: join(ROOT, 'test/fixtures/dump-format-1'), schemaRegistry: true })
   t.match(await broker.messages('orders', { decode: true }), [
     { partition: 0, offset: 7, key: 'a', timestamp: new Date(1_700_000_007_000), value: { total: { cents: 7 } } },

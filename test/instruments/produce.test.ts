@@ -8,7 +8,7 @@ import { start, valuesOf } from './setup.ts'
 const BYTES = Buffer.from([0, 0xff, 0xfe])
 
 t.test(
-  'binary data, repeated headers, timestamps and tombstones can be produced and read back, both directly and over HTTP',
+  'binary data, repeated headers, timestamps and tombstones can be written and read back with broker.produce() and broker.messages(), and with the HTTP control API',
   async (t) => {
     const { broker } = await start(t, { a: 1 }, { controls: 0 })
     await broker.produce('a', [

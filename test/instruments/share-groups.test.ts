@@ -39,15 +39,22 @@ t.test('a share group', async (t) => {
     for (const line of [...lines, '_total{acktype="Reject"} 1', 'inflightmessagecount 3']) t.match(metrics, `${line}\n`)
   })
 
-  await t.test('keeps the share session of a consumer that gets injected errors', async (t) => {
-    broker.faults.error('ShareAcknowledge', 'INVALID_RECORD_STATE', { times: 1 })
-    t.equal(await one.acknowledge('3-3:1'), 'INVALID_RECORD_STATE')
-    broker.faults.error('ShareFetch', 'NOT_LEADER_OR_FOLLOWER', { topic: TOPIC, times: 1 })
-    t.equal(await one.fetch({ topics: [] }), 'NOT_LEADER_OR_FOLLOWER', 'in a partition that the request does not name')
-    t.equal(await one.acknowledge('3-3:2'), 'NONE')
-    broker.faults.error('ShareFetch', 'SHARE_SESSION_NOT_FOUND', { times: 1 })
-    t.match(await one.send(), { errorCode: ErrorCode.SHARE_SESSION_NOT_FOUND })
-  })
+  await t.test(
+    'lets a consumer continue its share session after broker.faults.error() has made a ShareAcknowledge and a ShareFetch request fail',
+    async (t) => {
+      broker.faults.error('ShareAcknowledge', 'INVALID_RECORD_STATE', { times: 1 })
+      t.equal(await one.acknowledge('3-3:1'), 'INVALID_RECORD_STATE')
+      broker.faults.error('ShareFetch', 'NOT_LEADER_OR_FOLLOWER', { topic: TOPIC, times: 1 })
+      t.equal(
+        await one.fetch({ topics: [] }),
+        'NOT_LEADER_OR_FOLLOWER',
+        'in a partition that the request does not name',
+      )
+      t.equal(await one.acknowledge('3-3:2'), 'NONE')
+      broker.faults.error('ShareFetch', 'SHARE_SESSION_NOT_FOUND', { times: 1 })
+      t.match(await one.send(), { errorCode: ErrorCode.SHARE_SESSION_NOT_FOUND })
+    },
+  )
 
   await t.test(
     "removes a member when the clock is advanced past the member's session timeout, and activity.groupEvents() gives the reason",

@@ -127,11 +127,14 @@ t.test('injecting a fault is refused if no request could ever match it', async (
     t.doesNotThrow(() => faults.delay(api, 1, { topic: 'a', partition: 0 }).remove(), api)
 })
 
-t.test('a compacted topic is compacted when the clock has advanced', async (t) => {
-  const seed = ['old', 'new'].map((value) => ({ key: 'k', value }))
-  const { broker } = await start(t, { a: { config: { 'cleanup.policy': 'compact' }, seed } })
-  await broker.clock.advance('1h')
-  t.same(valuesOf(await broker.messages('a')), ['old', 'new'], 'the active segment is younger than segment.ms')
-  await broker.clock.advance('9d')
-  t.same(valuesOf(await broker.messages('a')), ['new'])
-})
+t.test(
+  'compaction removes the old value of a key once broker.clock.advance() has made the active segment older than segment.ms',
+  async (t) => {
+    const seed = ['old', 'new'].map((value) => ({ key: 'k', value }))
+    const { broker } = await start(t, { a: { config: { 'cleanup.policy': 'compact' }, seed } })
+    await broker.clock.advance('1h')
+    t.same(valuesOf(await broker.messages('a')), ['old', 'new'], 'the active segment is younger than segment.ms')
+    await broker.clock.advance('9d')
+    t.same(valuesOf(await broker.messages('a')), ['new'])
+  },
+)

@@ -15,7 +15,7 @@ async function partitionsOf(port: number): Promise<Record<string, number>> {
 }
 
 t.test(
-  'topics can be given as a list of names, or as an object of partition counts or topic options, and config values can be numbers or booleans',
+  'the option `topics` accepts a list of names, or an object that maps each name to a partition count or to topic options',
   async (t) => {
     const cases: [BrokerOptions & ClusterOptions, Record<string, number>][] = [
       [

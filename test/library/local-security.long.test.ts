@@ -57,31 +57,34 @@ t.test(
   },
 )
 
-t.test('fast failover and the test control API work with TLS and SASL', async (t) => {
-  const config = { 'broker.session.timeout.ms': 3_600_000 }
-  const cluster = await startCluster({ tls: true, sasl: { users }, topics: ['orders'], config })
-  t.teardown(() => cluster.stop())
-  const client = { ssl: cluster.tls!, sasl: { mechanism: 'scram-sha-256', ...alice } as const, clientId: 'shop' }
-  const values = async () => (await cluster.messages('orders')).map(({ value }) => value)
-  await cluster.produce('orders', ['first'])
-  await cluster.snapshot()
-  cluster.faults.error('Produce', 'POLICY_VIOLATION', { times: 1 })
-  await t.rejects(produce(cluster.bootstrapServers, client), /policy/i)
-  await cluster.clock.advance('2h', { keepSessions: true })
-  await produce(cluster.bootstrapServers, client)
-  t.equal(cluster.activity.requests({ clientId: 'shop', api: 'Produce' }).length, 2)
-  await cluster.restore()
-  t.strictSame(await values(), ['first'])
-  await cluster.reset()
-  await cluster.moveLeader('orders', 0, 3)
-  await cluster.node(3).kill()
-  // These are the addresses of the two surviving nodes. Producing to them works only because fast failover detects that
-  // node 3 was killed. Otherwise node 3 would stay the leader until its broker session expires, which takes an hour in
-  // this cluster.
-  const living = [1, 2].map((id) => cluster.node(id).bootstrapServers).join()
-  await produce(living, { ...client, retry: { retries: 100, initialRetryTime: 50, maxRetryTime: 200 } }, 'last')
-  t.equal((await values()).at(-1), 'last')
-})
+t.test(
+  'a cluster with TLS and SASL can inject faults and restore snapshots, and replaces a killed partition leader before its broker session expires',
+  async (t) => {
+    const config = { 'broker.session.timeout.ms': 3_600_000 }
+    const cluster = await startCluster({ tls: true, sasl: { users }, topics: ['orders'], config })
+    t.teardown(() => cluster.stop())
+    const client = { ssl: cluster.tls!, sasl: { mechanism: 'scram-sha-256', ...alice } as const, clientId: 'shop' }
+    const values = async () => (await cluster.messages('orders')).map(({ value }) => value)
+    await cluster.produce('orders', ['first'])
+    await cluster.snapshot()
+    cluster.faults.error('Produce', 'POLICY_VIOLATION', { times: 1 })
+    await t.rejects(produce(cluster.bootstrapServers, client), /policy/i)
+    await cluster.clock.advance('2h', { keepSessions: true })
+    await produce(cluster.bootstrapServers, client)
+    t.equal(cluster.activity.requests({ clientId: 'shop', api: 'Produce' }).length, 2)
+    await cluster.restore()
+    t.strictSame(await values(), ['first'])
+    await cluster.reset()
+    await cluster.moveLeader('orders', 0, 3)
+    await cluster.node(3).kill()
+    // These are the addresses of the two surviving nodes. Producing to them works only because fast failover detects that
+    // node 3 was killed. Otherwise node 3 would stay the leader until its broker session expires, which takes an hour in
+    // this cluster.
+    const living = [1, 2].map((id) => cluster.node(id).bootstrapServers).join()
+    await produce(living, { ...client, retry: { retries: 100, initialRetryTime: 50, maxRetryTime: 200 } }, 'last')
+    t.equal((await values()).at(-1), 'last')
+  },
+)
 
 t.test('a broker that starts without TLS and SASL does not load the TLS and SASL code', async (t) => {
   const script = `import { Session } from 'node:inspector'

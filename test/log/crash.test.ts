@@ -111,8 +111,8 @@ function check(t: Test, { disk, trace }: { disk: MemoryDisk; trace: Trace }, nam
   }
   for (const [offset, bytes] of found) {
     const known = trace.appended.get(offset)
-    // A batch at an offset that `trace.appended` does not list is not a failure, because an interrupted truncation can
-    // leave records behind.
+    // `known` can be undefined: `run` deletes batches from the trace before it truncates the log. A kill during that
+    // truncation leaves some of those batches on disk.
     if (known !== undefined && !known.equals(bytes)) t.fail(`${name}: something else is at ${offset}`)
   }
   if (world.log.logEndOffset < trace.written)

@@ -95,7 +95,7 @@ t.test(
 )
 
 t.test(
-  'after a truncation, lost records are detected even at offsets where compaction had earlier left a gap',
+  'if a log is truncated and new records fill offsets that compaction had emptied, a later loss of those new records is detected',
   async (t) => {
     const w = await filled('abxcdxefxg')
     await compact(w)
@@ -138,7 +138,7 @@ async function compactedWithoutList(): Promise<LogWorld> {
 }
 
 t.test(
-  'after a clean shutdown, offset gaps below the cleaner checkpoint are attributed to compaction, even if the file that lists such gaps is missing',
+  'after a clean shutdown, offset gaps in the compacted part of a log are not reported as data loss, even if the file segment-gap-checkpoint is missing',
   async (t) => {
     const w = await compactedWithoutList()
     t.match(w.open({ clean: true, compactedTo: 9 }), { holeOffset: undefined, wasIncomplete: false })

@@ -513,7 +513,7 @@ t.test(
 )
 
 t.test(
-  'when an empty log is rolled, its only segment file exists at every moment, because the file name preserves the log end offset',
+  'rolling an empty log never deletes the segment file, whose name is needed to recover the log end offset after a crash',
   (t) => {
     const w = new LogWorld()
     w.log.truncateFullyAndStartAt(50)
@@ -569,7 +569,7 @@ t.test('a message set in the legacy format v0 is stored as one record batch', as
 })
 
 t.test(
-  'a follower drops an epoch without records from its leader epoch cache when it replicates records of an older epoch',
+  "if the newest epoch in a follower's leader epoch cache has no records, replicating a batch of an older epoch replaces that cache entry",
   async (t) => {
     const w = new LogWorld()
     w.log.assignEpoch(6, 0)

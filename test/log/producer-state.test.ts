@@ -176,7 +176,7 @@ t.test(
 )
 
 t.test(
-  'the first batch of a new producer epoch ends the pending transaction verification, even if a transaction of the previous epoch is still open',
+  'a producer can append consecutive transactional batches with a new epoch, even if its transaction from the previous epoch is still open',
   async () => {
     const w = new World()
     w.append({ baseSequence: 0, isTransactional: true })

@@ -115,7 +115,7 @@ t.test(
 )
 
 t.test(
-  'if the disk has no room for a truncated copy of a segment, the segment is truncated in place and never appended to again',
+  'if a segment is truncated on a full disk while sendfile is sending it, the response ends early and never contains records that are appended later',
   async (t) => {
     const world = new World()
     const before = world.file(SEGMENT)

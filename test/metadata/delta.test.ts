@@ -141,7 +141,7 @@ t.test(
 )
 
 t.test(
-  'a ClearElrRecord that follows the deletion of the named topic has no effect, unless a new topic of that name was created in between',
+  'a ClearElrRecord is ignored if its topic was just deleted, but clears the eligible leader replicas of a topic recreated with the same name',
   async (t) => {
     const gone = [record('RemoveTopicRecord', 0, { topicId: ID }), record('ClearElrRecord', 0, { topicName: 't' })]
     t.equal(replay(base, ...gone).image.topics.byName.size, 0)

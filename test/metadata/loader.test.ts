@@ -70,7 +70,7 @@ t.test('a new subscriber first gets the whole metadata image as one delta', asyn
 })
 
 t.test(
-  'even without subscribers, reading loader.image returns the current metadata, except for the changes of an open transaction',
+  'loader.image contains all metadata records handled so far, except those of an unfinished metadata transaction',
   async (t) => {
     const loader = new MetadataLoader()
     loader.handle([topic('a', 'A')], 0, 1)

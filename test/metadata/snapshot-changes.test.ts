@@ -99,14 +99,17 @@ t.test(
   },
 )
 
-t.test('a snapshot can be loaded over an empty metadata image, and over an image with the same content', async (t) => {
-  const { loader } = loaderWith([])
-  loader.load(NEW, 20, 1)
-  t.strictSame([...imageRecords(loader.image)], contentOf(NEW))
-  const { loader: same, deltas } = loaderWith(NEW)
-  same.load(NEW, 50, 1)
-  t.match(deltas.at(-1), /^50 b2 b3 /, 'no topic has changed')
-})
+t.test(
+  'loading a snapshot fills an empty metadata image, and reports no topic changes if the image already has the same content',
+  async (t) => {
+    const { loader } = loaderWith([])
+    loader.load(NEW, 20, 1)
+    t.strictSame([...imageRecords(loader.image)], contentOf(NEW))
+    const { loader: same, deltas } = loaderWith(NEW)
+    same.load(NEW, 50, 1)
+    t.match(deltas.at(-1), /^50 b2 b3 /, 'no topic has changed')
+  },
+)
 
 t.test('loading a snapshot ends an open metadata transaction', async (t) => {
   const { loader } = loaderWith(OLD)

@@ -90,13 +90,16 @@ t.test('the broker closes a connection without a response after each kind of bad
   t.test('the broker still serves clients', isHealthy)
 })
 
-t.test('requests before the bad input are answered', async (t) => {
-  const wire = await Wire.open(broker.port)
-  const answer = wire.send(API_KEY.API_VERSIONS, 3, SOFTWARE)
-  wire.write(size(-1))
-  t.equal((await answer).errorCode, 0)
-  await wire.closed
-})
+t.test(
+  'if a valid request is followed by a frame with a negative size, the broker answers the request before it closes the connection',
+  async (t) => {
+    const wire = await Wire.open(broker.port)
+    const answer = wire.send(API_KEY.API_VERSIONS, 3, SOFTWARE)
+    wire.write(size(-1))
+    t.equal((await answer).errorCode, 0)
+    await wire.closed
+  },
+)
 
 t.test('the broker closes the connection if the client ends its stream in the middle of a frame', async (t) => {
   for (const part of [1, 3, 4, 10, 20]) {

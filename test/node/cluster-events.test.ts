@@ -56,14 +56,17 @@ const change = (partitionId: number, to: { isr?: number[]; leader?: number }) =>
 const fence = (brokerId: number, fenced: -1 | 1) =>
   record('BrokerRegistrationChangeRecord', 0, { brokerId, brokerEpoch: BigInt(brokerId), fenced })
 
-t.test('one log message reports that a broker has left or joined many ISRs', async (t) => {
-  const { commit, written } = world(cluster(5))
-  for (let i = 0; i < 5; i++) commit(change(i, { isr: [1, 2] }))
-  t.strictSame(written(), ['warn broker 3 has left the ISR of 5 partitions (t-0, t-1, t-2, and 2 more)'])
-  for (let i = 0; i < 5; i++) commit(change(i, { isr: [1, 2, 3] }))
-  t.strictSame(written(), ['info broker 3 is back in the ISR of 5 partitions (t-0, t-1, t-2, and 2 more)'])
-  t.strictSame(written(), [])
-})
+t.test(
+  'when a broker leaves or rejoins the ISR of many partitions, the logger gets one summary message instead of one message per partition',
+  async (t) => {
+    const { commit, written } = world(cluster(5))
+    for (let i = 0; i < 5; i++) commit(change(i, { isr: [1, 2] }))
+    t.strictSame(written(), ['warn broker 3 has left the ISR of 5 partitions (t-0, t-1, t-2, and 2 more)'])
+    for (let i = 0; i < 5; i++) commit(change(i, { isr: [1, 2, 3] }))
+    t.strictSame(written(), ['info broker 3 is back in the ISR of 5 partitions (t-0, t-1, t-2, and 2 more)'])
+    t.strictSame(written(), [])
+  },
+)
 
 t.test('a log message reports partitions that lose their leader or get a leader again', async (t) => {
   const { commit, written } = world(cluster(1))

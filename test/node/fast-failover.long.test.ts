@@ -10,7 +10,7 @@ const BEFORE_TIMEOUT_MS = 6000
 const isFenced = (c: ScenarioCluster, id: number) => c.hasController && c.image.cluster.brokers.get(id)!.fenced
 
 t.test(
-  'writes to a partition resume soon after its leader is killed, even if the new leader is still holding the Fetch requests that followers sent for another partition',
+  "after a partition leader is killed, writes resume without waiting for the followers' long-polling Fetch requests for another partition to time out",
   async (t) => {
     const c = await scenario(t, {
       controllers: 1,
@@ -84,7 +84,7 @@ t.test('a broker that is connected to the controller is not fenced when its clie
 })
 
 t.test(
-  'a new controller does not fence a broker that kept sending heartbeats while its port refused connections',
+  'a broker that refuses connections but still sends heartbeats is not fenced when a new controller takes over',
   async (t) => {
     const c = await scenario(t, { controllers: 3 })
     await c.outcome(c.components(3).broker!.server.close())
@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  'a dedicated controller without inter.broker.listener.name opens no liveness-check connection to a broker that has several listeners',
+  "a controller-only node does not connect to a broker to detect crashes if it cannot tell which of the broker's listeners is the inter-broker listener",
   async (t) => {
     const nodeConfig = (id: number) =>
       id > 3
@@ -116,8 +116,11 @@ t.test(
   },
 )
 
-t.test('with odradek.fast.failover.enable=false, a killed broker keeps its session', async (t) => {
-  const c = await scenario(t, { controllers: 1, config: { 'odradek.fast.failover.enable': 'false' } })
-  c.node(1).kill('written')
-  t.ok((await c.until(() => isFenced(c, 1), 'the broker is fenced')) > BEFORE_TIMEOUT_MS)
-})
+t.test(
+  'with odradek.fast.failover.enable=false, the controller waits for the broker session timeout before it fences a killed broker',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1, config: { 'odradek.fast.failover.enable': 'false' } })
+    c.node(1).kill('written')
+    t.ok((await c.until(() => isFenced(c, 1), 'the broker is fenced')) > BEFORE_TIMEOUT_MS)
+  },
+)

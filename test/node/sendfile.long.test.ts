@@ -152,7 +152,7 @@ t.test('with odradek.sendfile.enable=false a response holds no file open', async
 })
 
 t.test(
-  'a Fetch that waits for min_bytes and a down-converted Fetch get all records, and leave no file held open',
+  'a Fetch returns all records and releases its segment files, even if it has to wait for min_bytes or needs down-conversion',
   async (t) => {
     const { wire, files } = await start(t, 5)
     t.equal(await fetchAll(wire, { minBytes: 1_000_000, maxWaitMs: 1 }), 5)

@@ -105,22 +105,20 @@ t.test(
   },
 )
 
-t.test(
-  "a client may send its certificate chain out of order, even if the trust store holds an unrelated non-CA certificate besides the client's CA",
-  async (t) => {
-    const upper = certificate('upper', { issuer: ca, extensions: ['ca'] })
-    const lower = certificate('lower', { issuer: upper, extensions: ['ca'] })
-    const alice = certificate('alice', { issuer: lower })
-    // The client's TLS context is built by hand so that its certificate chain stays out of order. Loading the chain
-    // from a PEM file would sort the certificates.
-    const context = {
-      ...clientTls(system.disk, stores(alice, [ca])).context(),
-      chain: withIssuers(alice, upper, lower).cert,
-    }
-    const listener = stores(server, [ca, certificate('pinned', { extensions: ['keyCertSign'] })])
-    t.equal(await handshake(listener, { context: () => context, checksHostName: false }), 'served')
-  },
-)
+t.test('a client is accepted if it sends the intermediate certificates of its chain in the wrong order', async (t) => {
+  const upper = certificate('upper', { issuer: ca, extensions: ['ca'] })
+  const lower = certificate('lower', { issuer: upper, extensions: ['ca'] })
+  const alice = certificate('alice', { issuer: lower })
+  // The client's TLS context is built by hand so that its certificate chain stays out of order. Loading the chain
+  // from a PEM file would sort the certificates.
+  const context = {
+    ...clientTls(system.disk, stores(alice, [ca])).context(),
+    chain: withIssuers(alice, upper, lower).cert,
+  }
+  // With a non-CA certificate in the trust store, the broker checks the chain itself, in addition to OpenSSL's check.
+  const listener = stores(server, [ca, certificate('pinned', { extensions: ['keyCertSign'] })])
+  t.equal(await handshake(listener, { context: () => context, checksHostName: false }), 'served')
+})
 
 t.test('when a client is refused, the message names the certificate at fault, the reason and the remedy', async (t) => {
   const ofCa = (issuer: NamedCertificate, name = 'alice') => [certificate(name, { issuer }), issuer] as const

@@ -65,7 +65,7 @@ t.test('a node warns if super.users lacks the principal with which the node logs
 })
 
 t.test(
-  'a node of a multi-node cluster that runs in one process warns if its own principal is missing from super.users',
+  'a node warns if its own principal is missing from super.users, unless it is the only node of the cluster',
   async (t) => {
     const warningsOf = async (voters: readonly string[]) => {
       const system = createMemorySystem(1)

@@ -84,7 +84,7 @@ t.test('if a child process cannot start, all processes exit', async (t) => {
 })
 
 t.test(
-  'the command "storage format" with --processes creates the subdirectory node-1, and without --processes refuses a data directory that has such a subdirectory',
+  'after "storage format --processes 2" has given a node its own subdirectory, formatting the same data directory without --processes is refused',
   async (t) => {
     const dir = t.testdir()
     const config = join(dir, 'server.properties')

@@ -70,7 +70,7 @@ t.test(
 )
 
 t.test(
-  '--schema registers schema files, and the JSON line that --owned prints at startup has the schema registry URL of each node',
+  'a schema file that is passed with the flag --schema appears in the schema registry whose URL the program prints at startup',
   async (t) => {
     const schema = ['--schema', `a/b=${join(t.testdir({ 'a.avsc': '"int"' }), 'a.avsc')}`]
     const { program, stop } = await owned('--brokers', '2', '--schema-registry', '0', ...schema)

@@ -95,7 +95,7 @@ t.test(
   },
 )
 
-t.test('under npm', { skip: !linux }, async (t) => {
+t.test('when the broker is started through npm or npx', { skip: !linux }, async (t) => {
   /**
    * Runs npm in a new project in which the `odradek` command is installed. The project has one npm script, named
    * `kafka`, whose command line is `script`.
@@ -127,24 +127,30 @@ t.test('under npm', { skip: !linux }, async (t) => {
     ['npm', 'run', 'kafka'],
   ]) {
     for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-      t.test(`the broker stops when ${args.slice(0, 2).join(' ')} is killed with ${signal}`, async (t) => {
-        const { npm, port } = await start(args)
-        npm.kill(signal)
-        while (await serves(port)) await new Promise((resolve) => setTimeout(resolve, 100))
-        t.pass('the port is free')
-      })
+      t.test(
+        `the broker stops when the command "${args.slice(0, 2).join(' ')}" that started it is killed with the signal ${signal}`,
+        async (t) => {
+          const { npm, port } = await start(args)
+          npm.kill(signal)
+          while (await serves(port)) await new Promise((resolve) => setTimeout(resolve, 100))
+          t.pass('the port is free')
+        },
+      )
     }
   }
 
-  t.test('a broker that a script runs in the background outlives npm', async (t) => {
-    const { npm, port } = await start(['npm', 'run', 'kafka'], 'odradek --port 0 & echo $! > pid')
-    if (npm.exitCode === null) await once(npm, 'exit')
-    // A broker that npm runs in the foreground checks once a second whether npm has exited, and then stops too. Wait
-    // longer than a second, to show that a broker in the background does not stop.
-    await new Promise((resolve) => setTimeout(resolve, 1500))
-    t.ok(await serves(port))
-    const pid = readFileSync(join(home, `${directories - 2}`, 'pid'), 'utf8')
-    process.kill(Number(pid), 'SIGTERM')
-    while (await serves(port)) await new Promise((resolve) => setTimeout(resolve, 100))
-  })
+  t.test(
+    'the broker keeps running after npm exits, if the npm script has put the broker in the background with &',
+    async (t) => {
+      const { npm, port } = await start(['npm', 'run', 'kafka'], 'odradek --port 0 & echo $! > pid')
+      if (npm.exitCode === null) await once(npm, 'exit')
+      // A broker that npm runs in the foreground checks once a second whether npm has exited, and then stops too. Wait
+      // longer than a second, to show that a broker in the background does not stop.
+      await new Promise((resolve) => setTimeout(resolve, 1500))
+      t.ok(await serves(port))
+      const pid = readFileSync(join(home, `${directories - 2}`, 'pid'), 'utf8')
+      process.kill(Number(pid), 'SIGTERM')
+      while (await serves(port)) await new Promise((resolve) => setTimeout(resolve, 100))
+    },
+  )
 })

@@ -24,7 +24,7 @@ function isRefused(t: Test, result: { code: number | null; stdout: string; stder
   t.notMatch(result.stderr, /^ +at /m, 'no stack')
 }
 
-t.test('the banner', async (t) => {
+t.test('the summary that a node prints at startup', async (t) => {
   t.test('shows the bootstrap address, the listeners, the data directory and how long the start took', async (t) => {
     const dataDir = newDir()
     const { program, host, port } = await startBrokerProcess({ args: ['--data-dir', dataDir] })
@@ -60,23 +60,20 @@ t.test('the banner', async (t) => {
     },
   )
 
-  t.test(
-    'shows the controller address when a controller-only node starts, and a warning says how to make that node a voter',
-    async (t) => {
-      const settings = {
-        'process.roles': 'controller',
-        'controller.listener.names': 'CONTROLLER',
-        listeners: 'CONTROLLER://localhost:0',
-        'controller.quorum.bootstrap.servers': 'localhost:1',
-      }
-      const args = Object.entries(settings).flatMap(([key, value]) => ['-c', `${key}=${value}`])
-      const { program } = await ready(new Program({ args: ['start', ...args] }))
-      t.match(program.stdout, /^controller: localhost:\d+$/m)
-      t.notMatch(program.stdout, /^bootstrap:/m)
-      t.match(program.stderr, /does not vote until it is added .*storage format --initial-controllers or --standalone/)
-      await program.kill()
-    },
-  )
+  t.test('shows a controller address instead of a bootstrap address on a controller-only node', async (t) => {
+    const settings = {
+      'process.roles': 'controller',
+      'controller.listener.names': 'CONTROLLER',
+      listeners: 'CONTROLLER://localhost:0',
+      'controller.quorum.bootstrap.servers': 'localhost:1',
+    }
+    const args = Object.entries(settings).flatMap(([key, value]) => ['-c', `${key}=${value}`])
+    const { program } = await ready(new Program({ args: ['start', ...args] }))
+    t.match(program.stdout, /^controller: localhost:\d+$/m)
+    t.notMatch(program.stdout, /^bootstrap:/m)
+    t.match(program.stderr, /does not vote until it is added .*storage format --initial-controllers or --standalone/)
+    await program.kill()
+  })
 })
 
 t.test('settings come from flags, the environment and a file', async (t) => {

@@ -53,14 +53,13 @@ t.test(
 )
 
 t.test(
-  'our separate CRC-32C algorithm for large buffers gives the same checksums as the npm package crc-32',
+  'crc32c(), which uses a faster algorithm for large buffers, gives the same checksums for such buffers as a plain JavaScript implementation of CRC-32C',
   async (t) => {
     const random = new SeededRandom(1)
     const data = random.bytes(100_000)
     const around = (size: number) => Array.from({ length: 67 }, (_, at) => size - 33 + at)
-    // Test the sizes at which crc32c changes its behaviour. From 32,768 bytes on, it uses `Crc32cFolder`. That class
-    // processes all but the last 5,275 bytes of the input in chunks of 32,768 bytes. So an input needs another chunk
-    // above 5275 + 32,768 bytes, and again above 5275 + 65,536 bytes.
+    // Test input sizes near three boundaries. At 32,768 bytes, crc32c starts to use `Crc32cFolder`. At the other two,
+    // the input exactly fills one or two of that class's 32,768-byte chunks, plus its fixed tail of 5,275 bytes.
     const sizes = [...around(32_768), ...around(5275 + 32_768), ...around(5275 + 65_536), 99_000]
     const wrong = sizes.filter((size) => {
       const [start, sofar] = [random.below(100), random.bytes(4).readUInt32LE()]

@@ -227,8 +227,8 @@ tap.test('every message definition agrees with that of Apache Kafka', async (t) 
     if (keyType(newest) !== undefined) continue
     const stable = range(newest.validVersions)[1] - (newest.latestVersionUnstable ? 1 : 0)
     if (name !== 'InitProducerIdResponse') t.equal(message.newest, stable, `newest version of ${name}`)
-    // The oldest version of a share group API is taken only from the newest Kafka release, because the v0 in older
-    // releases was only an early-access version.
+    // A message must support the oldest version that any Kafka release supports. For the share group APIs, ignore older
+    // releases, because their v0 was only for early access.
     const oldest = known.filter(({ name }) => !name.startsWith('Share')).map((fact) => range(fact.validVersions)[0])
     t.equal(message.oldest, Math.min(range(newest.validVersions)[0], ...oldest), `oldest version of ${name}`)
   }

@@ -118,7 +118,7 @@ t.test('control records of unknown types are skipped', (t) => {
   t.end()
 })
 
-t.test('a producer snapshot has version 1 and 46 bytes for each producer', (t) => {
+t.test('a producer snapshot is written in format version 1, in which each producer takes 46 bytes', (t) => {
   const entry = {
     producerId: 1000,
     epoch: 1,

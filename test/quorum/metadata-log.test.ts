@@ -57,7 +57,7 @@ async function addSnapshot(log: MetadataLog, offset: number): Promise<void> {
 }
 
 t.test(
-  'if a power failure loses records that the latest snapshot does not cover, the records after the gap are removed too',
+  'if a power failure empties a segment in the middle of the log and no snapshot covers all of its records, the later segments are removed',
   async (t) => {
     const { log, holeOffset, reopen } = filled()
     t.ok(log.log.segments[2]!.baseOffset > holeOffset + 1)
@@ -68,7 +68,7 @@ t.test(
 )
 
 t.test(
-  'if a power failure loses only records that the latest snapshot covers, the records after the snapshot are kept',
+  'if a power failure empties a segment in the middle of the log but a snapshot covers all of its records, the records after the snapshot are kept',
   async (t) => {
     const { log, reopen } = filled()
     await addSnapshot(log, 7)

@@ -164,45 +164,48 @@ t.test(
   },
 )
 
-t.test('a damaged snapshot is removed and fetched again after increasing pauses', async (t) => {
-  for (const dynamic of [false, true]) {
-    const cluster = new QuorumCluster({ observers: [4], dynamic, config: SMALL_SNAPSHOTS })
-    for (const id of [1, 2, 3]) cluster.node(id).start()
-    const leader = await cluster.elected()
-    await write(cluster, namesFrom(0, 40))
-    await cluster.settled()
-    const { quorum } = leader
-    const handle = quorum.handle.bind(quorum)
-    let isDamaging = true
-    let damaged = 0
-    quorum.handle = async (apiKey, version, body, from) => {
-      const answer = await handle(apiKey, version, body, from)
-      const part = apiKey === 59 ? (answer as FetchSnapshotResponse).topics[0]!.partitions[0]! : undefined
-      if (!isDamaging || part?.position !== 0) return answer
-      damaged++
-      // Changes a bit of the first batch, so that its checksum no longer matches.
-      const unalignedRecords = Buffer.from(part.unalignedRecords)
-      unalignedRecords[70]! ^= 1
-      return {
-        ...(answer as object),
-        topics: [{ name: '__cluster_metadata', partitions: [{ ...part, unalignedRecords }] }],
+t.test(
+  'a node that keeps receiving a damaged snapshot discards each copy and backs off before it fetches the snapshot again',
+  async (t) => {
+    for (const dynamic of [false, true]) {
+      const cluster = new QuorumCluster({ observers: [4], dynamic, config: SMALL_SNAPSHOTS })
+      for (const id of [1, 2, 3]) cluster.node(id).start()
+      const leader = await cluster.elected()
+      await write(cluster, namesFrom(0, 40))
+      await cluster.settled()
+      const { quorum } = leader
+      const handle = quorum.handle.bind(quorum)
+      let isDamaging = true
+      let damaged = 0
+      quorum.handle = async (apiKey, version, body, from) => {
+        const answer = await handle(apiKey, version, body, from)
+        const part = apiKey === 59 ? (answer as FetchSnapshotResponse).topics[0]!.partitions[0]! : undefined
+        if (!isDamaging || part?.position !== 0) return answer
+        damaged++
+        // Changes a bit of the first batch, so that its checksum no longer matches.
+        const unalignedRecords = Buffer.from(part.unalignedRecords)
+        unalignedRecords[70]! ^= 1
+        return {
+          ...(answer as object),
+          topics: [{ name: '__cluster_metadata', partitions: [{ ...part, unalignedRecords }] }],
+        }
       }
+      const late = cluster.node(4)
+      late.start()
+      await cluster.time.run(2000)
+      t.equal(late.failure, undefined)
+      t.ok(damaged > 3 && damaged < 12, `fetched ${damaged} times in two seconds`)
+      t.equal(late.quorum.log.logEndOffset, 0)
+      isDamaging = false
+      await cluster.settled()
+      t.strictSame(late.image, leader.image)
+      t.strictSame(
+        [...late.disk.files().keys()].filter((file) => file.endsWith('.part')),
+        [],
+      )
     }
-    const late = cluster.node(4)
-    late.start()
-    await cluster.time.run(2000)
-    t.equal(late.failure, undefined)
-    t.ok(damaged > 3 && damaged < 12, `fetched ${damaged} times in two seconds`)
-    t.equal(late.quorum.log.logEndOffset, 0)
-    isDamaging = false
-    await cluster.settled()
-    t.strictSame(late.image, leader.image)
-    t.strictSame(
-      [...late.disk.files().keys()].filter((file) => file.endsWith('.part')),
-      [],
-    )
-  }
-})
+  },
+)
 
 t.test(
   "a snapshot that is still being flushed to disk is discarded if the log start offset moves past the snapshot's offset",

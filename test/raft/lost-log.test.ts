@@ -27,7 +27,7 @@ t.test(
 )
 
 t.test(
-  'a voter that has voted in the first election of a new cluster no longer suspects that it lost its log, and votes normally afterwards',
+  "a voter with an empty log may vote for a candidate whose log has records, once the voter has voted in the cluster's first election",
   async (t) => {
     const { node, grants } = emptyVoter()
     t.equal(grants({ id: 2, epoch: 1, last: { epoch: 0, offset: 0 } }), true)

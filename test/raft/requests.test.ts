@@ -286,20 +286,23 @@ t.test('voters cannot be added to or removed from a static quorum', async (t) =>
   t.match(request(sim, leader, 81, removal(2)), refusal)
 })
 
-t.test('a refused change of the voters has a message that names the reason', async (t) => {
-  const { sim, leader, follower } = quorum()
-  const message = (apiKey: 80 | 81, body: object, withinMs = 0) =>
-    request(sim, leader, apiKey, body, withinMs).errorMessage
-  t.match(message(80, { ...addition(4), clusterId: 'x' }), /^the request is for cluster x, but this is cluster /)
-  t.match(message(80, addition(4, ZERO_UUID)), /needs the node id and the directory id/)
-  t.match(message(80, { ...addition(4), listeners: [] }), /needs an endpoint for the listener CONTROLLER$/)
-  t.equal(message(80, addition(2, directoryId(8))), `node 2 (directory ${directoryId(2)}) is a voter already`)
-  t.match(message(81, removal(7)), /^cannot remove node 7 .*: the voters are 1 .*, 2 .*, 3 /)
-  sim.add({ id: 4, log: new MemoryLog(), bootstrapServers: [] })
-  t.match(message(80, addition(4), 2100), /^node 4 .* was not added: it has not caught up/)
-  leader.receive({ apiKey: 81, version: 0, body: { clusterId: null, ...removal(follower.id) } } as never, () => {})
-  t.match(message(80, addition(5)), /still handling another change of the voters; try again$/)
-})
+t.test(
+  'when the leader refuses an AddRaftVoter or RemoveRaftVoter request, the error message of the response gives the reason',
+  async (t) => {
+    const { sim, leader, follower } = quorum()
+    const message = (apiKey: 80 | 81, body: object, withinMs = 0) =>
+      request(sim, leader, apiKey, body, withinMs).errorMessage
+    t.match(message(80, { ...addition(4), clusterId: 'x' }), /^the request is for cluster x, but this is cluster /)
+    t.match(message(80, addition(4, ZERO_UUID)), /needs the node id and the directory id/)
+    t.match(message(80, { ...addition(4), listeners: [] }), /needs an endpoint for the listener CONTROLLER$/)
+    t.equal(message(80, addition(2, directoryId(8))), `node 2 (directory ${directoryId(2)}) is a voter already`)
+    t.match(message(81, removal(7)), /^cannot remove node 7 .*: the voters are 1 .*, 2 .*, 3 /)
+    sim.add({ id: 4, log: new MemoryLog(), bootstrapServers: [] })
+    t.match(message(80, addition(4), 2100), /^node 4 .* was not added: it has not caught up/)
+    leader.receive({ apiKey: 81, version: 0, body: { clusterId: null, ...removal(follower.id) } } as never, () => {})
+    t.match(message(80, addition(5)), /still handling another change of the voters; try again$/)
+  },
+)
 
 t.test(
   'AddRaftVoter with ackWhenCommitted=false is answered once the new voter set is appended, before it is committed',

@@ -63,7 +63,7 @@ t.test(
 )
 
 t.test(
-  'a follower does not start an early election when a fetch fails with a network error, a request timeout or an unsupported version',
+  'unlike a refused connection, a network error, request timeout or unsupported version does not make a follower start an election before its fetch timeout expires',
   async (t) => {
     const { sim } = quorum()
     const [follower] = followersOf(sim) as [TestNode]
@@ -88,7 +88,7 @@ t.test(
 )
 
 t.test(
-  'a leader that refuses the connections of only one voter keeps leading, and that voter rarely starts elections',
+  'if the leader refuses connections from only one voter, the leader stays in office, and that voter starts fewer than 40 pre-votes per minute',
   async (t) => {
     for (const count of [3, 5]) {
       const { sim, leader } = quorum({ count })
@@ -154,7 +154,7 @@ t.test(
 )
 
 t.test(
-  'an observer that cannot connect to the leader keeps following that leader as long as the observer gets responses from the other voters',
+  "an observer that can connect to every voter except the leader still knows the leader's id and epoch",
   async (t) => {
     const { sim, leader } = quorum({ observers: 1 })
     const observer = sim.node(4)

@@ -53,7 +53,7 @@ t.test(
 )
 
 t.test(
-  'decoding a Protobuf record fails if its message index means different types in different client libraries, and the convention of its producer is unknown',
+  'client libraries number Protobuf message types differently, so decoding an ambiguous record fails if it is unknown which numbering the producer used',
   async (t) => {
     for (const [client, schema] of [
       ['go/2.12.0', TEXT],
@@ -67,7 +67,7 @@ t.test(
 )
 
 t.test(
-  'the message type of a Protobuf record becomes ambiguous after two client libraries with different conventions for message indexes have used the same schema',
+  'decoding a Protobuf record fails as ambiguous once its schema has been used by two client libraries that number message types differently',
   async (t) => {
     for (const path of ['/subjects/a/versions', '/subjects/b/versions', '/subjects/a']) {
       await broker.reset()

@@ -82,7 +82,7 @@ t.test('the error for a value that cannot be encoded or decoded gives the locati
 })
 
 t.test(
-  "the initial records from a topic's seed file are encoded with the schemas given at startup, also after broker.reset()",
+  'broker.reset() refills a topic from its configured file of initial records, and encodes those records with their registry schema',
   async (t) => {
     const seed = fileWriter(t)('orders.jsonl', '\uFEFF{"value":{"id":"a"},"valueSubject":"orders-value"}\r\n')
     const { broker } = await start(t, { topics: { orders: { seed } } })
@@ -191,7 +191,7 @@ t.test(
 )
 
 t.test(
-  'a decimal amount keeps all its digits, whether it is produced from a seed file, over HTTP or with the command line',
+  'the value 1234567890123456.78 is not rounded when it is produced from a file of initial records, over HTTP or from the command line',
   async (t) => {
     const total = { name: 'total', type: { type: 'bytes', logicalType: 'decimal', precision: 20, scale: 2 } }
     const text = '{"total":1234567890123456.78}'
@@ -217,7 +217,7 @@ t.test(
 )
 
 t.test(
-  'the produce command refuses input that is not UTF-8, and turns an empty line into a record only for a string schema',
+  'the produce command refuses input that is not UTF-8, and skips empty lines unless the value schema is a string',
   async (t) => {
     const day = { schema: { type: 'int', logicalType: 'date' } }
     const { broker, url } = await start(t, { schemaRegistry: { schemas: { ...SCHEMAS, day } } })

@@ -131,7 +131,7 @@ t.test(
 )
 
 t.test(
-  'registering a JSON schema again returns the same id, even if an earlier Odradek release stored its number 1.0 as 1',
+  'registering a JSON schema that contains "maximum":1.0 again returns the same id, even if an earlier Odradek release stored it with "maximum":1',
   async (t) => {
     const schema = (number: string, keys = '"b":{},"404":{}') => `{"maximum":${number},"properties":{${keys}}}`
     const add = (subject: string, text: string) => register(subject, text, { schemaType: 'JSON' })
@@ -176,7 +176,7 @@ t.test(
 )
 
 t.test(
-  '":.:orders" means the subject "orders" in the default schema context, but an existing subject whose stored name starts with ":.:" stays reachable under that name',
+  'the default context prefix ":.:" is stripped from a subject name, unless the _schemas topic already holds a subject under the prefixed name',
   async (t) => {
     await broker.produce('_schemas', [withoutFormat(':.:literal', 1, 'AVRO', '"int"')])
     t.match(await register(':.:orders', record('Order')), { subject: 'orders' })

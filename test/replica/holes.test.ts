@@ -34,7 +34,7 @@ t.test('a follower that has lost a segment fetches it again before it joins the 
 })
 
 t.test(
-  'a leader that has lost a segment file accepts the loss as permanent, so its log is not flagged as incomplete at the next restart',
+  'a leader that has lost a segment file reports missing records only at the first restart after the loss, not at the second',
   async (t) => {
     const c = await filled()
     await loseSegment(c, 1, 2)

@@ -141,27 +141,31 @@ function valuesOf(bytes: Buffer): Map<number, string> {
   return values
 }
 
-t.test('after any faults all logs are equal and have every acknowledged record', async (t) => {
-  await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
-      const trial = new Trial(await clusterWithTopic())
-      await trial.run(steps)
-      await trial.heal()
-      const { cluster } = trial
-      const leader = cluster.leader()
-      const end = leader.partition().highWatermark
-      if (end !== leader.partition().log.logEndOffset) throw new Error('some records stay uncommitted after the faults')
-      if (cluster.registration().isr.length !== 3) throw new Error(`the ISR stays ${cluster.registration().isr}`)
-      for (const other of BROKERS) {
-        if (!cluster.bytes(other).equals(cluster.bytes(leader.id)))
-          throw new Error(`broker ${other} has a different log`)
-      }
-      const values = valuesOf(cluster.bytes(leader.id))
-      for (const { offset, value } of trial.acked) {
-        if (values.get(offset) !== value) throw new Error(`${value} was acknowledged at ${offset} and is lost`)
-      }
-    }),
-    { numRuns: 40 },
-  )
-  t.pass()
-})
+t.test(
+  'once a cluster has recovered from random faults, all replicas of a partition have identical logs that contain every acknowledged record',
+  async (t) => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
+        const trial = new Trial(await clusterWithTopic())
+        await trial.run(steps)
+        await trial.heal()
+        const { cluster } = trial
+        const leader = cluster.leader()
+        const end = leader.partition().highWatermark
+        if (end !== leader.partition().log.logEndOffset)
+          throw new Error('some records stay uncommitted after the faults')
+        if (cluster.registration().isr.length !== 3) throw new Error(`the ISR stays ${cluster.registration().isr}`)
+        for (const other of BROKERS) {
+          if (!cluster.bytes(other).equals(cluster.bytes(leader.id)))
+            throw new Error(`broker ${other} has a different log`)
+        }
+        const values = valuesOf(cluster.bytes(leader.id))
+        for (const { offset, value } of trial.acked) {
+          if (values.get(offset) !== value) throw new Error(`${value} was acknowledged at ${offset} and is lost`)
+        }
+      }),
+      { numRuns: 40 },
+    )
+    t.pass()
+  },
+)

@@ -213,7 +213,7 @@ t.test('a batch that arrives after the end of its transaction is refused', async
 })
 
 t.test(
-  'a leader asks the transaction coordinator again to add a partition if the marker of the previous transaction arrives before the coordinator has answered',
+  "a leader repeats its AddPartitionsToTxn request if the end marker of the producer's previous transaction arrives while that request is in flight",
   async (t) => {
     const w = await TransactionWorld.start()
     const sent = w.send(0, { producerEpoch: 1 })

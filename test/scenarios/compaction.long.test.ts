@@ -68,17 +68,20 @@ t.test(
   },
 )
 
-t.test('a replica that was away for less than delete.retention.ms keeps its log', async (t) => {
-  const c = await start(t, 3_600_000)
-  await write(c, 'deleted', 'value')
-  await c.stop(3)
-  await write(c, 'deleted', null)
-  await keepWriting(c)
-  t.ok(c.replica(1).log.compactedTo! > 2, 'the leader has compacted what the replica lacks')
-  await c.boot(3)
-  await c.allInSync()
-  t.equal(c.replica(3).truncations, 0)
-})
+t.test(
+  'a follower that was down for less than delete.retention.ms cannot have missed a tombstone, so it catches up without refetching the whole compacted log',
+  async (t) => {
+    const c = await start(t, 3_600_000)
+    await write(c, 'deleted', 'value')
+    await c.stop(3)
+    await write(c, 'deleted', null)
+    await keepWriting(c)
+    t.ok(c.replica(1).log.compactedTo! > 2, 'the leader has compacted what the replica lacks')
+    await c.boot(3)
+    await c.allInSync()
+    t.equal(c.replica(3).truncations, 0)
+  },
+)
 
 t.test(
   'a replica that was down during a DeleteRecords request has the new log start offset by the time it joins the ISR',

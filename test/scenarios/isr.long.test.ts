@@ -21,7 +21,7 @@ function watched(c: ScenarioCluster, values: string[], timeoutMs = 120_000) {
 
 // This test covers scenario F3 of the list in test/scenarios/README.md.
 t.test(
-  'a leader that is the only in-sync replica refuses acks=all, and hides records written with acks=1 from consumers',
+  'while the ISR is smaller than min.insync.replicas, the leader refuses acks=all writes, and consumers do not see new acks=1 records',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     t.equal((await c.outcome(c.produce(1, ['committed']))).errorCode, ErrorCode.NONE)

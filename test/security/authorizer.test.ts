@@ -56,19 +56,22 @@ t.test('ACLs match literal, prefixed and wildcard resource names', async (t) => 
   t.same(names({ resourceName: '*', resourceType: RESOURCE_TYPE.GROUP }), [])
 })
 
-t.test('ACLs match principals and hosts', async (t) => {
-  const may = (acl: Partial<Acl>, client = alice) => authorizerOf([acl]).isAllowed(client, 'READ', 'TOPIC', 't')
-  t.ok(may({ principal: 'User:*' }, bob))
-  t.notOk(may({ principal: 'Group:alice' }))
-  t.notOk(may({ principal: 'User:ali' }))
-  t.ok(may({ host: '10.0.0.1' }))
-  t.ok(may({ host: '10.0.0.0/24' }), 'an address range')
-  t.notOk(may({ host: '10.0.1.0/24' }))
-  t.notOk(may({ host: '10.0.0.2' }))
-  t.notOk(may({ host: '10.0.0.' }))
-  t.ok(may({ host: '0:0:0:0:0:0:0:1' }, { ...alice, host: '::1' }), 'in the format of Java')
-  t.ok(may({ host: '::1' }, { ...alice, host: '0:0:0:0:0:0:0:1' }))
-})
+t.test(
+  "an ACL applies to a client only if the client's principal and IP address match the ACL's principal and host",
+  async (t) => {
+    const may = (acl: Partial<Acl>, client = alice) => authorizerOf([acl]).isAllowed(client, 'READ', 'TOPIC', 't')
+    t.ok(may({ principal: 'User:*' }, bob))
+    t.notOk(may({ principal: 'Group:alice' }))
+    t.notOk(may({ principal: 'User:ali' }))
+    t.ok(may({ host: '10.0.0.1' }))
+    t.ok(may({ host: '10.0.0.0/24' }), 'an address range')
+    t.notOk(may({ host: '10.0.1.0/24' }))
+    t.notOk(may({ host: '10.0.0.2' }))
+    t.notOk(may({ host: '10.0.0.' }))
+    t.ok(may({ host: '0:0:0:0:0:0:0:1' }, { ...alice, host: '::1' }), 'in the format of Java')
+    t.ok(may({ host: '::1' }, { ...alice, host: '0:0:0:0:0:0:0:1' }))
+  },
+)
 
 t.test('DENY takes precedence over ALLOW, whatever the pattern types', async (t) => {
   for (const resourceName of ['t', '*'] as const) {

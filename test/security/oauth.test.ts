@@ -124,7 +124,7 @@ t.test(
 )
 
 t.test(
-  'a JWKS key is used to verify tokens even if its key_ops also lists sign, or if the JWKS entry includes the private key',
+  'tokens can be verified with a JWKS entry that lists both "sign" and "verify" in key_ops, and with an entry that includes the private key',
   async (t) => {
     const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
     const claims = new SignJWT({ sub: 'alice', aud: 'kafka', iss: 'issuer' }).setIssuedAt().setExpirationTime('1h')

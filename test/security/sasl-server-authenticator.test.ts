@@ -281,17 +281,20 @@ t.test(
   },
 )
 
-t.test('if sessions do not expire, a second SaslHandshake is dispatched as an ordinary request', async (t) => {
-  const { connect, settle, asked } = await server()
-  const client = await connect()
-  client.send(handshake(), authenticate(alice), handshake(), authenticate(alice))
-  await settle()
-  t.same(
-    asked.map(({ header }) => header.apiKey),
-    [API_KEY.SASL_HANDSHAKE, API_KEY.SASL_AUTHENTICATE],
-  )
-  t.notOk(client.closed)
-})
+t.test(
+  "if SASL sessions never expire, a second SaslHandshake does not start re-authentication, but is passed on to the broker's request handler",
+  async (t) => {
+    const { connect, settle, asked } = await server()
+    const client = await connect()
+    client.send(handshake(), authenticate(alice), handshake(), authenticate(alice))
+    await settle()
+    t.same(
+      asked.map(({ header }) => header.apiKey),
+      [API_KEY.SASL_HANDSHAKE, API_KEY.SASL_AUTHENTICATE],
+    )
+    t.notOk(client.closed)
+  },
+)
 
 t.test('a client cannot change its principal or mechanism when it authenticates again (KIP-368)', async (t) => {
   const bob = Buffer.from('\0bob\0secret')

@@ -54,11 +54,11 @@ const hasLastingKey = (value: string): boolean => numberOf(value) % 2 === 1
 
 /** Returns the key for a record of the compacted topic. The key is computed from the record's value. */
 export function keyOf(value: string): string {
-  // A value that is written in a transaction looks like 'writer-1.0#3/2 newest'. Its key is built from the
-  // transactional id ('writer-1') and the transaction's number (3).
+  // Transactional records have values of the form '<transactional id>.<producer instance>#<transaction number>/...'.
+  // Their keys depend only on the transactional id and the transaction number.
   const [, transactionalId, transaction] = /^([^.]+)\.\d+#(\d+)/.exec(value) ?? []
   if (transactionalId !== undefined) return `${transactionalId}#${Number(transaction) % TRANSACTION_KEYS}`
-  // Any other value looks like 'p0-newest-0:17': the producer's name, a colon, and the record's number.
+  // Records written outside a transaction have values of the form '<producer name>:<record number>'.
   const [producer, number] = [value.split(':')[0], numberOf(value)]
   if (number % UNIQUE_KEY_EVERY === 1) return value
   return hasLastingKey(value) ? `${producer}:${number % KEYS}` : `${producer}/${Math.floor(number / LIFE_OF_KEY)}`

@@ -204,10 +204,9 @@ export class Consumer {
     const endBefore = Math.max(this.#knownEnd, this.position)
     const [errorCode, offset] = await this.#listOffset(leader, LATEST)
     if (errorCode !== ErrorCode.NONE) return errorCode
-    // With read_committed, ListOffsets returns the last stable offset. Retention can advance that offset by deleting
-    // records of an open transaction, and each replica applies retention at a different time. So a new leader may
-    // report a lower offset than the old leader did, as in Apache Kafka. The `onReset` option is set only for consumers
-    // that expect old records to be deleted.
+    // With read_committed, the end offset is the last stable offset, which advances when retention deletes records of
+    // an open transaction. Replicas apply retention at different times, so a new leader may report a lower offset, as
+    // in Apache Kafka.
     const mayDecrease = this.#isolationLevel === READ_COMMITTED && this.#options.onReset !== undefined
     must(
       offset >= endBefore || mayDecrease,

@@ -29,9 +29,8 @@ export const DISK_CRASH_FLAGS = {
 /** Returns the topics for a simulation run that crashes nodes at disk operations. */
 export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicationFactor'>[] {
   const small = { 'internal.segment.bytes': '700' }
-  // In half of the runs, the compacted topic keeps its tombstones for the whole run. A follower that may have missed a
-  // removed tombstone must fetch the whole log again (ADR 14). Keeping the tombstones makes that rarer, so a fresh copy
-  // is less likely to hide the damage that a crash has done to the follower's log.
+  // In half of the runs, compaction never removes tombstones. A follower that may have missed a removed tombstone
+  // refetches its whole log (ADR 14), and refetching would hide any damage that a crash did to that log.
   const tombstones = random.below(2) === 0 ? {} : { 'delete.retention.ms': '600000' }
   return [{ name: 'events', configs: {} }, ...CLEANUP_TOPICS].map(({ name, configs }) => ({
     name,
@@ -40,16 +39,14 @@ export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicat
   }))
 }
 
-/**
- * Describes when to crash a node. Counting starts at the first disk operation that matches `begins`, and the node
- * crashes at one of the `span` operations from there on.
- */
+/** A window of consecutive disk operations. The simulator crashes a node at a random operation in this window. */
 export interface Aim {
   /**
    * A pattern for the earliest disk operation at which the crash may happen. It is matched against the operation's kind
    * and path, such as 'remove /data/orders-0/00000000000000000000.log'.
    */
   readonly begins: RegExp
+  /** The number of disk operations in the window, counted from the first operation that matches `begins`. */
   readonly span: number
 }
 

@@ -35,9 +35,10 @@ export class FaultScriptRunner implements Checker {
     this.#world = world
     this.#nemesis = nemesis
     this.#random = world.random.fork()
+    // These scripts need a compacted topic.
     const spare = hasCleanup ? [longAbsence, longAbsence, interruptedCopy] : []
-    // A simulation run uses at most one script. A draw in the lower half of the range selects a script from `SCRIPTS`.
-    // A higher draw selects a script from `spare`, or no script if `spare` has too few entries.
+    // Pick at random the one fault script that this simulation run will use. Some runs get no script, because the
+    // random index can be past the end of the list of scripts.
     const drawn = this.#random.below(2 * SCRIPTS.length)
     if (hasDiskCrashes) this.#script = drawn < SCRIPTS.length ? interruptedCopy : undefined
     else this.#script = [...SCRIPTS, ...spare][drawn]

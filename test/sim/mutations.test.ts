@@ -2,13 +2,16 @@ import t from 'tap'
 import { mutated, verdictOf } from './mutation-run.ts'
 import { MUTATIONS } from './mutations.ts'
 
-t.test('each planted bug of the mutation tests replaces a text that occurs exactly once in the source', async (t) => {
-  t.ok(MUTATIONS.length >= 10)
-  t.equal(new Set(MUTATIONS.map(({ name }) => name)).size, MUTATIONS.length)
-  for (const { name, patches } of MUTATIONS) {
-    for (const { file, replace } of patches) t.ok(mutated(file, patches).includes(replace), name)
-  }
-})
+t.test(
+  'mutation tests insert bugs by search and replace, and each search string occurs exactly once in its source file',
+  async (t) => {
+    t.ok(MUTATIONS.length >= 10)
+    t.equal(new Set(MUTATIONS.map(({ name }) => name)).size, MUTATIONS.length)
+    for (const { name, patches } of MUTATIONS) {
+      for (const { file, replace } of patches) t.ok(mutated(file, patches).includes(replace), name)
+    }
+  },
+)
 
 t.test('a crash of a simulator worker does not count as having detected the planted bug', async (t) => {
   const crash = { seed: 1, violation: { kind: 'crash', message: 'the worker exited with code 1' } }

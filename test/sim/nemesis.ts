@@ -264,9 +264,8 @@ export class Nemesis {
     if (node === listener || !isFullyReplicated(this.#world)) return
     const { extraLatencyMs, time } = this.#world
     const key = `${node.host} ${listener.host}`
-    // The delay tests that a request from before a broker's restart does no harm if it arrives after the broker has
-    // registered again. The broker can register only when its old session has expired, so some delays must exceed the
-    // session timeout.
+    // Choose how long to delay the node's messages. Some delays exceed the broker session timeout, so that a request
+    // sent before the node restarts can arrive after the node has registered again.
     const byMs = 500 + this.#random.below([3000, 12_000][this.#random.below(2)]!)
     this.#note(`delays messages from ${node.host} to ${listener.host} by ${byMs} ms`)
     extraLatencyMs.set(key, byMs)
@@ -275,8 +274,8 @@ export class Nemesis {
         node.kill('synced')
         time.after(this.#random.below(50), () => node.boot())
       }
-      // The extra latency is removed only after the delayed messages have arrived, so that messages of the restarted
-      // process cannot overtake them.
+      // Keep the link slow until the messages sent before the node's restart have arrived. On a fast link, messages
+      // sent after the restart would overtake them.
       time.after(byMs, () => {
         if (extraLatencyMs.get(key) === byMs) extraLatencyMs.delete(key)
       })

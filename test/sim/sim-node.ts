@@ -184,8 +184,8 @@ export class SimNode {
   repairDir(): void {
     if (this.#broken === undefined) return
     const { dir, id, repair } = this.#broken
-    // If the fault has emptied the directory, the node may have started a new log directory at the same path, with a
-    // new id. Restoring the old directory would discard the records in the new one.
+    // breakDir() either installs a disk hook that throws I/O errors, or leaves the directory empty. In the second case,
+    // the node may since have created a new log directory at the same path, with a new id.
     const newId = this.disk.hook === undefined ? this.idOf(dir) : id
     const needsNew = newId !== id && this.#isNeeded(newId)
     // If the old and the new directory may each hold records that no other node has, neither can be discarded. Try
@@ -198,15 +198,16 @@ export class SimNode {
       return
     }
     this.#broken = undefined
-    // If the new directory may hold records that no other node has, keep it and give up the old directory.
+    // The node has replaced the broken log directory with a new one, which may hold the only copy of some records. Skip
+    // the repair, because restoring the old content would overwrite those records.
     if (needsNew) {
       this.#note(`keeps the new ${dir}`)
       return
     }
     this.kill('written')
     repair()
-    // If the node has been using a new directory in place of the broken one, restoring the old content has discarded
-    // the new directory's records. Mark the node as having possibly lost data, as after a power loss.
+    // If the node had replaced the broken log directory with a new one, the repair has just overwritten the new
+    // directory's records. Mark the node as having possibly lost data.
     if (newId !== undefined && newId !== id) this.unclean = true
     this.#note('can use all log directories again')
   }

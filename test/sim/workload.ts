@@ -220,10 +220,10 @@ export class Workload {
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
-    // Every partition gets an idempotent producer, and may get a second producer. `second` is the index of that
-    // producer's settings in `kinds`; an index past the end means no second producer. A second producer may write
-    // duplicates. Simulations with transactions or with a reduced set of clients (`isLight`) get none.
+    // Choose an index into `kinds` for the partition's optional second producer. An index past the end means that there
+    // is no second producer. Runs with transactions never have one, because they treat duplicate records as a failure.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
+    // The first producer of a partition is always idempotent.
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]
     // Some producers write slowly, because a light load reveals different bugs than a heavy load. With few writes the
     // logs rarely change, so a node with outdated state often still appears to be up to date.

@@ -53,13 +53,12 @@ export class CheckedTopic {
   }
 
   /**
-   * Fetches up to `count` whole batches, and checks their bytes. The expected bytes of a batch are computed from its
-   * offset and a number called the salt. A test changes the topic's `salt` when it makes a broker truncate the log.
-   * This check uses the salt from the moment when the Fetch was sent.
+   * Fetches up to `count` whole batches, and checks that they have the bytes that `append` wrote.
    *
-   * @param saltAt returns the salt for the batch at an offset. Pass it if some batches were written with an older salt.
+   * @param saltAt returns the seed from which the batch at an offset was generated. The default is the topic's `salt`.
    */
   async check(wire: Wire, fetchOffset: number, count: number, saltAt?: (offset: number) => number) {
+    // Remember the seed of the batches' content now, because a test may change it while the Fetch is in flight.
     const { salt } = this
     const maxBytes = count * this.#batchAt(0, salt).length
     const topics = [{ topic: this.name, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: maxBytes }] }]

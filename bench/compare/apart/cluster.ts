@@ -15,10 +15,9 @@ const NODE_IDS = [1, 2, 3]
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const
 
 /**
- * The node id of each coordinator and of the partition leader. In this benchmark, a proxy adds a network delay to
- * requests. An Apache Kafka broker goes through the proxy even for requests to itself, but an Odradek broker does not.
- * For a fair comparison, roles that send requests to each other are therefore on different nodes. The transaction
- * coordinator and the share coordinator exchange no requests, so they can use the same node.
+ * Says which node hosts each role: the three coordinators and the partition leader. Roles that send requests to each
+ * other are on different nodes, so that the benchmark's simulated network delay hits both products alike. Within one
+ * node, Apache Kafka would pay that delay and Odradek would not.
  */
 const NODE_OF = { group: 1, transaction: 2, share: 2, leader: 3 } as const
 
@@ -70,7 +69,7 @@ export class Cluster {
   }
 
   /**
-   * Generates `count` new group ids or transactional ids whose coordinator is on the node chosen for `role`.
+   * Generates `count` new group ids or transactional ids. Each id has its coordinator on the node `NODE_OF[role]`.
    *
    * @param suffix what follows the id in a FindCoordinator key. The key of a share coordinator is not just the group
    * id, but `groupId:topicId:partition`.

@@ -53,8 +53,8 @@ async function createQuotas(admin: Connection, numbers: number[]): ReturnType<Cr
 }
 
 /**
- * Returns the median CPU time that it takes to create one more ACL or quota and then write a record on a new
- * connection.
+ * Returns the median CPU time for adding an ACL or quota to a broker that already has `count` of them. The time
+ * includes one Produce request, which makes the broker apply the changed rules.
  */
 async function oneChangeMs(count: number, create: Create): Promise<number> {
   const broker = await startBroker({ host: '127.0.0.1', topics: ['orders'], config })

@@ -30,12 +30,12 @@ const MULTIPLIER = 48_271
 const SPREAD = (3 - Math.sqrt(5)) / 2
 
 /**
- * A function that waits until an injected fault has affected enough requests, at most for `options.timeoutMs` if that
- * is given. Its `progress` callback returns the text for a warning or a timeout error: the current state and a likely
- * cause.
+ * Waits for the promise `hit`, which resolves once an injected fault has affected as many requests as the test expects.
+ * Rejects if the optional `options.timeoutMs` passes first.
  */
 export type Wait = (
   hit: Promise<void>,
+  /** Describes what has happened so far and a likely cause, for messages such as the timeout error. */
   progress: () => readonly [state: string, cause: string | undefined],
   options: HitOptions,
 ) => Promise<void>

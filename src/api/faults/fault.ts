@@ -3,8 +3,8 @@ import type { ApiName, ErrorName } from './names.ts'
 
 export interface HitOptions {
   /**
-   * How long `Fault.hit` waits for the fault to affect enough requests before it rejects. By default it waits without a
-   * limit.
+   * The timeout for `Fault.hit(n)`, which waits until the fault has affected n requests. The promise rejects when the
+   * timeout expires. By default there is no timeout.
    */
   readonly timeoutMs?: number
 }

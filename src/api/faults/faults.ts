@@ -94,9 +94,8 @@ export class InjectedFaults implements Faults {
 
   /** Returns whether a fault with this error code was added since the last `clear`, even if that fault has ended. */
   hasInjected(code: number): boolean {
-    // PRODUCER_FENCED and INVALID_PRODUCER_EPOCH are treated as the same error. When a test injects either error into
-    // an API of the transaction coordinator, the broker really fences the producer. The producer's later requests may
-    // then get either code.
+    // Injecting PRODUCER_FENCED or INVALID_PRODUCER_EPOCH into a transaction API really fences the producer. Its later
+    // requests may then fail with either code, so both codes count as injected.
     return (FENCING.includes(code) ? FENCING : [code]).some((one) => this.#codes.has(one))
   }
 

@@ -27,9 +27,8 @@ const OFFSET_ERRORS: readonly ErrorCode[] = [
 ]
 
 /**
- * Returns whether an injected error must be added to a real response. The broker then first handles the request
- * normally, and afterwards writes the error into the response. Some responses need real data besides the error: the
- * brokers in Metadata, the groups in OffsetFetch, and the log directories in DescribeLogDirs.
+ * Returns whether the response with an injected error also needs real data, such as the broker list in Metadata. If so,
+ * the broker handles the request normally instead of refusing it, and then writes the error into the response.
  */
 export function isMarked({ key }: Handler, code: ErrorCode, isForTopic: boolean): boolean {
   if (key === MetadataRequest.key) return code !== REBOOTSTRAP_REQUIRED

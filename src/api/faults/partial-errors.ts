@@ -20,9 +20,8 @@ import { type AnyMessage, CloseConnection, type Handler, type RequestContext } f
 interface PartialErrors {
   readonly isPartial: (code: ErrorCode, apiVersion: number) => boolean
   /**
-   * Builds a response in which each partition or member has the error `code`. `refused` is the API's ordinary error
-   * response to the same request. An implementation may copy fields from `refused` instead of building everything
-   * itself.
+   * Builds a response in which each partition or member has the error `code`. The last argument is the response that
+   * rejects the request as a whole, from which other fields can be copied.
    */
   readonly refuse: (request: unknown, code: ErrorCode, refused: unknown) => unknown
 }
@@ -50,8 +49,8 @@ const isSessionError = oneOf(
 )
 
 /**
- * Says, for each listed API, which injected errors belong on individual partitions or members, and how to build such a
- * response. For an API that is not listed, the response of `Handler.refuse` is used as it is.
+ * The APIs that report some errors per partition or per group member rather than for the whole request, by API key.
+ * Fault injection uses this table to put an error where Apache Kafka would put it.
  */
 const PARTIAL_ERRORS: ReadonlyMap<number, PartialErrors> = new Map([
   entry(ProduceRequest, ProduceResponse, always, ({ topicData }, errorCode) => ({

@@ -16,9 +16,8 @@ const PARTITION_ERRORS: readonly ErrorCode[] = [
 ]
 
 /**
- * Returns whether an injected error applies to individual partitions of a share session. Most injected errors are
- * answered without running the API's handler, but these errors need the handler. The handler must still advance the
- * session. Also, a request may list only some of the session's partitions, so only the handler sees them all.
+ * Returns whether an injected error is a partition-level error of ShareFetch or ShareAcknowledge. For such an error the
+ * request handler must still run, because only the handler advances the share session and knows all its partitions.
  */
 export const isSharePartitionError = ({ key }: Handler, code: ErrorCode, isForTopic: boolean): boolean =>
   (key === API_KEY.SHARE_FETCH || key === API_KEY.SHARE_ACKNOWLEDGE) && (isForTopic || PARTITION_ERRORS.includes(code))
@@ -38,8 +37,8 @@ export function withShareError(
     const isMeant =
       (isAcknowledgement || code !== ErrorCode.INVALID_RECORD_STATE) &&
       fault.partsOf(handler, { topics: [{ topic, partitions: [partition] }] }, () => topic) !== undefined
-    // A test can limit a fault to a number of requests. `strike` uses up one of them, so it is called only once for
-    // the request, however many partitions match.
+    // Each call of `strike` counts one more request as affected by the fault. The result is cached, so that a request
+    // with several matching partitions is counted only once.
     if (isMeant) hasStruck ??= fault.strike()
     return isMeant && hasStruck ? code : context.faultOf?.(topic, partition, isAcknowledgement)
   }

@@ -38,8 +38,8 @@ function use(uses: Map<string, Use>, topic: string, nowMs: number): Use | undefi
     return known
   }
   if (uses.size === MAX_TOPICS) {
-    // The map is full. Its oldest topic is replaced only if it was not used recently, because otherwise a client with
-    // many topics would cause a replacement in each request.
+    // No more topics can be tracked for this client. Evict the oldest topic only if it is idle. Otherwise a client that
+    // uses more than MAX_TOPICS topics would keep evicting the ones that it still uses.
     const [oldest, { lastMs }] = uses.entries().next().value!
     if (nowMs - lastMs <= RECENT_MS) return undefined
     uses.delete(oldest)

@@ -177,8 +177,8 @@ const isVisible = ({ topic, groupId, transactionalId }: Failure, may: Rights): b
   (transactionalId === undefined || may.transactionalId(transactionalId))
 
 /**
- * The histories of a broker's clients. A history is kept while its client is connected. It is kept after that only if
- * the client is among the MAX_CLIENTS clients that have most recently begun to use a connection.
+ * Keeps a history of each connected client, for diagnostics. The histories of the last MAX_CLIENTS clients to connect
+ * are also kept after those clients disconnect.
  */
 export class ClientHistories {
   readonly #recent = new BoundedMap<string, ClientHistory>(MAX_CLIENTS)

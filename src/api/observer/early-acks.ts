@@ -18,20 +18,20 @@ interface EarlyAck {
 
 const MAX_PARTITIONS = 10_000
 /**
- * The maximum number of offset ranges that are tracked for a partition. At this limit, the oldest range is dropped if
- * it is from an earlier leader epoch. Otherwise further records are added to the newest range, even if a different
- * client wrote them.
+ * The broker remembers which client wrote which range of offsets with acks=1, so that it can report lost records. This
+ * is the maximum number of such ranges per partition.
  */
 const MAX_ENTRIES = 32
 
 /**
  * Returns how many records a Produce request has sent to a partition, or 1 if that number is unknown, as for a legacy
- * message set. `at` is the partition's index within its topic in the response.
+ * message set.
  */
 function recordsSent(sent: ProduceRequest['topicData'][number] | undefined, at: number, partition: Partition): number {
   const data =
     sent?.name === partition.topic || sent?.topicId === partition.topicId ? sent.partitionData[at] : undefined
-  // The response lists refused topics first, so the same position in the request may hold a different partition.
+  // The caller pairs response entries with request entries by array position. That can fail, because the response lists
+  // refused topics first. The record count is then unknown, and 1 is assumed.
   if (data?.index !== partition.index) return 1
   return Math.max(new BatchView(data.records!, 0, data.records!.length).recordCount, 1)
 }
@@ -77,6 +77,8 @@ export class EarlyAcks {
       const first = acks.findIndex((ack) => ack.leaderEpoch === leaderEpoch)
       while (acks[first]?.leaderEpoch === leaderEpoch && acks[first].to <= highWatermark) acks.splice(first, 1)
       if (acks.length === MAX_ENTRIES && acks[0]!.leaderEpoch !== leaderEpoch) acks.shift()
+      // If the list of offset ranges is still full, the records are added to the newest range, even if that range
+      // belongs to another client.
       if (acks.length < MAX_ENTRIES) acks.push({ clientId, leaderEpoch, from, to: from, records: 0 })
     }
     const ack = acks.at(-1)!

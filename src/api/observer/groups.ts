@@ -27,9 +27,8 @@ interface GroupHistory {
   /** The time at which a member last left the group. The next join resets it to undefined. */
   leftMs?: number | undefined
   /**
-   * Counts how often any member has joined within a minute after a member left. A high count indicates a consumer that
-   * keeps crashing and restarting. A join resets the count if the group has had no heartbeat, join or leave for more
-   * than a minute.
+   * How often a member has left and some member has then joined within a minute. A high count indicates a consumer that
+   * keeps crashing and restarting.
    */
   returns: number
   readonly events: ObservedGroupEvent[]
@@ -70,8 +69,8 @@ export class GroupHistories {
     const group = this.active(groupId, nowMs)
     if (group === undefined) return
     this.#groups.set(groupId, group)
-    // `pauseMs` is the time since the group's last activity. Before a join, a long pause can mean that the group was
-    // empty. Before any other event the group must have had a member, so the pause is ignored.
+    // A long silence before a join suggests that the group was empty, and so has only now become active again. Other
+    // events imply that the group had members, so only a join needs this check.
     if (event === 'join') noteJoin(group, pauseMs, nowMs)
     group.changedMs = nowMs
     pushBounded(group.events, { atMs: nowMs, event, reason: shortened(reason) }, MAX_EVENTS)
@@ -146,13 +145,13 @@ export class GroupHistories {
 }
 
 /**
- * Updates a group's history when a member joins. `pauseMs` is the time since the group's last activity. After a pause
- * of more than a minute, the group normally counts as newly active.
+ * When a member joins, updates since when the group has been active, and counts quick rejoins. `pauseMs` is the time
+ * since the group's last heartbeat, join or leave.
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {
-    // If members kept leaving and rejoining before the pause, a consumer is probably in a crash loop. The pause may
-    // then be only a restart back-off or a jump of the test clock, so the group counts as active throughout.
+    // The group was silent for over a minute, so its active period starts anew, unless a consumer is in a crash loop.
+    // In a crash loop, the silence may be just a restart delay, or time that a test has skipped.
     if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
     group.returns = 0
   } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++

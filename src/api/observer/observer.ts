@@ -245,9 +245,8 @@ export class Observer {
     const { clock, timers } = this.#options
     const dueMs = clock.wallMs() + SAMPLE_MS
     this.#sampler = timers.after(SAMPLE_MS, () => {
-      // This timer samples the offsets of the partitions that this broker leads. If a test makes the clock jump past
-      // `dueMs`, the sample still gets the time `dueMs`. A jump takes no real time, so the offsets are the same before
-      // and after it.
+      // `dueMs` is the time for which this sample was scheduled. If a test has moved the clock far past it, the sample
+      // is dated `dueMs` anyway. That is accurate, because no records are written during the skipped time.
       const atMs = Math.min(dueMs, clock.wallMs())
       const age = (timestampMs: number) => ageMs(clock, timestampMs)
       for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)

@@ -4,14 +4,16 @@ import { BoundedMap } from './bounded.ts'
 
 type Log = Partition['log']
 
-/** The maximum number of clients in each of the per-client maps of a partition's history, `ends` and `gaps`. */
+/**
+ * The maximum number of clients per partition for which the broker remembers a ListOffsets result or a fetch of deleted
+ * records.
+ */
 const MAX_CLIENTS = 8
 
 class PartitionHistory {
   /**
-   * Maps a client id to the end offset that the client got from ListOffsets. If the partition's first consumer then
-   * starts to fetch at that offset, it has skipped all existing records. Only the first fetch is checked for this, so
-   * the map is dropped after that fetch.
+   * Maps each client id to the end offset that ListOffsets gave it. If the partition's very first fetch starts at that
+   * offset, the existing records have been skipped unread, which diagnostics report.
    */
   ends: Map<string, number> | undefined = undefined
   isFetched = false
@@ -21,9 +23,8 @@ class PartitionHistory {
   committedReader: string | undefined = undefined
   committedReadMs = 0
   /**
-   * Samples of the partition's last stable offset, oldest first. To detect a stalled consumer, the broker needs to know
-   * what this offset was STALL_MS ago. The newest sample from before that moment gives the answer, so earlier samples
-   * are dropped.
+   * Samples of the partition's last stable offset, oldest first. They show which records were already readable STALL_MS
+   * ago. A consumer that has still not read those records may be stalled.
    */
   readonly samples: { readonly atMs: number; readonly end: number }[] = []
   /**
@@ -93,6 +94,7 @@ export class PartitionHistories {
     const history = this.#of(partition)
     const { samples } = history
     if (history.isFetched && samples.at(-1)?.end !== end) samples.push({ atMs, end })
+    // Of the samples that are at least STALL_MS old, only the newest is needed.
     while (samples.length > 1 && atMs - samples[1]!.atMs >= STALL_MS) samples.shift()
     if (!log.config['cleanup.policy'].includes('compact')) history.due = undefined
     else if (history.due === undefined || compactedTo(log) >= history.due.to) {

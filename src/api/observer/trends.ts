@@ -85,13 +85,13 @@ export class OffsetTrends {
   }
 
   /**
-   * Adds a new sample to the history of each offset. A history stores only changes, as pairs of sample number and
-   * value. Samples are numbered consecutively: `last` is the new sample, and `first` is the oldest sample that the
-   * charts still show.
+   * Adds the current high watermarks and committed offsets to their time series. Samples are numbered consecutively:
+   * `last` is the number of this sample, and `first` that of the oldest sample still charted.
    */
   #note(offsets: ReadonlyMap<string, number>, { first, last }: { first: number; last: number }): void {
     for (const [key, { changes }] of this.#trends) {
       const offset = offsets.get(key) ?? null
+      // A time series stores only changes, as pairs of sample number and offset.
       if (changes.at(-1)?.[1] !== offset) changes.push([last, offset])
       // Drop old changes, but keep the one that gives the offset's value at the start of the chart.
       while (changes.length > 1 && changes[1]![0] <= first) changes.shift()

@@ -3,7 +3,10 @@
  * instruction of RE2, which is what one literal character costs. The weights were measured with re2js.
  */
 
-/** The extra cost of an optional or repeated element, which makes RE2 follow several instructions at the same time. */
+/**
+ * The extra cost of an optional or repeated element such as `a?` or `a*`, for which RE2 must try several paths while
+ * matching. For comparison, a literal character costs 1.
+ */
 const BRANCH = 10
 /**
  * The cost, in RE2 instructions, of a Unicode class such as `\pL`, which has hundreds of ranges. `parse` is the
@@ -13,9 +16,8 @@ const UNICODE_CLASS = { parse: 200, copy: 20 }
 /** Parsing a named class such as `\W` or `[:alpha:]` costs as much as this many literal characters in a pattern. */
 const NAMED_CLASS = 8
 /**
- * In a case-insensitive pattern, RE2 looks up the upper-case or lower-case counterpart of each character in a range
- * such as `[a-z]`. `charactersPerUnit` lookups cost as much as one literal character in the pattern. Characters above
- * `lastCodePoint` are not counted, because hardly any of them has such a counterpart.
+ * Parameters for the cost of a case-insensitive range such as `(?i)[a-z]`. RE2 must look up the other case of every
+ * character in the range.
  */
 const FOLDING = { charactersPerUnit: 10, lastCodePoint: 0x1e943 }
 /** The highest repetition count, as in `{1000}`. RE2 refuses higher counts with a message of its own. */
@@ -129,7 +131,9 @@ class CostScanner {
     for (let token = this.#next(TOKEN_IN_CLASS); token !== ']' && token !== ''; token = this.#next(TOKEN_IN_CLASS)) {
       cost = Math.max(cost, this.#copyCost(token))
       if (this.#ignoresCase && last === '-' && beforeLast !== '') {
+        // Characters above `lastCodePoint` are not counted, because hardly any of them has an upper or lower case.
         const span = Math.min(codePointOf(token), FOLDING.lastCodePoint) - codePointOf(beforeLast)
+        // `charactersPerUnit` says how many case lookups cost as much as one literal character in the pattern.
         this.#parseCost += Math.max(0, span) / FOLDING.charactersPerUnit
       }
       this.#parseCost += 0.5
@@ -140,9 +144,8 @@ class CostScanner {
   }
 
   /**
-   * Returns the estimated number of RE2 instructions for `token`, which is a character or a class such as `\W`. A
-   * repetition such as `{3}` multiplies that number. The method also adds the cost of parsing the token to
-   * `#parseCost`, which repetitions do not multiply.
+   * Returns the estimated number of RE2 instructions for one occurrence of `token`, which is a character or a class
+   * such as `\W`. Also adds the one-time cost of parsing the token to `#parseCost`.
    */
   #copyCost(token: string): number {
     if (/^(?:\\[DSW]|\[)/.test(token)) this.#parseCost += NAMED_CLASS

@@ -23,8 +23,8 @@ export interface Translation {
    */
   readonly source: string
   /**
-   * True if RE2 also accepts `source`. That is the case if the pattern has no lookaround, back reference, atomic group
-   * or possessive quantifier, and no `^` or `$` under the flag `m`, which is translated to a lookaround.
+   * True if RE2 also accepts `source`. RE2 has no lookarounds, back references, atomic groups or possessive
+   * quantifiers. In multiline mode, `^` and `$` are translated to lookarounds, so they also rule out RE2.
    */
   readonly isRegular: boolean
   readonly groupCount: number

@@ -73,13 +73,12 @@ function isPrivate(dir: string): boolean {
   return stats.isDirectory() && (uid === undefined || (stats.uid === uid && (stats.mode & WRITABLE_BY_OTHERS) === 0))
 }
 
-/**
- * Locks the marker file of a temporary directory. Returns undefined if a running process holds the lock. Also returns
- * undefined if the marker is a symbolic or hard link, because locking would overwrite the linked file.
- */
+/** Locks the marker file of a temporary directory. Returns undefined if a running process holds the lock. */
 function lockIfAbandoned(marker: string): Lock | undefined {
   try {
     const stats = fs.lstatSync(marker)
+    // Taking the lock writes this process's pid into the file. Skip symbolic and hard links, so that no other file is
+    // overwritten.
     return stats.isFile() && stats.nlink === 1 ? takeLock(marker) : undefined
   } catch {
     return undefined

@@ -65,16 +65,16 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   if (holder.id === self.id) return 'running'
   const isHere = holder.boot === self.boot && (self.boot !== '' || holder.host === self.host)
   if (isHere && lockIsFree && holder.kernel) return 'gone'
+  // A lock file without `id` was written by Odradek 0.1.0, which gives no sign of life other than its pid. Such a
+  // holder counts as running only if its pid can be looked up here and is alive.
   if (isHere && (holder.pids ?? self.pids) === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
-    // The pid in the lock file is alive, but another program may have reused the pid. A matching start time rules that
-    // out. Without a start time, the caller has to watch whether the holder still refreshes the lock file. Odradek
-    // 0.1.0 (which writes no `id`) never refreshes the file, so for that version a live pid has to be enough.
+    // The pid is alive, and its start time equals the one in the lock file. Unless that time is unknown (empty), this
+    // proves that no other program has reused the pid.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
-  // The lock's holder cannot be checked from here. The result 'unknown' makes the caller watch whether the holder still
-  // refreshes the lock file's modification time. Odradek 0.1.0 (which writes no `id`) never refreshes it. Watching such
-  // a holder would always end in 'gone', so that result is returned at once.
+  // The pid does not tell whether the lock's holder is alive, for example because the holder is on another machine. On
+  // 'unknown', the caller watches whether the holder keeps updating the lock file's modification time.
   return holder.id === undefined ? 'gone' : 'unknown'
 }
 
@@ -86,8 +86,8 @@ export function describeHolder(holder: Holder): string {
 }
 
 /**
- * Returns the pid of the process that holds an fcntl lock on the file, as an Apache Kafka broker does. This works only
- * on Linux, and only for processes in the same pid namespace.
+ * Returns the pid of the process that holds an fcntl lock on the file. Apache Kafka brokers take this kind of lock.
+ * Works only on Linux, and only for processes in the same pid namespace.
  */
 export function fcntlHolder(file: string): number | undefined {
   const { ino } = fs.statSync(file)

@@ -25,9 +25,8 @@ const REFRESH_MS = 2000
 export const HOLDER_GONE_AFTER_MS = 10_000
 
 /**
- * The clocks of machines that share a volume are assumed to differ by at most this much. A running process keeps
- * refreshing the modification time of its lock file. So if that time lies further in the past than this limit, a holder
- * that cannot be checked by its pid is assumed to have ended.
+ * A lock held from another machine counts as abandoned at once if the lock file's modification time is older than this.
+ * The limit is generous because the clocks of the two machines may differ.
  */
 const MAX_CLOCK_DIFFERENCE_MS = 5 * 60_000
 
@@ -50,9 +49,11 @@ export function takeLock(file: string, kernelLock = tryKernelLock): Lock {
 }
 
 /**
- * Waits until `takeLock` can tell whether the process named in the lock file is alive. A wait is needed if that process
- * cannot be checked directly, as after a crash on another machine or a reboot of this machine. The wait takes up to
- * HOLDER_GONE_AFTER_MS. `onWait` is called once if a wait is needed.
+ * Waits until it is known whether the process that holds the lock is alive. A holder on another machine, or from before
+ * a reboot, cannot be checked by its pid. This function then watches for up to HOLDER_GONE_AFTER_MS whether the holder
+ * still refreshes the lock file.
+ *
+ * @param onWait is called once if a wait is needed
  */
 export async function awaitLockState(
   file: string,

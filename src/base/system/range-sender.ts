@@ -5,7 +5,10 @@ import { SystemFile } from './disk.ts'
 import { hasSendfile, sendfile, sendfileSync } from './sendfile.ts'
 import { afterRead, isShared } from './steps.ts'
 
-/** The number of bytes that are read into memory and written through Node's stream when sendfile has stopped early. */
+/**
+ * When sendfile sends less than requested, this many bytes are sent next with an ordinary read and write. Unlike
+ * sendfile, that write waits until a full socket buffer has room again.
+ */
 const COPIED_BYTES = 16 * 1024
 /**
  * The maximum number of bytes that are sent with one sendfile call. The value equals the default of

@@ -59,7 +59,7 @@ function moveAside(file: string): string {
 }
 
 function openIfLarge(file: string): number | undefined {
-  // On Windows the file is not kept open, because its name could then stay in the directory after the removal.
+  // On Windows, a removed file can stay in its directory for as long as it is open. So do not open the file there.
   if (process.platform === 'win32' || waiting.length >= maxWaiting()) return undefined
   const size = fs.statSync(file, { throwIfNoEntry: false })?.size ?? 0
   if (size < LARGE_BYTES) return undefined

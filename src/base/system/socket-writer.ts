@@ -139,16 +139,15 @@ export class SocketWriter {
     await sendRange(this.#socket, this.#fd, range, (bytes) => {
       this.#backlogBytes -= bytes
     })
-    // The file range at the front of `#backlog` has now been sent. `#step` sends the next entry, and after the last
-    // entry it calls `onDrain` or closes the socket. But `#step` does nothing if `#backlog` is already empty, so a
-    // no-op entry takes the place of the range.
+    // Replace the sent range with a no-op callback. Removing the range could leave `#backlog` empty, and `#step` would
+    // then return early, without calling `onDrain` or closing the socket.
     this.#backlog[0] = () => {}
     this.#step(MIN_STEP_BYTES)
   }
 
   /**
-   * Removes and returns up to `maxBytes` from the front of the send queue, together with the callbacks of the writes
-   * that these bytes complete. It stops before a file range.
+   * Removes and returns up to `maxBytes` from the front of the send queue. The queue holds buffers, write callbacks and
+   * file ranges. This method takes only the buffers and callbacks before the first file range.
    */
   #take(maxBytes: number): (Uint8Array | (() => void))[] {
     const parts: (Uint8Array | (() => void))[] = []

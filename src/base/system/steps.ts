@@ -6,9 +6,8 @@
 
 export const MIN_STEP_BYTES = 64 * 1024
 /**
- * A large read or write is split into steps, with other work in between. A step may copy this many bytes for each
- * millisecond that it has had to wait. The rate is lower than the speed of a memory copy, so that the steps take less
- * of the time than the other work does.
+ * Sets the size of one step of a large read or write: this many bytes for each millisecond since the previous step.
+ * Copying this many bytes takes less than a millisecond, so most of the time is left for other work.
  */
 const BYTES_PER_MS = 512 * 1024
 /**
@@ -31,23 +30,22 @@ let sharedMs = Number.NEGATIVE_INFINITY
 export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
 
 /**
- * Detects whether several clients are active. Call this function whenever data arrives on a connection.
+ * Notes that data has arrived on a connection. `isShared` uses these calls to tell whether several clients are active.
  *
  * @param connection a number that identifies the connection
  * @param isBulk true if the last response on this connection was large
  */
 export function noteReceived(connection: number, isBulk: boolean): void {
-  // Data from two different connections in a row means that several clients are active, so large responses should be
-  // sent in pieces. The exception is if both clients receive large responses, because neither would gain from it.
+  // A change of connection shows that several clients are active. Ignore it if both connections receive large
+  // responses: splitting a large response only helps a client that is waiting for a small one.
   if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
   lastConnection = connection
   wasBulk = isBulk
 }
 
 /**
- * Returns how many bytes the next step of a large read or write may copy, `waitedMs` after the previous step. When
- * producers keep the event loop busy, steps run less often. Each step may then copy more, so that consumers and
- * followers still keep up. "Always" means that the limit applies even if no other client is active.
+ * Like `stepBytes`, but limits the size of a read or write even if only one client is active. The limit grows with
+ * `waitedMs`, so that consumers and followers keep up when a busy event loop serves them less often.
  */
 export const stepBytesAlways = (waitedMs: number): number =>
   Math.max(MIN_STEP_BYTES, Math.floor(waitedMs * BYTES_PER_MS))

@@ -75,9 +75,8 @@ export function loopTurn(): Promise<void> {
 }
 
 /**
- * Resolves when all pending promise callbacks have run. If this function is itself called from a promise callback, such
- * as after an `await`, it also waits for the callbacks that those schedule. The event loop does not advance in that
- * time, so no I/O event or timer is handled.
+ * Lets pending promise callbacks run, without handling any I/O event or timer. Call it after an `await` to wait for
+ * whole promise chains: Node then empties the microtask queue before it runs `process.nextTick` callbacks.
  */
 export function reactionsDone(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve))

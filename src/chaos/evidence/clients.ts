@@ -6,8 +6,8 @@ export interface Client {
   /** The name of the client library, as `libraryOf` gives it, or null if the client has not named its library. */
   library: string | null
   /**
-   * True if the client's ApiVersions request had the request version that kafkajs uses. The version is only a hint that
-   * the client is kafkajs. A hint is needed because kafkajs does not send its software name.
+   * True if the client has sent ApiVersions v2, as kafkajs does and few other libraries do. Recognizing kafkajs takes
+   * this guess, because kafkajs does not send its software name.
    */
   mayBeKafkajs: boolean
   /** The groups that this client id has joined or committed offsets for. */

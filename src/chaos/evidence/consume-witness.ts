@@ -127,8 +127,8 @@ export class ConsumeWitness {
   }
 
   /**
-   * Returns the `GroupHistory` of a consumer group that uses `partition`. Tracking a group in a further partition takes
-   * memory, so the first use of each partition counts towards the memory limit of the recording (MAX_OBJECTS).
+   * Returns the history of a consumer group. If this group has not used `partition` before, counts one more object
+   * towards MAX_OBJECTS, the chaos run's memory limit.
    */
   #groupIn(partition: PartitionHistory, groupId: string) {
     const group = this.#history.group(groupId)

@@ -65,16 +65,14 @@ export class GroupHistory {
     if (this.#joinedMs.size < MAX_MEMBERS) this.#joinedMs.set(memberId, atMs)
   }
 
-  /**
-   * Notes that a member has left the group. If the member has committed offsets for a partition without fetching from
-   * it, those commits now count as an administrator's offset reset, and not as skipped records. This is because the
-   * admin client of kafkajs resets offsets by joining the group, committing, and leaving again.
-   */
+  /** Notes that a member has left the group. */
   left(memberId: string): void {
     const joinedMs = this.#joinedMs.get(memberId)
     if (joinedMs === undefined) return
     this.#joinedMs.delete(memberId)
     for (const [partition, position] of this.positions) {
+      // A commit past unfetched records is normally reported as skipping them. Excuse a member that never fetched from
+      // the partition, because the kafkajs admin client resets offsets by joining, committing and leaving.
       const hasFetched = ({ client }: Jump) => (partition.readers.get(client)?.lastFetchMs ?? -1) >= joinedMs
       position.jumps = position.jumps.filter((jump) => jump.memberId !== memberId || hasFetched(jump))
     }
@@ -100,11 +98,11 @@ export class GroupHistory {
     }
     if (!commit.isTransactional) this.sawConsumer(client, memberId, atMs)
     const readers = partition.readersFor(this.groupId)
+    // If it is not known where the group began to read, estimate that offset. Take the highest candidate, so that the
+    // group is not wrongly blamed for skipping earlier records.
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
-      // Estimate the offset at which the group began to read. Only records from that offset on can be reported as
-      // skipped, so a high estimate avoids false reports. If no known member has fetched from the partition, any client
-      // without a known group could be a member, so take the highest start offset among those clients.
+      // If no client is known to have fetched for this group, consider the clients whose group is unknown.
       if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
       return Math.max(...own.map(({ start }) => start))
     })

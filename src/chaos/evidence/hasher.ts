@@ -34,7 +34,7 @@ export class Hasher {
 
 const shared = new Hasher()
 
-/** Returns the hash of a text, which equals the hash of a record's key with the same UTF-8 bytes. */
+/** Hashes the UTF-8 bytes of `text`. Record keys are hashed in the same way, so the hashes can be compared. */
 export function hashOfText(text: string): number {
   const bytes = Buffer.from(text)
   return shared.reset(0).write(bytes, 0, bytes.length).value

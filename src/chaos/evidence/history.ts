@@ -15,8 +15,8 @@ import { Sends, type Source } from './sends.ts'
  */
 export const MAX_OBJECTS = 100_000
 /**
- * Each partition counts as this many objects towards MAX_OBJECTS, because its list of appended batches allocates 16 KiB
- * for the very first batch.
+ * Tracking a partition takes far more memory than tracking a client or a group: 16 KiB from its first batch on. So a
+ * partition counts as this many items towards the memory limit MAX_OBJECTS.
  */
 const PARTITION_WEIGHT = 40
 

@@ -135,10 +135,9 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the lowest offset that the chaos report may accuse a consumer of having skipped. The consumer has no
-   * committed offset, and began to read at `position`. If a recent ListOffsets response contained `position`, as with
-   * auto.offset.reset=latest, the consumer started there on purpose, and the result is `position`. Otherwise the
-   * consumer should have read the whole partition, and the result is 0.
+   * Returns the offset at which a consumer without a committed offset should have started, given that it did start at
+   * `position`. Normally that is 0. But if ListOffsets recently returned `position`, as with auto.offset.reset=latest,
+   * the consumer started there on purpose.
    */
   startFor(position: number): number {
     return this.#listedOffsets.includes(position) ? position : 0

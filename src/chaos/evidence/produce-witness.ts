@@ -79,8 +79,8 @@ export class ProduceWitness {
   }
 
   /**
-   * Records that a leader has appended a batch. It is also called for transaction markers, and for records that a test
-   * writes directly to the broker without a Kafka client.
+   * Adds each batch that a leader appends to the chaos run's history. This includes transaction markers, and batches
+   * that a test writes without a Kafka client.
    */
   readonly appended: AppendListener = (leader: Partition, bytes, { firstOffset, duplicate }) => {
     const history = this.#history

@@ -175,7 +175,10 @@ export class Recorder implements Recording {
     this.#followLeaders()
   }
 
-  /** Returns a sentence for each thing that the application still has to do. The list is empty once it has caught up. */
+  /**
+   * Describes the work that is left after the injected failures, in sentences such as "Group billing has 5 records left
+   * in orders-0." An empty list means that there is nothing left to wait for.
+   */
   pending(): string[] {
     return this.#catchUp.pending()
   }

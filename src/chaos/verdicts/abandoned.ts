@@ -29,9 +29,8 @@ const FINAL_ERRORS: readonly number[] = [
 ]
 
 /**
- * The lower and upper bound of the time that a producer gets to retry a failed record, before the record counts as
- * given up. The time starts when the producer next writes another batch to the same partition successfully, because
- * that shows that a retry could succeed too.
+ * The minimum and maximum time to wait for a producer to retry a failed record, before reporting that it gave up.
+ * Within these bounds, the wait grows with the time that the producer has already spent retrying.
  */
 const PATIENCE_MS = [10_000, 35_000] as const
 const BACKOFF_GROWTH = 3
@@ -65,6 +64,7 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
     // Retry backoffs grow, so a producer that has already been retrying for longer gets more time for its next retry.
     const backoffMs = BACKOFF_GROWTH * (sentMs - sends.sentMs.get(first.send))
     const patienceMs = Math.min(Math.max(backoffMs, PATIENCE_MS[0]), PATIENCE_MS[1], stallMs)
+    // The wait starts at the producer's next successful write to this partition, which shows that a retry could work.
     if (endMs - (nextSuccessMs.get(send) ?? endMs) >= patienceMs) return 'given up'
     if (endMs - Math.max(sentMs, history.healedMs ?? endMs) >= stallMs) return 'given up'
     return killedMs === undefined ? 'may come again' : 'killed'
@@ -136,9 +136,11 @@ const keyInTopic = ({ sends, records }: History, send: number, record: number): 
   records.keys.get(record) + sends.sourceOf(send).partition.topicHash
 
 /**
- * Helps to find out whether failed records were replaced by new records with the same key. `attempts` are the failed
- * writes. The result maps the hash of each one's topic and key to the first stored batch with that key, as an index
- * into `History.sends`. Values are not compared, because a rebuilt record may have another value, such as a new time.
+ * Finds the first stored batch for the key of each failed write in `attempts`. Such a batch may show that the
+ * application has replaced the failed record. Values are not compared, because a replacement may have a different
+ * value.
+ *
+ * @returns a map from a hash of topic and key to the batch's index in `History.sends`
  */
 function firstStoredByKey({ history, fates }: ProducerCase, attempts: readonly Attempt[]): Map<number, number> {
   const { sends } = history

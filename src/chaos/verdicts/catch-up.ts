@@ -13,8 +13,8 @@ import type { Rules } from './verdict.ts'
  */
 const RESULTS_MS = 10_000
 /**
- * Limits how often the application's remaining work is computed, to leave CPU time for the brokers. If a computation
- * finds remaining work, `pending` reuses its result for this multiple of the time that the computation took.
+ * Checking whether the application has caught up takes CPU time away from the brokers. So after a check that finds a
+ * backlog, the next check waits this many times as long as the check took.
  */
 const REST_FACTOR = 5
 

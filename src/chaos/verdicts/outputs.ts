@@ -155,10 +155,10 @@ export class Outputs {
     )
     const readTo = Math.max(0, ...[...partition.readers.values()].map(({ delivered }) => delivered.end))
     const committedTo = Math.min(...groups.map(({ committed }) => committed.get(partition)?.offset ?? 0))
-    // A consumer without a group commits no offsets, so its progress is measured by the records delivered to it
-    // (`readTo`). This measure is used only after the injected failures have ended. Until then, all of its records
-    // count as unfinished.
+    // True if one of the partition's consumers is in a group, and so can be expected to commit offsets.
     const mayCommit = [...partition.readers.keys()].some(({ groupIds }) => groupIds.size > 0)
+    // Consumers without a group commit no offsets. For them, every delivered record counts as processed, but only once
+    // the injected failures have ended.
     const finishedTo = groups.length > 0 ? committedTo : mayCommit || history.healedMs === undefined ? 0 : readTo
     return { from: Math.min(finishedTo, end), to: end }
   }
@@ -172,8 +172,8 @@ export class Outputs {
     const { failures, healedMs, hasShareConsumers } = this.#history
     const silentSinceMs = observedUntilMs(this.#history) - this.#rules.stallMs
     if (hasShareConsumers || healedMs === undefined || healedMs > silentSinceMs) return false
-    // A group member that fell silent after the injected failures began is probably stuck because of them. It does not
-    // count as gone, and the report lists its group as `stalled` instead.
+    // Tests whether a consumer has stopped fetching by its own choice. A group member that stopped after the injected
+    // failures began is probably stuck because of them, so it does not count.
     const isGone = ({ lastFetchMs, groupIds }: Client) =>
       lastFetchMs <= silentSinceMs && (groupIds.size === 0 || !failures.hadBegunBy(lastFetchMs))
     return this.#partitionsOf(topic).every(({ readers }) => [...readers.keys()].every(isGone))

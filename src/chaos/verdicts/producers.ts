@@ -42,8 +42,8 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
  * attempt can count as lost, because the producer retried the others.
  */
 function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
-  // If an earlier attempt is in the log, the record is not lost at all. The attempt after it must be a definite retry,
-  // though. A doubtful retry could be a separate record with the same content.
+  // The record is not lost if one of its earlier attempts is in the log. Ignore a stored attempt if the next attempt
+  // `isDoubtful`, which means that it may be a separate record with the same content.
   const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)
   return isStored ? attempts : attempts.slice(0, -1)
 }

@@ -51,10 +51,9 @@ function isOvertaken(
 }
 
 /**
- * Compares two records, and returns true if the same producer created both and `other` is the newer one. `attempts`
- * holds all attempts to write the record that `other` is compared with. Sequence numbers or timestamps decide which
- * record is newer. The order of arrival is not enough, because a record's first attempt may never have reached a
- * broker.
+ * Given all `attempts` to write one record, returns whether `other` is a newer record of the same producer. Sequence
+ * numbers or timestamps decide. The order of arrival is not enough, because a record's first attempt may never have
+ * reached a broker.
  */
 function isLater({ sends, records }: History, other: Attempt, attempts: readonly Attempt[]): boolean {
   const first = attempts[0]!

@@ -150,14 +150,16 @@ class RetryFinder {
 
     const originals = attempts.filter(({ previous }) => previous === undefined)
     const originalsByStamp = groupBy(originals, stampOf)
-    // A shared timestamp proves a retry only if no other record with the same content has that timestamp.
+    // These retries were recognized by having the same timestamp as an earlier attempt. Such a match is doubtful if the
+    // producer has sent separate records with equal content and timestamp in different batches.
     for (const retry of byStamp) {
       const alike = originalsByStamp.get(stampOf(retry))
       const isUnique = alike === undefined ? originals.length === 1 : alike[0]!.send === alike.at(-1)!.send
       retry.isDoubtful = !isUnique || this.#isKilledBefore(retry)
     }
-    // These retries match by content alone. If the client's library keeps timestamps when it retries (`isStampKept`),
-    // such a record was probably sent again by the application itself, so the retry is doubtful.
+    // These retries have the same content as an earlier attempt, but did not match its timestamp. If the client's
+    // library keeps timestamps on retries (`isStampKept`), a new timestamp suggests that the application itself sent
+    // the record again.
     for (const retry of byContent) {
       const previous = retry.previous!
       retry.isInferred = true
@@ -172,11 +174,11 @@ class RetryFinder {
   }
 
   /**
-   * Finds retries among attempts to write records with the same content. Links each retry to the oldest attempt that it
-   * can be repeating, and returns the retries.
+   * Takes write attempts with the same content, and returns those that are retries. Links each retry, through
+   * `previous` and `next`, to the oldest matching attempt before it.
    *
-   * @param signOf returns what a retry must share with the earlier attempt, such as the sequence number or the
-   *   timestamp. An attempt for which it returns undefined is skipped.
+   * @param signOf returns the value by which attempts are matched, such as the sequence number or the timestamp. It
+   *   returns undefined to skip an attempt.
    * @param mayBeRepeated returns whether the producer may have retried an attempt, for example after an error.
    */
   #pair(
@@ -205,14 +207,12 @@ class RetryFinder {
     return retries
   }
 
-  /**
-   * Returns whether the later attempt to write a record can be a retry of the earlier attempt. A retry is possible if
-   * the two attempts arrived on different connections, or if the later attempt arrived after the earlier attempt had
-   * failed.
-   */
+  /** Returns whether the later attempt to write a record can be a retry of the earlier attempt. */
   #canFollow({ send: earlier }: Attempt, { send: later }: Attempt): boolean {
     const { sends } = this.#history
+    // A producer that has switched connections may have missed the response to the earlier attempt.
     if (sends.sourceOf(earlier).link !== sends.sourceOf(later).link) return true
+    // On the same connection, a producer retries only after it has learned that the earlier attempt failed.
     return earlier !== later && this.#isUnconfirmed(earlier) && sends.answeredMs.get(earlier) <= sends.sentMs.get(later)
   }
 

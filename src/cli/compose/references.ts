@@ -12,8 +12,8 @@ export function followSuccessors(
   successors: Successors,
   brokers: ReadonlySet<string>,
 ): void {
-  // A dependency on a removed service normally becomes a dependency on the broker that replaces the service. A broker
-  // drops such a dependency instead, because a broker that depends on a broker could create a cycle.
+  // Maps a dependency on a removed service to its replacement. If the service being updated is itself a broker, the
+  // dependency is dropped, because dependencies between brokers could form a cycle.
   const successorOf = (old: string) =>
     !successors.has(old) ? old : brokers.has(name) ? undefined : successors.get(old)
   const { depends_on: dependencies, links } = definition

@@ -38,8 +38,8 @@ export function reasonToKeep(service: Service, part: Part, brokers: readonly Ser
     )
     return isRestricted ? 'it has a login or is read-only, which you must set up yourself for --console' : undefined
   }
-  // If a broker requires a login or has ACLs, Odradek starts its built-in schema registry only if the registry also
-  // requires a login.
+  // On a broker with a login or ACLs, the built-in schema registry needs a login of its own. That cannot be set up
+  // automatically, so keep the existing registry service.
   if (!brokers.every(isOpen))
     return 'the brokers require a login or have ACLs, so --schema-registry needs TLS and a login, which you must set up yourself'
   const isSecured = [...service.variables].some(([name, value]) => /AUTHENTICATION/.test(name) || /^https:/.test(value))
@@ -63,8 +63,9 @@ export class TakeOver {
   }
 
   /**
-   * Makes the brokers serve the registry or the console in place of `service`, under that service's host names and
-   * published ports. Returns a sentence that describes the change to the user.
+   * Replaces the Compose service `service` with the brokers' built-in schema registry or web console, as chosen by
+   * `part`. The brokers take over the service's host names and published ports. Returns a description of the change for
+   * the user.
    */
   take(service: Service, part: Part): string {
     const port = this.#ports.get(part) ?? this.#start(part, portOf(service, part))
@@ -82,8 +83,8 @@ export class TakeOver {
     const port = /^\d+$/.test(wanted) ? freePort(Number(wanted), this.#brokers, [...this.#ports.values()]) : wanted
     const { flag, key } = PARTS[part]
     for (const broker of this.#brokers) {
-      // If the broker's Compose command is `start`, pass the port of the registry or console as a flag. If a script
-      // starts the broker, pass that port as an environment variable, because the script would not accept the flag.
+      // Giving a broker a port for its built-in schema registry or web console turns that feature on. Use a flag if the
+      // container runs `odradek start`. A custom script would not accept the flag, so it gets an environment variable.
       const { command = 'start', entrypoint } = broker.definition
       const takesFlags = entrypoint === undefined && typeof command === 'string' && /^start\b/.test(command)
       if (takesFlags) broker.definition.command = `${command.replace(new RegExp(` ${flag} \\d+`), '')} ${flag} ${port}`

@@ -33,8 +33,8 @@ export class Source {
    */
   readonly #brokers = new Set<string>()
   /**
-   * The client's timeout, which also limits how long `odradek dump` retries without making progress. It is undefined
-   * until the cluster has answered for the first time.
+   * How long `odradek dump` keeps retrying without progress. The value is copied from the client's timeout once a
+   * connection has succeeded. Until then it is undefined, and failures are not retried.
    */
   #timeoutMs: number | undefined
   /**
@@ -49,16 +49,16 @@ export class Source {
   }
 
   /**
-   * Notes that the dump has made progress. After the next failure, `run` again has the full timeout for its retries.
+   * Call this whenever records have been copied. After the next failure, `run` again has the full timeout for its
+   * retries.
    */
   progressed(): void {
     this.#failingSinceMs = undefined
   }
 
   /**
-   * Calls `step` with a connected client. If a connection fails or a leader moves, `step` is retried with a new client.
-   * If the failures go on for the length of the client's timeout, this method throws a CommandError. A call to
-   * `progressed` resets that time limit.
+   * Calls `step` with a connected client. If a connection fails or a leader moves, retries `step` with a new client.
+   * Throws a CommandError if the dump makes no progress for the length of the client's timeout.
    */
   async run<T>(step: (client: Client) => Promise<T>): Promise<T> {
     for (this.progressed(); ; await sleep(RETRY_MS)) {

@@ -59,8 +59,9 @@ export const tool: Tool = {
       if (!(error instanceof ClientError)) throw error
       print('', `Error: Executing consumer group command failed due to ${javaText(error)}`)
       printError(javaText(error))
-      // If a broker answered with an error code, report success, as Apache Kafka's tool does. If the error has no code,
-      // report failure, so that a health check notices when no broker answers.
+      // The result decides the exit status. Apache Kafka's tool exits with 0 even after an error response from a
+      // broker, so do the same. Other errors, such as an unreachable broker, fail the command so that it can serve as a
+      // health check.
       return error.errorCode !== undefined
     }
     return true

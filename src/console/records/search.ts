@@ -20,16 +20,14 @@ import { PartitionScan } from './partition-scan.ts'
  */
 const FILTERED_MS = 250
 /**
- * The time limit for a search request without a filter. Records are merged by timestamp, so a response is in the right
- * order only if all partitions were read. Without a filter, a few records from each partition are enough for that, so
- * it is worth waiting longer than FILTERED_MS.
+ * The time limit for a search request without a filter. It is generous, because the response is sorted correctly by
+ * timestamp only if every partition has been read. Such a request reads few records, and normally finishes much sooner.
  */
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * A client that polls for new records sends `after`, a list of the end offsets that it has already seen, one per
- * partition. The list can hold more partitions than the current request searches. At most this many extra entries are
- * decoded, and the rest are ignored.
+ * A polling client sends the end offset that it last saw for each partition. The offsets of partitions outside the
+ * current search are passed back for its next poll. This constant limits how many of those are accepted.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
@@ -158,12 +156,10 @@ const shortened = (problems: readonly string[]): readonly string[] =>
     ? [...problems.slice(0, MAX_PROBLEMS), `And ${problems.length - MAX_PROBLEMS} more partitions.`]
     : problems
 
-/**
- * Decodes a cursor, the text with which a client continues a search, into the offset ranges that remain to be searched.
- * A cursor with more ranges than there are partitions belongs to another search. One surplus range is enough to detect
- * such a cursor, so any further ranges are not decoded.
- */
+/** Decodes the cursor that a client sends to continue a search. It lists the offset ranges still to be searched. */
 const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => ({
+  // A valid cursor has at most one range per partition. Decode one range more than that, so that `searchWith` notices
+  // an overlong cursor and rejects it.
   ranges: unpacked('cursor', cursor, 3, partitions.length + 1),
   ends: null,
   problems: [],
@@ -184,14 +180,12 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
       leftOut.push(partition.partition)
       return []
     }
+    // A client that polls for new records has already seen everything before `last`. If `last` is beyond the end of the
+    // log, the topic has been recreated, and `last` is ignored.
     const last = seen.get(partition.partition) ?? 0
     seen.set(partition.partition, end)
-    // The search begins at the highest of three offsets:
-    // - The log start offset, or the offset for the requested time. If no record is that new, `start` is -1 and `end`
-    //   is used.
-    // - The offset that the user asked for, if any.
-    // - The end offset that a polling client has already seen (`last`). It is ignored if it lies beyond `end`, which
-    //   means that the topic has been recreated.
+    // `start` is the log start offset or, in a search by time, the first offset at or after that time. It is -1 if no
+    // record is that new, which leaves nothing to search.
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })

@@ -8,10 +8,7 @@ import type { RouteRequest, SchemaQuestion, ThreadData, ToThread } from './messa
 export interface RouteThreadOptions {
   readonly listener: OwnListener
   readonly tls: TlsClient | undefined
-  /**
-   * Returns an object for looking up schemas on one of the running nodes. It is undefined if the nodes have no schema
-   * registry.
-   */
+  /** Gives access to the schema registry of a running node. Omit this option if the nodes have no schema registry. */
   readonly schemas?: (() => SchemaLookup) | undefined
   metadataVersion(): number
 }

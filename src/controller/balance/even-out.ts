@@ -44,10 +44,11 @@ export function evenOut(work: EvenOutOptions): void {
 }
 
 /**
- * Carries out the steps of a path from last to first, so that no broker along the path temporarily has more load than
- * before. Returns the step that failed, if any.
+ * Moves load along a chain of brokers, for example from A to B and from B to C. If one move fails, all moves are undone
+ * and the failed move is returned.
  */
 function follow(work: EvenOutOptions, path: readonly Step[]): Step | undefined {
+  // Start with the last move, so that each broker in the middle of the chain gives up load before it receives any.
   for (const step of path.toReversed()) {
     if (work.take(step)) continue
     work.undo()

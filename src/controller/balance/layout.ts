@@ -103,8 +103,8 @@ export class Layout {
   }
 
   /**
-   * Returns the cost of moving a replica between two brokers: -1, 0 or 1. The cost is the change in the number of
-   * replicas that the plan has to copy.
+   * Returns how many more replicas the plan must copy if it includes this move. Moving a replica away from the
+   * partition's original brokers costs 1. Moving it back saves that copy and costs -1. Any other move costs 0.
    */
   cost(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): number {
     const isNew = (id: number) => (partition.original.includes(id) ? 0 : 1)

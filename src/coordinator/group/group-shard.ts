@@ -165,7 +165,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return ofType('share', this.#modern.getCommitted(groupId))
   }
 
-  /** Returns the share group with this id, or else a new empty group that is not stored until it has a record. */
+  /** Returns the share group with this id. If there is none, returns a new empty group without storing it. */
   shareOrNew(groupId: string): ShareGroup {
     return this.share(groupId) ?? new ShareGroup(groupId, this.#timeline)
   }
@@ -204,9 +204,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {
     if (value !== null) {
       this.#stored.set(groupId, value)
-      // A classic group replaces any consumer group with the same id. Both can be in the log if the broker was
-      // downgraded for a while to a release without consumer groups. When such a release replaces a consumer group, it
-      // leaves the group's regular expression records behind. Replaying those records creates the consumer group again.
+      // Drop any consumer group with the same id. One can be left over from a temporary broker downgrade: the older
+      // release turned the group into a classic group, but did not delete its regular expression records.
       if (this.consumer(groupId)) this.#modern.delete(groupId)
       return
     }

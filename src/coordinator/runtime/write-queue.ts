@@ -39,8 +39,8 @@ interface Batch {
   /** An already encoded transactional batch. If it is set, it is appended instead of the collected records. */
   readonly transactional: { readonly bytes: Buffer; readonly proof: TransactionProof } | undefined
   /**
-   * The size in bytes, including the batch header. Unless the batch is transactional, this is an upper bound for its
-   * size before compression.
+   * The size of the batch in bytes, including its header. It is exact for a transactional batch, which is already
+   * encoded. For other batches, it is an upper bound on the uncompressed size.
    */
   bytes: number
   waiting: Settle[]
@@ -171,9 +171,8 @@ export class WriteQueue {
   #startTimeout(batch: Batch): Timer {
     return this.#options.timers.after(this.#options.writeTimeoutMs, () => {
       if (!this.#queued.includes(batch)) settleAll(batch, ErrorCode.REQUEST_TIMED_OUT)
-      // The timeout has fired while the batch is still queued. If nothing blocks appending, a flush is already
-      // scheduled, so restart the timeout instead of failing the batch. This happens if the clock has jumped, or if
-      // `lingerMs` is very long.
+      // The batch is still queued although the queue is not blocked, for example because of a clock jump or a very long
+      // `lingerMs`. The next flush will append the batch, so restart the timeout instead of failing the write.
       else if (this.#canAppend) batch.timeout = this.#startTimeout(batch)
       else this.#revert(this.#takeQueued(), ErrorCode.REQUEST_TIMED_OUT)
     })

@@ -115,8 +115,8 @@ const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
 function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress): StateResult | undefined {
   const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
   const count = value.stateBatches.length
-  // This upper bound on the number of state batches after the write saves most writes an exact count. Stored batches
-  // count twice like new ones, because a new batch that spans stored batches also fills each gap between them.
+  // `most` is an upper bound on the number of state batches after the write, so that small states need no exact count.
+  // A new batch can split a stored batch or fill the gap beside it, so each batch counts twice.
   const most = 2 * (count + change.stateBatches.length)
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))

@@ -80,7 +80,8 @@ function overlay(left: readonly StateBatch[], right: readonly StateBatch[]): Sta
 }
 
 /**
- * Returns the offset just before the batch if the batch starts after `offset`, and otherwise the batch's last offset.
+ * Returns how far a range that starts at `offset` can extend without crossing the start or the end of the batch. For a
+ * batch of offsets 10 to 19, the result is 9 for offset 5, and 19 for offset 12.
  */
 const nextEdge = (batch: StateBatch, offset: number): number =>
   batch.firstOffset > offset ? batch.firstOffset - 1 : batch.lastOffset

@@ -51,8 +51,8 @@ export const withoutProducer = (errorCode: ErrorCode): ProducerIdResult => ({
 })
 
 /**
- * Returns a copy of the transaction with the changes applied. The copy remembers the former producer id, so that a
- * client that has not received its new producer id yet is still recognized.
+ * Returns a copy of the transaction with the changes applied. A change may assign a new producer id when the epoch is
+ * exhausted. The old id is kept as `previousProducerId`, to recognize a client that retries with it.
  */
 export function changed(transaction: Transaction, changes: Partial<Transaction>): Transaction {
   return { ...transaction, previousProducerId: transaction.producerId, ...changes }

@@ -71,11 +71,12 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * Returns NONE if this partition of `__transaction_state` can serve requests, and COORDINATOR_NOT_AVAILABLE if it
-   * cannot. After reading the partition's log, the coordinator writes a no-op record to confirm that the records it has
-   * read are committed. The partition serves requests while that write is in flight and after the write has succeeded.
+   * Returns whether this partition of `__transaction_state` accepts requests, as an error code. A new leader first
+   * writes a no-op record to commit the log that it has loaded. If that write fails, the partition is unavailable until
+   * the retry.
    */
   get availability(): ErrorCode {
+    // Requests are accepted while the leader's initial no-op record is in flight. Their responses wait for its commit.
     return this.#isConfirmed || this.#isConfirming ? ErrorCode.NONE : ErrorCode.COORDINATOR_NOT_AVAILABLE
   }
 
@@ -166,8 +167,9 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * Called when this node is elected leader of the partition, which gives the coordinator a new epoch. Resends, with
-   * that epoch, the transaction markers that partition leaders have refused.
+   * Called when this node is elected leader of this `__transaction_state` partition, which raises the coordinator
+   * epoch. Brokers may have refused transaction markers because of an outdated coordinator epoch, so send all refused
+   * markers again.
    */
   elected(): void {
     const refused = [...this.#refused]

@@ -28,8 +28,8 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
   )
   const skips = [...survey.partitionHistory].flatMap(([key, { topic, skip }]) => {
     const span = survey.spans.get(key)
-    // The broker records a skip with a client id, not a group id. If several new groups read the topic with that client
-    // id, it is unknown which group skipped the records.
+    // The partition leader knows only the client id of the consumer that skipped records. Find that consumer's group
+    // among the groups that had no committed offset for the topic. Report nothing if several groups match.
     const [group, other] = newGroups.get(`${topic} ${skip?.clientId}`) ?? []
     return skip && span && group && !other && skip.offset > span.start ? { ...skip, span, groupId: group.groupId } : []
   })

@@ -110,8 +110,8 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
 }
 
 /**
- * The thresholds for reporting a disk volume as nearly full. `always` and `small` are fractions of the volume's size. A
- * volume is reported if its free space is below `always`, or if its free space is below both `small` and `bytes`.
+ * A disk volume is reported as nearly full if less than 1% of it is free. It is also reported if the free space is
+ * below both 10% and 1 GiB.
  */
 const FREE = { always: 0.01, small: 0.1, bytes: 2 ** 30 }
 

@@ -106,11 +106,11 @@ export async function replicasOutOfSync(
     return recorded ?? outOfSyncNow(topics, leader)
   })
   const onRunning = lagging.filter(({ replica }) => !down.includes(replica))
-  // Ignore replicas that a reassignment is adding, since they are expected to be out of the ISR. Leaders that report
-  // out-of-sync times have already left those replicas out. So the reassignments are needed only if a replica's
-  // out-of-sync time is unknown (`forMs` is 0).
+  // List the ongoing reassignments only if a lagging replica was found through topic metadata (`forMs` is 0). A
+  // leader's own list of lagging replicas already omits those that a reassignment is adding.
   const pending = onRunning.some(({ forMs }) => forMs === 0) ? await moves() : []
   const adding = new Map(pending.map((move) => [reassignmentKey(move), move.addingReplicas]))
+  // A replica that a reassignment is still adding is expected to be out of the ISR, so do not report it.
   const unexpected = onRunning.filter(
     ({ topic, partition, replica }) =>
       !adding.get(reassignmentKey({ topic, partitionIndex: partition }))?.includes(replica),
@@ -168,8 +168,9 @@ function noSpareReplica(
   brokers: number,
 ): Finding[] {
   const factor = partitions.reduce((least, { replicaNodes }) => Math.min(least, replicaNodes.length), Infinity)
-  // Internal topics with two replicas are not reported, because the user has made no mistake there: min.insync.replicas
-  // defaults to 2 for `__transaction_state` and `__share_group_state`, even in a cluster of two brokers.
+  // Report a replicated topic whose min.insync.replicas leaves no replica to spare. Internal topics with two replicas
+  // are exempt: `__transaction_state` and `__share_group_state` require two in-sync replicas by default, even with only
+  // two brokers.
   if (factor === 1 || minIsr < factor || (isInternal && factor === 2)) return []
   const lower = `odradek topics alter ${shellWord(topic)} --config ${MIN_ISR}=${factor - 1}`
   return [

@@ -20,13 +20,13 @@ interface Watch {
   readonly forMs: number
 }
 
-/**
- * A committed offset that has not moved for `forMs` milliseconds. `end` is the partition's last stable offset at an
- * earlier time: at the earlier snapshot (see `Watch`), or STALL_MS ago if the broker has recorded the stall. So the
- * records below `end` have been readable at least since then.
- */
+/** A committed offset that has not moved for `forMs` milliseconds. */
 interface Stall extends GroupOffset {
   readonly forMs: number
+  /**
+   * The last stable offset that the partition had a while ago, so the records below it have had time to be consumed. It
+   * comes from `Watch.earlier`, or from the leader's observation of STALL_MS ago.
+   */
   readonly end: number
 }
 

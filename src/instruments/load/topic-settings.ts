@@ -18,11 +18,10 @@ const OF_THE_SOURCE = /^remote\.|^local\.retention\.|\.throttled\.replicas$/
 const EXPIRES_SOON_MS = 10 * 60_000
 
 /**
- * Returns the settings with which to recreate a topic that `odradek dump` has exported. A config is left out with a
- * warning if its name is unknown to Odradek, if its value is invalid, or if it makes sense only in the cluster from
- * which the topic was exported.
+ * Returns the settings for importing a topic that `odradek dump` has exported from another cluster. Configs that are
+ * unknown, invalid or specific to that cluster are left out with a warning.
  *
- * @param existing the settings of an empty topic of this name, which override those of the dump
+ * @param existing the topic's current settings, if it already exists in this cluster. They override the dump's configs.
  */
 export function topicSettings(topic: DumpedTopic, existing: TopicToCreate | undefined, logger: Logger): TopicToCreate {
   const isUsable = ([key, value]: [string, string]) =>

@@ -29,8 +29,8 @@ export interface Pace {
 const READ_BYTES = 128 * 1024
 const MAX_READ_BYTES = 8 * 1024 * 1024
 /**
- * The cleaner pauses less often as its backlog grows. Each time the backlog grows by this many bytes, the cleaner works
- * for one more time slice between pauses.
+ * The cleaner pauses less often when much data awaits compaction. Its working time between pauses doubles at a backlog
+ * of this size, triples at twice this size, and so on.
  */
 const BACKLOG_STEP_BYTES = 1024 * 1024
 const MAX_URGENCY = 64
@@ -86,9 +86,8 @@ export class BatchReader {
       } finally {
         release(window)
       }
-      // Pause between reads to leave time for client requests, or to stay below the cleaner's I/O limit. An urgency
-      // above 1 means that compaction has fallen behind, so only the I/O limit causes a pause here. Clients are still
-      // served while the next read is awaited.
+      // Pause to leave time for client requests, unless compaction has fallen behind (urgency above 1). Always pause if
+      // the cleaner has exceeded its I/O rate limit.
       if (this.#pace.slices.urgency === 1 || this.#owedMs >= 1) await this.#rest()
     }
     return true

@@ -19,8 +19,8 @@ export class TransactionTracker {
    */
   readonly #aborted = new Map<number, { readonly transaction: AbortedTxn; hasBatches: boolean }>()
   /**
-   * The ids of the producers whose next commit marker must be kept, because compaction has seen a data batch of the
-   * transaction. A transactional batch counts as committed if it belongs to none of the log's aborted transactions.
+   * The ids of the producers for which compaction has seen data of a committed transaction, but not yet its commit
+   * marker. Compaction must keep those markers.
    */
   readonly #committed = new Set<number>()
   readonly #onKept: (transaction: AbortedTxn) => void

@@ -21,8 +21,8 @@ const LAST_REGISTRATION_RETRY_MS = 1000
 /** A controlled shutdown is given up if no controller answers for this long. */
 const NO_CONTROLLER_MS = 3000
 /**
- * The first heartbeat interval of a controlled shutdown. It is short, so that the broker learns quickly that it may
- * stop. Apache Kafka also waits 50 ms once, and then returns to broker.heartbeat.interval.ms.
+ * The heartbeat interval at the start of a controlled shutdown, as in Apache Kafka. It is short, so that the broker
+ * learns quickly that it may stop.
  */
 const FIRST_SHUTDOWN_INTERVAL_MS = 50
 /**

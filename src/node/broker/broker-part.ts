@@ -257,8 +257,8 @@ export class BrokerPart {
       // Close the replica fetchers before anything else. The leaders that they fetch from are stopping at the same
       // time, so a running fetcher would log errors.
       replicas.fetchers?.close()
-      // No other broker can take over the partitions. Close the client connections first, so that clients never see
-      // partitions without a leader.
+      // The whole cluster is stopping, so no broker can take over the partitions. Disconnect the clients before this
+      // broker gives up leadership, so that they never see partitions without a leader.
       await server.close()
       this.#close()
     } else {
@@ -283,9 +283,8 @@ export class BrokerPart {
   }
 
   /**
-   * The metadata offset that heartbeats report. Until this broker starts to host partitions, heartbeats report the
-   * offset of the metadata image. From then on, they report the last offset that the broker has applied to its
-   * replicas.
+   * The metadata offset that heartbeats report to the controller. Early in startup, this is the last offset loaded into
+   * memory. Once the broker hosts replicas, an offset counts only after its changes have been applied to them.
    */
   get #metadataOffset(): Offset {
     const { image } = this.#resources.quorum.loader
@@ -315,9 +314,8 @@ export class BrokerPart {
     const image = this.#placed(log)
     const home = image?.directories[image.replicas.indexOf(live.values['node.id'])]
     if (home === undefined || dirId === undefined) return false
-    // Metadata from before KIP-858 does not say which directory holds a replica. In that case `dirId` counts as the
-    // assigned directory only if all directories are online, because an offline directory could hold another copy of
-    // the log.
+    // Metadata from before KIP-858 assigns no directory to a replica (MIGRATING). Accept any directory in that case,
+    // unless a directory is offline: it could hold another copy of the log.
     const isComplete = logs.dirs.filter(({ isOnline }) => isOnline).length === setup.dataDirs.length
     return home === dirId || (home === DIRECTORY.MIGRATING && isComplete)
   }

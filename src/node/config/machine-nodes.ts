@@ -18,15 +18,15 @@ const PORT_STEP = 100
 
 export interface MachineNodes {
   /**
-   * The first of the machine's nodes, whose configuration the user has written. The configurations of the other nodes
-   * are derived from it. This node runs in the process that the user has started.
+   * `start --processes` runs several nodes on one machine. This is the node that the user has configured, and it runs
+   * in the main process. The other nodes derive their configurations from it.
    */
   readonly first: NodeSetup
   /** The start options of the other nodes on this machine. They are brokers without the controller role. */
   readonly others: readonly StartOptions[]
   /**
-   * The names of the data directories that no node uses. They are left over from a time when the user started more
-   * processes on this machine.
+   * The names of leftover node directories. Each node has its own data directory, so some are left unused when the user
+   * restarts with a lower `--processes` count.
    */
   readonly unused: readonly string[]
 }

@@ -98,8 +98,8 @@ function unknownKey(
   const mayBeRight = isForPlugin || variable !== undefined
   const meant = intendedKey({ ...table, ...acceptedKeys() }, name, mayBeRight ? MAX_TYPO_EDITS : undefined)
   if (meant !== undefined) return `${warning}: did you mean ${meant}?`
-  // Clients and other programs also use environment variables that begin with KAFKA_. Only the prefix KAFKA_CFG_ is
-  // reserved for brokers.
+  // An unknown KAFKA_* environment variable may be meant for a client or another program. So warn only if it begins
+  // with KAFKA_CFG_, the prefix for broker settings.
   const isForOthers = variable !== undefined && !variable.startsWith('KAFKA_CFG_')
   return isForPlugin || isForOthers || OF_LISTENER.test(name) ? undefined : warning
 }

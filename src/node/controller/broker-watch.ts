@@ -5,18 +5,16 @@ import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
 
 const CONNECT_MS = 2000
 /**
- * The delay before the first attempt to reconnect to a broker. A process that is being killed may still accept a
- * connection and then reset it, so that only the next attempt is refused. The delay is short so that this refusal,
- * which reveals the crash, comes soon.
+ * The initial delay before reconnecting to a broker whose connection has closed. The delay is short to detect a crash
+ * quickly, even if the dying process accepts one more connection before its port closes.
  */
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 30_000
 /** After a connection has lasted this long, the reconnect delay starts again at FIRST_RETRY_MS. */
 const STABLE_MS = 1000
 /**
- * For how long after the first refused connection a refusal counts as evidence that the broker has crashed. The period
- * leaves time to elect a new active controller, in case the old one crashed together with the broker. If the broker is
- * still unfenced after this period, it is assumed to be alive, and further refusals are ignored.
+ * When a broker starts to refuse the controller's connections, each refusal is reported as a crash for this long. That
+ * leaves time to elect a new active controller, in case the old one crashed too.
  */
 const REFUSAL_COUNTS_MS = 2000
 
@@ -129,6 +127,8 @@ class WatchedBroker {
 
   #refused(askedMs: number): void {
     this.#refusedSinceMs ??= askedMs
+    // A crashed broker would have been fenced within REFUSAL_COUNTS_MS. After that time, assume that the broker is
+    // alive, and ignore further refusals.
     if (askedMs - this.#refusedSinceMs > REFUSAL_COUNTS_MS) this.#wasReached = false
     else this.#options.onRefused(this.broker, askedMs)
   }

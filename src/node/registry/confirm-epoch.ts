@@ -7,10 +7,9 @@ import type { PartitionImage } from '../../metadata/image.ts'
 export type EpochAnswer = 'newer' | 'notNewer' | 'unknown'
 
 /**
- * Checks that a partition's leader has not been replaced without this node's knowledge. It asks each follower whether
- * it knows a newer leader epoch. The caller must ask the leader separately. The promise resolves once enough followers
- * have said no to prove that no newer leader acknowledged a write before this call. It rejects if a follower says yes,
- * or if too few followers answer.
+ * Checks whether a partition's leader has been replaced, by asking the followers if they know a newer leader epoch. The
+ * leader itself is not asked. Resolves once the answers prove that no newer leader acknowledged a write before this
+ * call. Rejects if a follower knows a newer epoch, or if too few followers answer.
  */
 export function confirmEpoch(
   { leader, replicas, isr, elr }: Pick<PartitionImage, 'leader' | 'replicas' | 'isr' | 'elr'>,
@@ -18,12 +17,11 @@ export function confirmEpoch(
   ask: (follower: number) => Promise<EpochAnswer>,
 ): Promise<void> {
   const followers = replicas.filter((id) => id !== leader)
+  // The followers that have not yet ruled out a newer epoch. Only they can have stored a newer leader's write.
   const unconfirmed = new Set(followers)
   const isEnough = () =>
-    // A follower is unconfirmed until it says that it knows no newer leader epoch. Only unconfirmed followers can have
-    // stored a write from a newer leader. No such write was acknowledged if they are fewer than the `minIsr` replicas
-    // that it needs. There is also no newer leader if none of them could be elected, that is, if none is in the ISR or
-    // is an eligible leader replica (ELR).
+    // Enough followers have answered if the rest are too few to acknowledge a newer leader's write. The same is true if
+    // none of the rest could have been elected. Only ISR members and eligible leader replicas (ELR) can be elected.
     unconfirmed.size < Math.min(minIsr, replicas.length) || ![...isr, ...elr].some((id) => unconfirmed.has(id))
   if (isEnough()) return Promise.resolve()
   return new Promise((resolve, reject) => {

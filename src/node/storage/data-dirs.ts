@@ -53,12 +53,11 @@ function namesIn(dir: string): string[] {
 }
 
 /**
- * Waits until it is known whether another process holds the lock of each data directory. It does not wait for a running
- * process to release a lock. A process on another machine cannot be checked directly, so it counts as ended once its
- * lock file has not changed for some seconds.
+ * Gives stale locks on the data directories time to expire. A lock taken on another machine expires once its file has
+ * not changed for some seconds. The wait also ends if the lock's holder proves to be alive. Taking the lock then fails
+ * later.
  *
- * @throws LogDirError if a directory belongs to a whole local cluster, which keeps each node's data in a subdirectory
- *   such as `node-1`
+ * @throws LogDirError before waiting, if a directory holds the data of a whole local cluster (`node-1`, `node-2`, ...)
  */
 export async function awaitDataDirs(dirs: readonly string[], logger: Logger): Promise<void> {
   dirs.forEach(refuseShared)

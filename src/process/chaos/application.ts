@@ -18,7 +18,7 @@ const KILLED_WITHIN_MS = 5000
  */
 const KEPT_OUTPUT = 10_000
 
-/** Describes how the user's command ended, when `odradek chaos` had not stopped or killed it. */
+/** Describes an exit of the user's command that `odradek chaos` did not cause. */
 export interface Exit {
   readonly code: number | null
   readonly signal: string | null

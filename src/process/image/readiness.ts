@@ -46,9 +46,9 @@ export function noteListener(
 }
 
 /**
- * Returns imitations of Apache Kafka's startup log lines, which Testcontainers waits for to learn that the broker is
- * ready. Testcontainers starts a broker by running the start script of a Kafka image, and Odradek's image provides
- * docker/launch in place of those scripts. Returns an empty string if that script did not start the broker.
+ * Returns the Apache Kafka log lines that Testcontainers waits for to learn that a broker is ready. Testcontainers
+ * starts Odradek through docker/launch, which imitates the start scripts of Kafka images. If Odradek was started in any
+ * other way, the result is empty.
  */
 export const awaitedLogLines = (nodeId: number): string =>
   isStartedByScript()

@@ -74,8 +74,8 @@ export interface Schema {
    */
   objection?(): string | undefined
   /**
-   * Returns the schema as it is sent for the query parameter `format=serialized`: a FileDescriptorProto in Base64 for
-   * Protobuf, and `text` for other formats.
+   * Returns the schema for a REST request with `?format=serialized`. A Protobuf schema becomes a FileDescriptorProto in
+   * Base64. An Avro schema or JSON Schema is returned as its usual text.
    */
   serialized(): string
   /**

@@ -2,9 +2,9 @@ import type { IndexCounting, SchemaSource } from '../formats/schema.ts'
 
 export interface StoredSchema extends SchemaSource {
   /**
-   * A Protobuf record names its message type by the type's position in the schema. This field says whether the
-   * positions include the types that Protobuf generates for `map` fields, a point on which serializers differ. The
-   * field is set only if that matters for this schema, and all clients that have sent the schema agree.
+   * Whether producers count the types generated for `map` fields when they identify a Protobuf message type by its
+   * position. The registry infers this from the clients that register or look up the schema. Undefined if the answer is
+   * unknown, differs between clients, or makes no difference.
    */
   readonly messageIndexes?: IndexCounting | undefined
 }

@@ -51,8 +51,8 @@ export class ValueCheck {
   }
 
   /**
-   * Returns whether the values of a topic are validated. No pattern, not even `_*`, matches an internal topic, whose
-   * name begins with an underscore. Such a topic must be listed by its full name.
+   * Returns whether a topic is in the configured list of names and patterns (such as `shop-*`) to validate. A topic
+   * that begins with an underscore is internal, and must be listed by its full name: even `_*` does not match it.
    */
   #covers(topic: string): boolean {
     const begins = (prefix: string) => topic.startsWith(prefix) && !topic.startsWith('_')

@@ -120,9 +120,9 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
   })
-  // Protobuf records name their message type by a number, and clients differ in how they number the types (see
-  // index-counting.ts). The registry notes a client's numbering when the client registers a schema. Some producers only
-  // look their schema up, so note the numbering here too. The response does not wait for this write.
+  // Save how this client numbers Protobuf message types, which is needed to decode its records (see index-counting.ts).
+  // Registering a schema saves this too, but some producers only look their schema up. The response does not wait for
+  // the save.
   if (note(state).records.length > 0) call.store.write(note).catch(() => {})
   return versionJson(await formatted(state, found, call))
 }
@@ -148,8 +148,8 @@ async function checkCompatibility(state: RegistryState, call: Call): Promise<Jso
 }
 
 /**
- * Adapts a change to the registry for a REST endpoint. `decide` returns the records to write to `_schemas` and a result
- * for the caller. The function `json` turns that result into the response body.
+ * Wraps `decide`, a function that computes a registry change, so that `json` converts its result to a REST response
+ * body.
  */
 const withResult =
   <T>(decide: Decide<T>, json: (result: T) => unknown): Decide<unknown> =>

@@ -68,9 +68,9 @@ export interface FetchContext {
   /** The partitions to fetch. Earlier partitions take priority when the response's size limit is reached. */
   readonly partitions: readonly SessionPartition[]
   /**
-   * Builds the response. `results` must have one result for each entry of `partitions`, in the same order, except that
-   * the results for partitions that the client is not authorized to read come last. If the response leaves out a
-   * result, this method releases the memory of that result's records.
+   * Builds the response, and releases the memory of any records that it leaves out. `results` has one result for each
+   * entry of `partitions`. The entries that the client is authorized to read come first, in their original order,
+   * followed by the refused entries.
    */
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result>
   /**

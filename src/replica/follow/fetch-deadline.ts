@@ -1,8 +1,8 @@
 /** The minimum time that a follower waits for a Fetch response, in addition to the request's max_wait_ms. */
 const MIN_ANSWER_MS = 2000
 /**
- * A follower waits at least this many times as long for a Fetch response as the previous response took. Only the time
- * beyond the request's max_wait_ms counts, in both cases.
+ * The factor by which a slow Fetch response raises the next time limit. If a response arrives 1 s after max_wait_ms,
+ * the next one may arrive 4 s after max_wait_ms.
  */
 const SLOWDOWN = 4
 

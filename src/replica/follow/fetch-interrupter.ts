@@ -1,8 +1,8 @@
 import type { Timer, Timers } from '../../base/time.ts'
 
 /**
- * How long a Fetch request may stay in flight after a partition is added, before the request is aborted. A leader that
- * has records usually answers within this time.
+ * When a follower starts to replicate another partition, it aborts its pending Fetch request to send one that includes
+ * the partition. It first waits this long, since a leader that has records usually answers within this time.
  */
 const ANSWER_MS = 50
 

@@ -354,9 +354,9 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // An Odradek leader can make a follower copy the whole log again, by reporting a diverging epoch that ends at
-    // offset 0 (ADR 14). It does so if the follower may have missed tombstones (`isCopiedAnew`), or has lost its first
-    // segments (`logStartOffset > 0`). The logs have not really diverged then, so `onDivergence` is not called.
+    // A truncation to offset 0 is not always a divergence. An Odradek leader also orders one to repair a follower (ADR
+    // 14) that missed tombstones, or whose log starts later than the leader's. Assume such a repair if this log is
+    // compacted or starts above 0, and has committed records.
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
     if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
       this.#context.onDivergence?.(partition, truncation.to)

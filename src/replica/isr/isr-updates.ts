@@ -125,10 +125,10 @@ export class IsrUpdates {
       this.#rejected(partition, proposal, outcome)
       return
     }
+    // `commitIsr` can return false even for a successful ISR change, if a metadata update delivered the new ISR first.
     const isCommitted = partition.commitIsr(proposal, outcome)
-    // The controller has accepted the ISR change. If the leader epoch has changed in the meantime, this broker cannot
-    // use the response, so the metrics count a failure. `isCommitted` is no test for that: it is also false if a
-    // successful change reached this broker through the metadata first.
+    // If the leader epoch has changed since the request, this broker cannot use the response, so the metrics count a
+    // failure.
     if (outcome.leaderEpoch !== partition.leaderEpoch) this.failures += 1
     else if (proposal.kind === 'expand') this.expands += 1
     else this.shrinks += 1

@@ -30,9 +30,8 @@ export class RemoteReplica {
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
   /**
-   * The value of the leader's `log.purge` when this follower began to fetch with an empty log. The leader replaces that
-   * object whenever compaction removes tombstones. So while `log.purge` is still the same object, the follower cannot
-   * have missed a tombstone.
+   * Identifies the leader's latest removal of tombstones at the time when this follower began to fetch with an empty
+   * log. Until compaction removes more tombstones, the follower cannot have missed one that it needs.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY

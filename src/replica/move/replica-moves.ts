@@ -218,8 +218,8 @@ export class ReplicaMoves {
   }
 
   /**
-   * Replaces the partition's log with its copy. This happens within one turn of the event loop, so that no record can
-   * be appended in between.
+   * Completes a move between log directories: the future log in the target directory becomes the partition's log. This
+   * method is synchronous, so no record can be appended during the switch.
    */
   #replaceLog(move: FutureReplica): void {
     const { logs, logger } = this.#options

@@ -6,8 +6,8 @@ export const MAX_FETCHED_BYTES = 128 * 1024 * 1024
 /** A consumer's response may use this fraction of the free memory, so that slow consumers never take all of it. */
 const SHARE_OF_FREE = 1 / 8
 /**
- * However short memory is, the size limit of a consumer's Fetch response does not drop below this value. Every
- * connection is allowed this many unsent bytes anyway (`MAX_BYTES_UNSENT`).
+ * The size that a consumer's Fetch response may have even when memory is short. It equals `MAX_BYTES_UNSENT`, the
+ * amount of response data that any connection may buffer.
  */
 export const MIN_CONSUMER_BYTES = 256 * 1024
 /**
@@ -17,9 +17,8 @@ export const MIN_CONSUMER_BYTES = 256 * 1024
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
- * However short memory is, the size limit of a response to Fetch v0 to v2 does not drop below this value. In these
- * versions, a message that exceeds the limit is cut off, and the client concludes that its own fetch size is too small
- * for the message. To make that rare, this value is higher than `MIN_CONSUMER_BYTES`.
+ * The size that a response to Fetch v0 to v2 may have even when memory is short. These versions get more than other
+ * consumers, because they cut off a message that does not fit. The client then wrongly blames its own fetch size.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 

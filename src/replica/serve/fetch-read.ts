@@ -144,11 +144,7 @@ class ReadPass {
     this.#minOneBatch = request.apiVersion >= SINCE.wholeBatch
   }
 
-  /**
-   * Reads all partitions. Each read from disk reserves bytes in `fetchMemory`, the broker's memory limit for Fetch
-   * responses. The reservations end after the last read. From then on, `fetchMemory` counts the records among the bytes
-   * that connections have yet to send.
-   */
+  /** Reads the records of all requested partitions. */
   run(): ReadOutcome | Promise<ReadOutcome> {
     const outcome = this.#from(0)
     if (!(outcome instanceof Promise)) return outcome
@@ -156,6 +152,8 @@ class ReadPass {
       for (const { records } of this.#outcome.results) giveBack(records)
       throw error
     }
+    // Release the memory that was reserved for the disk reads. From now on, the records count against the broker's
+    // memory limit as part of an unsent response.
     return outcome.catch(releaseRecords).finally(() => this.#manager.fetchMemory.release(this.#takenBytes))
   }
 
@@ -339,8 +337,8 @@ class ReadPass {
           giveBack(slice.records)
           return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
         }
-        // Do not remember the size of a read that the request's max_bytes or a shortage of memory cut short. The
-        // partition may have more bytes that count toward min_bytes.
+        // Remember the size of this read, so that a fetch that waits for min_bytes need not read again to count the
+        // bytes. Skip this if max_bytes or low memory limited the read, because the count would be too low.
         if (slice.bytes < maxBytes || maxBytes === asked.partitionMaxBytes) {
           this.#outcome.fromDisk ??= new Map()
           this.#outcome.fromDisk.set(asked, { bytes: slice.bytes, upTo })
@@ -369,9 +367,8 @@ class ReadPass {
     empty: FetchPartitionResult,
   ): FetchPartitionResult | undefined {
     if (!this.#mayMissDeletions(partition, asked)) return undefined
-    // Removed tombstones show up as gaps in the offsets, and finding gaps needs the batches in memory. If the need for
-    // this check arose only during the read, the records may be mere references to a segment file (file ranges). Send
-    // nothing then: the follower's next Fetch reads the batches into memory.
+    // Removed tombstones leave gaps in the offsets, and gaps can only be found in batches that are in memory. If the
+    // records are only references to a segment file, send nothing. The follower's next Fetch reads them into memory.
     if (records.some(isFileRange)) return empty
     return missesDeletions(asked, buffersOf(records))
       ? { ...empty, divergingEpoch: divergenceAtStart(asked) }

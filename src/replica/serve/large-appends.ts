@@ -46,10 +46,8 @@ export class UnfinishedCheck {
 
 /**
  * Schedules the validation of produced batches, so that decompressing them does not block other clients. Each turn of
- * the event loop has a budget of bytes and time. A batch is validated at once if budget is left, and otherwise in a
- * later turn. A batch that needs more than a whole budget is validated over several turns. Only one such batch is
- * validated at a time, which bounds the memory for decompression. The postponed batches of one request join the
- * broker-wide queues one at a time, so the requests are served in rotation. Appends to a partition keep their order.
+ * the event loop has a budget of bytes and time for validation. Batches that exceed the budget are validated in later
+ * turns.
  */
 export class LargeAppends {
   readonly #clock: Clock
@@ -84,9 +82,10 @@ export class LargeAppends {
   }
 
   /**
-   * Tries to validate a batch synchronously, and throws if the batch is invalid. Validation may block the event loop
-   * only briefly. If the batch is too large for that, or other batches have used up the current turn, this method
-   * throws an UnfinishedCheck. The caller must pass that object to `finish`, which validates the batch later.
+   * Tries to validate a batch synchronously, and throws if the batch is invalid.
+   *
+   * @throws UnfinishedCheck if validating now would block the event loop for too long. Pass that object to `finish`,
+   * which validates the batch later.
    */
   checkNow(start: () => Check, request: RequestWork): CheckedRecords {
     if (this.#isTurnOver()) throw new UnfinishedCheck(start, false)
@@ -96,8 +95,10 @@ export class LargeAppends {
   }
 
   finish({ start, isLarge }: UnfinishedCheck, request: RequestWork): Promise<CheckedRecords> {
+    // Each request submits only one batch at a time, so that requests take turns.
     return this.#queues.run(request, async () => {
       const checked = isLarge ? undefined : await this.#queues.run('waiting', () => this.#attemptLater(start, request))
+      // Only one large batch is validated at a time, which bounds the memory for decompression.
       return checked ?? this.#queues.run('large', () => this.#runInSlices(start(), request))
     })
   }
@@ -116,8 +117,8 @@ export class LargeAppends {
    * undefined if the batch proves too large to validate in one go.
    */
   async #attemptLater(start: () => Check, request: RequestWork): Promise<CheckedRecords | undefined> {
-    // If other batches have used up this turn of the event loop, wait for the next turn. Do not check again there: new
-    // requests could use up every turn, and this batch would wait forever.
+    // Each turn of the event loop has a budget for validation. If the budget is spent, wait for one turn only. Waiting
+    // for a turn with budget left could take forever, because new requests can spend it first.
     if (this.#isTurnOver()) await this.#nextTurn()
     return this.#later(request, () => this.#attempt(start, request))
   }

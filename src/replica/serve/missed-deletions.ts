@@ -8,9 +8,8 @@ import type { Partition } from '../partition.ts'
 import type { FetchPartition } from '../types.ts'
 
 /**
- * Notes that a follower with an empty log is starting to copy the leader's log. Such a follower holds no old values, so
- * it does not need the tombstones that compaction has removed so far. `log.purge` identifies the latest removal, and is
- * saved so that `mayMissDeletions` can detect a later one. Call this function before reading records for the follower.
+ * If a follower's log is empty, notes that the follower does not need the tombstones that compaction has removed so
+ * far: it has no old records to delete. Call this function before reading records for the follower.
  */
 export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: number, asked: FetchPartition): void {
   if (asked.fetchOffset > Math.max(0, asked.logStartOffset)) return

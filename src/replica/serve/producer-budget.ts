@@ -4,8 +4,8 @@ import type { Clock } from '../../base/time.ts'
 import type { Partition } from '../partition.ts'
 
 /**
- * The broker allows one producer state per this many bytes of heap. A producer's state in one partition takes up
- * to 600 bytes, so at the limit these states can fill more than half of the heap.
+ * The heap size divided by this value is the maximum number of producer states. One state (one producer in one
+ * partition) takes up to 600 bytes, so the limit lets the states use about 60% of the heap.
  */
 export const HEAP_BYTES_PER_PRODUCER = 1024
 /**

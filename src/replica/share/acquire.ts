@@ -74,11 +74,7 @@ class Acquisition {
   readonly #deliveryLimit: number
   readonly #lockedUntilMs: number
   #count = 0
-  /**
-   * Records that were first delivered together are also redelivered together, even if that exceeds a non-strict record
-   * limit. This field identifies the set of such records that is being acquired, by the offset range of their first
-   * delivery.
-   */
+  /** The offset range in which the most recently acquired records were first delivered. */
   #delivery: OffsetRange | undefined
 
   constructor(
@@ -103,6 +99,8 @@ class Acquisition {
     const records = this.#records
     const available = records.isolate(range).filter(isAvailable)
     for (const run of available) {
+      // Records that were first delivered together are also redelivered together. This may exceed `maxCount`, unless
+      // the consumer asked for a strict record limit (KIP-1206).
       const isSameDelivery = run.delivery === this.#delivery && !this.#demand.isStrict
       if (this.#count >= maxCount && !isSameDelivery) return
       if (this.#isSuspect(run)) {

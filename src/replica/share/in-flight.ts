@@ -101,9 +101,8 @@ export class InFlightRecords {
   }
 
   setState(run: Run, deliveryState: number, pending?: number): void {
-    // `#counts` holds the number of in-flight records in each state. It does not include a run (a range of offsets with
-    // one state) that lies below the start offset. The start offset can pass a run while the run's state is being
-    // written to the share coordinator.
+    // Offsets below the start offset are no longer in flight, so they are left out of the counts. The start offset may
+    // have moved past `run` during a write to the share coordinator.
     const size = run.lastOffset < this.#startOffset ? 0 : sizeOf(run)
     this.#count(stateOf(run), -size)
     Object.assign(run, { deliveryState, pending })
@@ -170,8 +169,8 @@ export class InFlightRecords {
   }
 
   /**
-   * Splits the runs (consecutive offsets in the same delivery state) at the offsets that `cutsFor` has returned. The
-   * first part of a split run remains the same object.
+   * Splits runs (ranges of offsets in the same delivery state), so that a new run begins at each offset in `cuts`.
+   * Existing `Run` objects are shortened in place. Use `cutsFor` to compute `cuts`.
    */
   split(cuts: readonly number[]): void {
     if (cuts.length === 0) return

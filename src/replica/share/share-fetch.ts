@@ -165,8 +165,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // A read returns only whole batches. If it stopped before the end of the readable records, the next batch did not
-      // fit into the bytes still needed for min_bytes. So with that batch, the partition has enough data.
+      // The read above was limited to the bytes still missing for min_bytes, and returns only whole batches. If it left
+      // records unread, the next batch is larger than what is still missing, so min_bytes is reached.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false

@@ -7,8 +7,8 @@ import { OAUTHBEARER, type TokenCredentials, type TokenOrigin } from './settings
 import { unsecuredToken } from './unsecured.ts'
 
 /**
- * New logins reuse a token for this fraction of the token's lifetime. A connection re-authenticates later in that
- * lifetime, so re-authentication always gets a new token.
+ * New logins reuse a token for this fraction of the token's lifetime. Connections re-authenticate only after this
+ * fraction has passed, so re-authentication always gets a new token.
  */
 const REUSED_PART = 0.5
 /**

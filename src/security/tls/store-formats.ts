@@ -27,7 +27,10 @@ export function readStore(bytes: Buffer, access: StoreAccess): StoreContent {
   throw new Error(`it is neither PEM, PKCS12 nor JKS${isBase64 ? '; it looks like Base64, so decode it first' : ''}`)
 }
 
-/** Reads a PKCS12 store, which begins with a version number, or a single certificate, which begins with a sequence. */
+/**
+ * Reads a DER file, which holds either a PKCS12 store or a single certificate. Both are an ASN.1 SEQUENCE, but only in
+ * PKCS12 is the first field an INTEGER (the version).
+ */
 function readDer(bytes: Buffer, access: StoreAccess): StoreContent {
   if (fieldsOf(readValue(bytes))[0]?.tag === TAG.INTEGER) return readPkcs12(bytes, access)
   return { identities: [], trusted: [parseCertificate(bytes, 'the certificate')] }

@@ -102,7 +102,7 @@ t.test(
 )
 
 t.test(
-  'the cleanup of abandoned temporary directories removes such a directory, but keeps copies of it with names such as odradek-backup',
+  'cleanup removes an abandoned temporary directory, but keeps copies that a user has saved under other names',
   async (t) => {
     const tmp = t.testdir()
     const dir = abandoned(tmp)
@@ -117,7 +117,7 @@ for (const [what, folder] of [
   ['a folder in a temporary directory', 'node-1'],
 ] as const) {
   t.test(
-    `once a broker has been started with a data path that is ${what}, the cleanup of abandoned temporary directories keeps the data`,
+    `cleanup of abandoned temporary directories spares a directory that a broker has since reused for its data (data location: ${what})`,
     async (t) => {
       const tmp = t.testdir()
       const dataDir = join(abandoned(tmp), folder)
@@ -142,7 +142,7 @@ t.test(
 )
 
 t.test(
-  'a temporary directory keeps the file that marks it for later cleanup if its owner is still running when a broker stores data there',
+  'storing broker data in a temporary directory leaves the directory marked as temporary, as long as the process that created it is still running',
   async (t) => {
     const dir = abandoned(t.testdir())
     const owner = takeLock(markerOf(dir))

@@ -80,7 +80,7 @@ for (const [name, kernelLock] of [
     })
 
     t.test(
-      'a lock of Odradek 0.1.0 is taken over if the holder recorded in the lock file is not running on this machine',
+      'a process can take over a lock file left by Odradek 0.1.0, if the process named in the file is not running on this machine',
       async (t) => {
         const file = path.join(t.testdir(), '.lock')
         const stale = [
@@ -128,7 +128,7 @@ for (const [name, kernelLock] of [
     )
 
     t.test(
-      'if a lock file names a process on another machine, awaitLockState() waits until that process touches the file, and taking the lock then fails',
+      'awaitLockState() waits until a lock holder on another machine proves that it is alive by refreshing the lock file, and the lock stays unavailable',
       async (t) => {
         const file = path.join(t.testdir(), '.lock')
         const waits: string[] = []

@@ -131,7 +131,7 @@ t.test(
 )
 
 t.test(
-  'the 1 ms pause that lets other clients run between large file sends is skipped for urgent data that is in the page cache',
+  'file ranges marked isUrgent, as in responses to followers, are sent from the page cache without pausing for other clients',
   async (t) => {
     if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
     const fresh = join(t.testdir(), 'fresh')

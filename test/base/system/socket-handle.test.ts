@@ -5,7 +5,7 @@ import { provesHandleAccess } from '../../../src/base/system/socket-handle.ts'
 const skip = process.platform === 'win32' && 'sockets have no descriptors on Windows'
 
 t.test(
-  'the internal socket handles of Node.js can be used directly in the running version of Node.js',
+  'provesHandleAccess() confirms that this version of Node.js lets the broker read and write through the private net.Socket._handle',
   { skip },
   async (t) => {
     t.equal(await provesHandleAccess(), true)
@@ -21,24 +21,20 @@ const changes: Record<string, (options: object) => object> = {
 }
 
 for (const [name, changed] of Object.entries(changes)) {
-  t.test(
-    `the check that the private net.Socket._handle is usable returns false if the Socket constructor is changed so that it ${name}`,
-    { skip },
-    async (t) => {
-      const { Socket } = net
-      t.teardown(() => void Object.assign(net, { Socket }))
-      net.Socket = class extends Socket {
-        constructor(options: object) {
-          super(changed(options))
-        }
-      } as typeof Socket
-      t.equal(await provesHandleAccess(), false)
-    },
-  )
+  t.test(`provesHandleAccess() returns false if the net.Socket constructor ${name}`, { skip }, async (t) => {
+    const { Socket } = net
+    t.teardown(() => void Object.assign(net, { Socket }))
+    net.Socket = class extends Socket {
+      constructor(options: object) {
+        super(changed(options))
+      }
+    } as typeof Socket
+    t.equal(await provesHandleAccess(), false)
+  })
 }
 
 t.test(
-  'the check that the private net.Socket._handle is usable does not time out when the event loop is blocked for over a second',
+  'provesHandleAccess() still succeeds if the event loop is blocked for over a second while it probes a loopback socket',
   { skip },
   async (t) => {
     const proof = provesHandleAccess()

@@ -16,8 +16,8 @@ t.test(
     t.equal(stepAfter([-1, true], [-2, true], [-3, true]), Number.POSITIVE_INFINITY, 'consumers of old records')
     t.equal(stepAfter([-1, true], [-2, false]), MIN_STEP_BYTES, 'a producer after a consumer')
     t.equal(stepAfter([-2, false], [-1, true]), MIN_STEP_BYTES, 'a consumer after a producer')
-    // noteReceived() has stored a time from the clock that this test moved ahead. Overwrite the stored time with 0, so
-    // that later tests do not find a time in the future.
+    // Clean up for later tests: the mocked clock ran ahead, so noteReceived() has stored a future time. Set the clock
+    // to 0 and call noteReceived() again to overwrite that time.
     nowMs = 0
     noteReceived(-2, false)
   },

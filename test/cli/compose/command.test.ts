@@ -95,12 +95,15 @@ t.test(
   },
 )
 
-t.test('brokers whose ids were generated through ZooKeeper get node ids starting at 1', async (t) => {
-  const environment = { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_BROKER_ID: -1 }
-  const { services } = await servicesOf(t, { a: broker(environment), b: broker(environment) })
-  t.has(services.b.environment, { KAFKA_NODE_ID: 2, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:9093,2@b:9093' })
-  t.notOk('KAFKA_BROKER_ID' in services.b.environment)
-})
+t.test(
+  'converting a Compose file to Odradek numbers the brokers from 1 if they had left the choice of their ids to ZooKeeper',
+  async (t) => {
+    const environment = { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_BROKER_ID: -1 }
+    const { services } = await servicesOf(t, { a: broker(environment), b: broker(environment) })
+    t.has(services.b.environment, { KAFKA_NODE_ID: 2, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:9093,2@b:9093' })
+    t.notOk('KAFKA_BROKER_ID' in services.b.environment)
+  },
+)
 
 t.test(
   'odradek compose keeps a ZooKeeper service that a program other than Kafka uses, and keeps a schema registry service that uses TLS',
@@ -147,7 +150,7 @@ t.test(
 )
 
 t.test(
-  'if the broker service in a Compose file runs a shell command, the conversion to Odradek enables the built-in schema registry through an environment variable',
+  'a broker started by a shell script cannot take the --schema-registry flag, so `odradek compose` sets the equivalent environment variable',
   async (t) => {
     const { services } = await servicesOf(t, {
       kafka: { ...broker(), command: ['bash', '-c', '/etc/confluent/docker/run'] },
@@ -157,14 +160,17 @@ t.test(
   },
 )
 
-t.test('a set-up container that connected to ZooKeeper is changed to connect to the broker', async (t) => {
-  const { services, stderr } = await servicesOf(t, {
-    kafka: broker({ KAFKA_ADVERTISED_LISTENERS: 'HOST://localhost:9092, INSIDE://kafka:29092' }),
-    setup: { image: 'wurstmeister/kafka', command: ['sh', '-c', 'kafka-topics.sh --zookeeper zk:2181/kafka --list'] },
-  })
-  t.same(services.setup.command, ['sh', '-c', 'kafka-topics.sh --bootstrap-server kafka:29092 --list'])
-  t.notMatch(stderr, /uses ZooKeeper/)
-})
+t.test(
+  'converting a Compose file to Odradek replaces --zookeeper with --bootstrap-server in a service that runs kafka-topics.sh',
+  async (t) => {
+    const { services, stderr } = await servicesOf(t, {
+      kafka: broker({ KAFKA_ADVERTISED_LISTENERS: 'HOST://localhost:9092, INSIDE://kafka:29092' }),
+      setup: { image: 'wurstmeister/kafka', command: ['sh', '-c', 'kafka-topics.sh --zookeeper zk:2181/kafka --list'] },
+    })
+    t.same(services.setup.command, ['sh', '-c', 'kafka-topics.sh --bootstrap-server kafka:29092 --list'])
+    t.notMatch(stderr, /uses ZooKeeper/)
+  },
+)
 
 t.test(
   "converting a Compose file from Redpanda to Odradek turns the broker's flags into environment variables, and leaves a service that runs rpk unchanged",

@@ -16,24 +16,21 @@ t.test('parsing a YAML file and printing it without changes gives exactly the or
   t.equal(file.print(file.read()), TEXT)
 })
 
-t.test(
-  'after YAML nodes, including those with anchors, are removed or changed at random, the printed text parses to the expected content',
-  async (t) => {
-    const text = fc.oneof(fc.string({ minLength: 1 }), fc.constantFrom('a: b', '#', '*x', '22:22', 'two\nlines', '- x'))
-    const value = fc.option(fc.oneof(text, fc.array(text, { maxLength: 2 })), { freq: 2 })
-    const edits = fc.array(fc.record({ mapping: fc.nat(), key: fc.nat(), value }), { maxLength: 6 })
-    const property = fc.property(edits, (edits) => {
-      const file = new YamlFile('file', TEXT)
-      const content = file.read()
-      for (const edit of edits) {
-        const mappings = mappingsIn(content)
-        const mapping = mappings[edit.mapping % mappings.length]!
-        const keys = [...Object.keys(mapping), 'added']
-        if (edit.value === null) delete mapping[keys[edit.key % keys.length]!]
-        else mapping[keys[edit.key % keys.length]!] = edit.value
-      }
-      assert.deepEqual(parse(file.print(content), { schema: 'failsafe', merge: true }), content)
-    })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 60 }))
-  },
-)
+t.test('random edits to a YAML file that uses anchors survive printing the file and parsing it again', async (t) => {
+  const text = fc.oneof(fc.string({ minLength: 1 }), fc.constantFrom('a: b', '#', '*x', '22:22', 'two\nlines', '- x'))
+  const value = fc.option(fc.oneof(text, fc.array(text, { maxLength: 2 })), { freq: 2 })
+  const edits = fc.array(fc.record({ mapping: fc.nat(), key: fc.nat(), value }), { maxLength: 6 })
+  const property = fc.property(edits, (edits) => {
+    const file = new YamlFile('file', TEXT)
+    const content = file.read()
+    for (const edit of edits) {
+      const mappings = mappingsIn(content)
+      const mapping = mappings[edit.mapping % mappings.length]!
+      const keys = [...Object.keys(mapping), 'added']
+      if (edit.value === null) delete mapping[keys[edit.key % keys.length]!]
+      else mapping[keys[edit.key % keys.length]!] = edit.value
+    }
+    assert.deepEqual(parse(file.print(content), { schema: 'failsafe', merge: true }), content)
+  })
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 60 }))
+})

@@ -115,14 +115,17 @@ t.test('a balanced cluster needs no moves', async () => {
   fc.assert(fc.property(anyView, (view) => planRebalance(after(view, planRebalance(view))).length === 0))
 })
 
-t.test('a plan does not depend on the order of brokers and partitions', async () => {
-  fc.assert(
-    fc.property(anyView, (view) => {
-      const turned = { brokers: view.brokers.toReversed(), partitions: view.partitions.toReversed() }
-      return JSON.stringify(planRebalance(view)) === JSON.stringify(planRebalance(turned))
-    }),
-  )
-})
+t.test(
+  'planRebalance() proposes the same replica moves regardless of the order in which brokers and partitions are listed',
+  async () => {
+    fc.assert(
+      fc.property(anyView, (view) => {
+        const turned = { brokers: view.brokers.toReversed(), partitions: view.partitions.toReversed() }
+        return JSON.stringify(planRebalance(view)) === JSON.stringify(planRebalance(turned))
+      }),
+    )
+  },
+)
 
 t.test(
   'a broker that is being drained loses every replica that another broker can take, but a briefly absent broker keeps its replicas',

@@ -2,7 +2,7 @@ import t from 'tap'
 import { LargeSearches } from '../../../src/coordinator/group/consumer/large-searches.ts'
 
 t.test(
-  'only one group at a time may match topics against a large regular expression, and a waiting group gets its turn after one second',
+  'consumer groups take turns at matching topics against expensive regular expressions, and each turn lasts at most one second',
   async (t) => {
     const searches = new LargeSearches()
     const mayRun = (nowMs: number, ...groupIds: string[]) => groupIds.filter((id) => searches.mayRun(id, nowMs))

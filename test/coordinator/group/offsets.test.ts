@@ -362,33 +362,36 @@ t.test('deleting a topic deletes its offsets in all groups', async (t) => {
   t.same(g.newRecords().map(summaryOf), ['offset two orders-2 deleted'])
 })
 
-t.test('OffsetDelete deletes offsets of unsubscribed topics only', async (t) => {
-  const g = await Harness.start()
-  const ask = (groupId: string) => ({
-    groupId,
-    topics: [
-      { name: 'orders', partitions: [{ partitionIndex: 0 }, { partitionIndex: 9 }] },
-      { name: 'payments', partitions: [{ partitionIndex: 0 }] },
-    ],
-  })
-  const codes = async (groupId: string) => {
-    const answer = await g.now(g.offsetDelete(ask(groupId)))
-    return [answer!.errorCode, ...answer!.topics.flatMap(({ partitions }) => partitions.map((p) => p.errorCode))]
-  }
-  t.same(await codes(''), [ErrorCode.INVALID_GROUP_ID])
-  t.same(await codes('unknown'), [ErrorCode.GROUP_ID_NOT_FOUND])
-  const { ids, generationId } = await g.stable('a')
-  const member = { memberId: ids[0]!, generationIdOrMemberEpoch: generationId }
-  const topics = [...orders(commitOf(0, 1)), { name: 'payments', partitions: [commitOf(0, 1)] }]
-  await codesOf(g, 7, { groupId: 'g', ...member, topics })
-  g.newRecords()
-  t.same(await codes('g'), [0, ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 0])
-  t.same(g.newRecords().map(summaryOf), ['offset g payments-0 deleted'])
-  const connect = g.join(3, { groupId: 'connect', protocolType: 'connect' })
-  await g.time.run(0)
-  t.match(connect.value, { errorCode: 0 })
-  t.same(await codes('connect'), [ErrorCode.NON_EMPTY_GROUP])
-})
+t.test(
+  'OffsetDelete deletes the offsets of a topic only if the group is not currently subscribed to that topic',
+  async (t) => {
+    const g = await Harness.start()
+    const ask = (groupId: string) => ({
+      groupId,
+      topics: [
+        { name: 'orders', partitions: [{ partitionIndex: 0 }, { partitionIndex: 9 }] },
+        { name: 'payments', partitions: [{ partitionIndex: 0 }] },
+      ],
+    })
+    const codes = async (groupId: string) => {
+      const answer = await g.now(g.offsetDelete(ask(groupId)))
+      return [answer!.errorCode, ...answer!.topics.flatMap(({ partitions }) => partitions.map((p) => p.errorCode))]
+    }
+    t.same(await codes(''), [ErrorCode.INVALID_GROUP_ID])
+    t.same(await codes('unknown'), [ErrorCode.GROUP_ID_NOT_FOUND])
+    const { ids, generationId } = await g.stable('a')
+    const member = { memberId: ids[0]!, generationIdOrMemberEpoch: generationId }
+    const topics = [...orders(commitOf(0, 1)), { name: 'payments', partitions: [commitOf(0, 1)] }]
+    await codesOf(g, 7, { groupId: 'g', ...member, topics })
+    g.newRecords()
+    t.same(await codes('g'), [0, ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 0])
+    t.same(g.newRecords().map(summaryOf), ['offset g payments-0 deleted'])
+    const connect = g.join(3, { groupId: 'connect', protocolType: 'connect' })
+    await g.time.run(0)
+    t.match(connect.value, { errorCode: 0 })
+    t.same(await codes('connect'), [ErrorCode.NON_EMPTY_GROUP])
+  },
+)
 
 t.test(
   "OffsetDelete treats all topics as subscribed if a member's subscription has a negative topic count",

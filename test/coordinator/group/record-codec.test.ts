@@ -69,16 +69,26 @@ t.test('encoded records decode to the same value', async (t) => {
   )
 })
 
-t.test('the value version is 4 for an offset, 1 for an offset with an expiry time, and 3 for a group', async (t) => {
-  const value = { offset: 1, leaderEpoch: -1, metadata: '', commitTimestamp: 5, topicId: ZERO_UUID }
-  const offset = { type: 'offset', groupId: 'g', topic: 'orders', partition: 0 } as const
-  const version = (record: GroupRecord) => groupRecordCodec.encode(record).value?.readInt16BE(0)
-  t.equal(version({ ...offset, value: { ...value, expireTimestamp: -1 } }), 4)
-  t.equal(version({ ...offset, value: { ...value, expireTimestamp: 9 } }), 1)
-  const group = { protocolType: '', generation: 0, protocol: null, leader: null, currentStateTimestamp: 1, members: [] }
-  t.equal(version({ type: 'group', groupId: 'g', value: group }), 3)
-  t.equal(version({ type: 'group', groupId: 'g', value: null }), undefined)
-})
+t.test(
+  'record values in __consumer_offsets use schema version 4 for offset commits, 1 for commits with an expiry time, and 3 for group metadata',
+  async (t) => {
+    const value = { offset: 1, leaderEpoch: -1, metadata: '', commitTimestamp: 5, topicId: ZERO_UUID }
+    const offset = { type: 'offset', groupId: 'g', topic: 'orders', partition: 0 } as const
+    const version = (record: GroupRecord) => groupRecordCodec.encode(record).value?.readInt16BE(0)
+    t.equal(version({ ...offset, value: { ...value, expireTimestamp: -1 } }), 4)
+    t.equal(version({ ...offset, value: { ...value, expireTimestamp: 9 } }), 1)
+    const group = {
+      protocolType: '',
+      generation: 0,
+      protocol: null,
+      leader: null,
+      currentStateTimestamp: 1,
+      members: [],
+    }
+    t.equal(version({ type: 'group', groupId: 'g', value: group }), 3)
+    t.equal(version({ type: 'group', groupId: 'g', value: null }), undefined)
+  },
+)
 
 t.test('offset records are decoded in all value versions, and also with the key type LegacyOffsetCommit', async (t) => {
   const key = { group: 'g', topic: 'orders', partition: 2 }

@@ -112,16 +112,19 @@ t.test(
   },
 )
 
-t.test('a join that cannot be written leaves no group and no topology', async (t) => {
-  const g = await Harness.start({ config })
-  g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
-  t.equal((await beat(g, 'a', 0)).errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE)
-  t.equal(described(g).errorCode, ErrorCode.GROUP_ID_NOT_FOUND)
-  t.same((await beat(g, 'b', 0, {}, '0:payments')).activeTasks, tasksOf('0:0'))
-})
+t.test(
+  'if the write to __consumer_offsets fails when the first member joins a streams group, neither the group nor its topology is created',
+  async (t) => {
+    const g = await Harness.start({ config })
+    g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+    t.equal((await beat(g, 'a', 0)).errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE)
+    t.equal(described(g).errorCode, ErrorCode.GROUP_ID_NOT_FOUND)
+    t.same((await beat(g, 'b', 0, {}, '0:payments')).activeTasks, tasksOf('0:0'))
+  },
+)
 
 t.test(
-  'a request to shut down the application has no effect if it comes with a join that the coordinator fails to write to __consumer_offsets',
+  'the shutdownApplication flag of a member that joins a streams group has no effect if the join cannot be written to __consumer_offsets',
   async (t) => {
     const g = await Harness.start({ config })
     await beat(g, 'a', 0)

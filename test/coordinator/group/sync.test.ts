@@ -235,14 +235,17 @@ t.test('LeaveGroup v0 to v2 removes a single member, and v3 and later can remove
   t.match(await g.now(g.join(4, { memberId })), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
 })
 
-t.test('when a member leaves the group, its waiting request fails', async (t) => {
-  const { g, leader, b } = await completing()
-  const parked = g.sync(3, { memberId: b })
-  await g.time.settle()
-  g.leave(3, { members: [{ memberId: b }] })
-  t.match(await g.now(parked), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
-  const join = g.join(3, { memberId: leader })
-  await g.time.settle()
-  g.leave(3, { members: [{ memberId: leader }] })
-  t.match(await g.now(join), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
-})
+t.test(
+  'when a member leaves the group, its pending JoinGroup or SyncGroup request fails with UNKNOWN_MEMBER_ID',
+  async (t) => {
+    const { g, leader, b } = await completing()
+    const parked = g.sync(3, { memberId: b })
+    await g.time.settle()
+    g.leave(3, { members: [{ memberId: b }] })
+    t.match(await g.now(parked), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
+    const join = g.join(3, { memberId: leader })
+    await g.time.settle()
+    g.leave(3, { members: [{ memberId: leader }] })
+    t.match(await g.now(join), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
+  },
+)

@@ -207,15 +207,18 @@ t.test('deleting a group, an offset or a topic also deletes the offsets of open 
   t.same(await stable(await g.restart(), 'h'), [-1, NONE])
 })
 
-t.test('two transactions may have offsets for the same partition', async (t) => {
-  const g = await Harness.start()
-  await codesOf(g, 3)
-  await codesOf(g, 3, { producerId: 8n, topics: orders(commitOf(0, 6)) })
-  await g.now(g.endTransaction(true, { producerId: 8 }))
-  t.same(await stable(g), [-1, UNSTABLE_OFFSET_COMMIT])
-  await g.now(g.endTransaction(true))
-  t.same(await stable(g), [6, NONE], 'the newer record wins')
-})
+t.test(
+  'two open transactions can each hold a pending offset commit for the same partition, and the offset that was written last wins',
+  async (t) => {
+    const g = await Harness.start()
+    await codesOf(g, 3)
+    await codesOf(g, 3, { producerId: 8n, topics: orders(commitOf(0, 6)) })
+    await g.now(g.endTransaction(true, { producerId: 8 }))
+    t.same(await stable(g), [-1, UNSTABLE_OFFSET_COMMIT])
+    await g.now(g.endTransaction(true))
+    t.same(await stable(g), [6, NONE], 'the newer record wins')
+  },
+)
 
 t.test('offsets stay pending if the write of the transaction marker fails', async (t) => {
   const g = await Harness.start()

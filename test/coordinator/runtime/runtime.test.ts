@@ -289,7 +289,7 @@ t.test('a batch does not time out while it only waits for the linger time to end
 })
 
 t.test(
-  'an operation that writes no records times out if an earlier batch stays uncommitted, even after the request that wrote that batch has timed out',
+  'a write without records waits for earlier writes to be committed, and times out if they are stuck in replication',
   async (t) => {
     const { log, time, runtime, write } = setUp()
     await runtime.onElection(0, 1)
@@ -433,7 +433,7 @@ t.test('a transaction marker is written and applied in order with the writes bef
 })
 
 t.test(
-  "a transactional batch that fails the producer check is not applied to the coordinator's state, and does not affect other writes",
+  "if the log refuses the producer of a transactional batch, for example as fenced, the coordinator's state and other writes are unaffected",
   async (t) => {
     const { log, time, runtime, write, events } = setUp()
     await runtime.onElection(0, 1)
@@ -450,7 +450,7 @@ t.test(
 )
 
 t.test(
-  'if the log unexpectedly refuses a transactional batch, the later writes fail with a retriable error',
+  'if appending a transactional batch fails unexpectedly, the writes queued behind that batch fail with a retriable error',
   async (t) => {
     const { log, time, runtime, write, view } = setUp()
     await runtime.onElection(0, 1)

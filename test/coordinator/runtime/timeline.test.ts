@@ -46,8 +46,8 @@ t.test(
         const timeline = new Timeline()
         const map = new TimelineMap<string, number>(timeline)
         /**
-         * Copies of the expected content of `map`. There is one copy for each call of `timeline.begin()` whose changes
-         * can still be reverted, and the copy is made at the time of that call.
+         * What `map` should contain at each uncommitted `timeline.begin()`, oldest first. A revert must restore the
+         * oldest of these snapshots.
          */
         const befores: Map<string, number>[] = []
         let now = new Map<string, number>()

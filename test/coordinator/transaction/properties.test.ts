@@ -99,9 +99,8 @@ async function take(world: World, clients: readonly Client[], step: Step): Promi
 }
 
 /**
- * Commits a transaction, and then loses the record of that decision in a failover. A coordinator must not write
- * transaction markers until its decision record is committed in its own log. This scenario exposes a coordinator that
- * writes them sooner: one data partition is unreachable, so only the other partitions would get a commit marker.
+ * Sends EndTxn to commit a transaction, and then loses the PrepareCommit record in a failover. This exposes a
+ * coordinator that writes transaction markers before that record is replicated.
  */
 async function commitInDoubt(
   world: World,
@@ -110,6 +109,8 @@ async function commitInDoubt(
 ): Promise<void> {
   const { log, partitions } = world
   log.isHeld = true
+  // Cut off one data partition. A coordinator that sends commit markers too early then reaches only the other
+  // partitions, which breaks the atomicity of the transaction.
   partitions[partition]!.isReachable = false
   // Another producer writes first, so that the coordinator's log has a record of another transaction ahead of the
   // EndTxn record. The call of `log.commit()` below commits that earlier record, and leaves the EndTxn record
@@ -120,10 +121,11 @@ async function commitInDoubt(
   await world.time.settle()
   log.commit()
   await world.time.settle()
-  // The first new coordinator has the uncommitted decision record in its log.
+  // Fail over to a coordinator whose log has the PrepareCommit record, although that record is not yet fully
+  // replicated.
   world.failOver(true)
   await world.time.run(100)
-  // The second new coordinator stands for a replica that never received the uncommitted record.
+  // Fail over again, this time to a replica that never received the transaction's PrepareCommit record.
   world.failOver(false)
   log.release()
   partitions[partition]!.isReachable = true

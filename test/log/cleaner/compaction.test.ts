@@ -106,20 +106,23 @@ t.test('a tombstone is removed by a compaction after delete.retention.ms', async
   t.equal(content(w), '1:b=1 3:c=1 4:d=1')
 })
 
-t.test('with an unlimited delete.retention.ms tombstones stay, with their timestamps', async (t) => {
-  const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': LONG_MAX })
-  put(w, 'a=1 b=1')
-  put(w, 'a=')
-  await compact(w)
-  await w.time.run(DAY_MS)
-  put(w, 'c=1')
-  await compact(w)
-  t.equal(content(w), '1:b=1 2:a= 3:c=1')
-  t.same(
-    stored(w).flatMap((batch) => [...readRecords(batch)].map(({ timestamp }) => timestamp)),
-    [NOW_MS, NOW_MS, NOW_MS + DAY_MS],
-  )
-})
+t.test(
+  'if delete.retention.ms is unlimited, compaction keeps tombstones and does not change their timestamps',
+  async (t) => {
+    const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': LONG_MAX })
+    put(w, 'a=1 b=1')
+    put(w, 'a=')
+    await compact(w)
+    await w.time.run(DAY_MS)
+    put(w, 'c=1')
+    await compact(w)
+    t.equal(content(w), '1:b=1 2:a= 3:c=1')
+    t.same(
+      stored(w).flatMap((batch) => [...readRecords(batch)].map(({ timestamp }) => timestamp)),
+      [NOW_MS, NOW_MS, NOW_MS + DAY_MS],
+    )
+  },
+)
 
 t.test(
   'compaction keeps the last batch of each active producer, and the last batch of the compacted range, even if the batch becomes empty',
@@ -263,7 +266,7 @@ t.test(
 )
 
 t.test(
-  'an aborted transaction stays closed after a crash, even if compaction has removed its abort marker and the recovery point lies within its offsets',
+  'crash recovery does not mistake an aborted transaction for an open one after compaction has removed the abort marker',
   async (t) => {
     const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
     const producer = { producerId: 7, producerEpoch: 0, isTransactional: true }

@@ -137,7 +137,7 @@ t.test(
 )
 
 t.test(
-  'the broker keeps the stored cluster id and ignores CLUSTER_ID only if it is launched through an imitation of another Kafka image’s start script',
+  'CLUSTER_ID is ignored if the data directory is already formatted and the container was started through the script docker/launch',
   async (t) => {
     const files = { [`${VOLUME}/meta.properties`]: KRAFT_META }
     const id = (situation: Situation) => started({ CLUSTER_ID: 'x' }, situation).environment?.CLUSTER_ID

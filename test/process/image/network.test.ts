@@ -5,7 +5,7 @@ import { createLogger } from '../../../src/base/system/logger.ts'
 import { withExtraPorts } from '../../../src/process/image/network.ts'
 
 t.test(
-  'the listener on port 9092 also listens on its advertised port, and still starts if the advertised port is already in use',
+  'in a container, a broker that listens on port 9092 but advertises another port also binds the advertised port, if that port is free',
   async (t) => {
     const open = new Set<number>()
     const listen: Network['listen'] = async (bound) => {

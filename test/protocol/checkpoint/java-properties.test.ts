@@ -102,7 +102,7 @@ t.test('keys and values are escaped as in Java', async (t) => {
   )
 })
 
-t.test('dates are written as in Java', async (t) => {
+t.test('javaDate() formats a time as java.util.Date.toString() does in the UTC time zone', async (t) => {
   t.equal(javaDate(0), 'Thu Jan 01 00:00:00 UTC 1970')
   t.equal(javaDate(1700000000000), 'Tue Nov 14 22:13:20 UTC 2023')
 })

@@ -41,10 +41,13 @@ t.test(
   },
 )
 
-t.test('decoded gzip data stays unchanged while other gzip data is decoded', async (t) => {
-  const text = textOf(1000)
-  for (const piece of gzipPieces(gzipSync(text), true)) {
-    decoded(gzipSync(textOf(1000)))
-    t.ok(piece.equals(text))
-  }
-})
+t.test(
+  'gzipPieces() does not reuse its output buffer for a second call while the first caller is still reading from that buffer',
+  async (t) => {
+    const text = textOf(1000)
+    for (const piece of gzipPieces(gzipSync(text), true)) {
+      decoded(gzipSync(textOf(1000)))
+      t.ok(piece.equals(text))
+    }
+  },
+)

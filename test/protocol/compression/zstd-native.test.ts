@@ -72,7 +72,7 @@ t.test(
 )
 
 t.test(
-  'the native and the WebAssembly zstd decoder return the same bytes or error for a frame with one flipped bit and no Huffman-coded data',
+  'the native zstd decoder and the WebAssembly decoder return the same bytes or the same error for a frame with one flipped bit',
   options,
   async (t) => {
     // This test damages zstd frames by flipping single bits, and expects both decoders to agree. The decoders are known
@@ -101,7 +101,7 @@ t.test(
 )
 
 t.test(
-  'a damaged zstd frame that only the native decoder accepts is decoded alike in strict mode, used on produce, and in non-strict mode',
+  'if the native and WebAssembly zstd decoders disagree about a damaged frame, zstdPieces() gives the same result with strict=true as with strict=false',
   options,
   async (t) => {
     t.throws(() => joined(wasmPieces(ODD_ZSTD_FRAME, true)), /cannot decompress zstd/)

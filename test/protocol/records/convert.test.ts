@@ -65,14 +65,17 @@ t.test(
   },
 )
 
-t.test('down-conversion fails if the first data batch uses zstd, and stops before any later zstd batch', async (t) => {
-  const unsupported = failsWith(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
-  t.throws(() => downConvert([golden('v2_zstd')], 1), unsupported)
-  const marker = buildMarker({ producerId: 1, producerEpoch: 0, isCommit: true, coordinatorEpoch: 0, timestamp: 1 })
-  t.throws(() => downConvert([marker, golden('v2_zstd')], 1), unsupported)
-  const rest = buildBatch({ baseOffset: 1010, records: RECORDS })
-  t.same(codecsOf(downConvert([golden('v2_gzip'), golden('v2_zstd'), rest], 1)), [Codec.GZIP])
-})
+t.test(
+  'down-conversion returns only the batches before the first zstd batch, or fails if no data batch precedes the zstd batch',
+  async (t) => {
+    const unsupported = failsWith(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
+    t.throws(() => downConvert([golden('v2_zstd')], 1), unsupported)
+    const marker = buildMarker({ producerId: 1, producerEpoch: 0, isCommit: true, coordinatorEpoch: 0, timestamp: 1 })
+    t.throws(() => downConvert([marker, golden('v2_zstd')], 1), unsupported)
+    const rest = buildBatch({ baseOffset: 1010, records: RECORDS })
+    t.same(codecsOf(downConvert([golden('v2_gzip'), golden('v2_zstd'), rest], 1)), [Codec.GZIP])
+  },
+)
 
 t.test(
   'down-converted records that are shorter than fillToBytes are padded to that size with an incomplete batch',

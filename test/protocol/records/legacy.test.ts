@@ -110,7 +110,7 @@ t.test(
 )
 
 t.test(
-  'a compressed magic 1 message is refused if its offset is below that of its last inner message, except that offset 0 is accepted',
+  'a compressed wrapper message with magic 1 must have either offset 0 or an offset at least as high as its last inner offset',
   async (t) => {
     t.same(offsets(wrapper(1, 0, inner(1, [0, 1, 2]))), [0, 1, 2])
     t.throws(() => offsets(wrapper(1, 1, inner(1, [0, 1, 2]))), invalid)

@@ -167,7 +167,7 @@ t.test('varints and varlongs of every size survive a round trip', async (t) => {
 })
 
 t.test(
-  'a varint longer than 5 bytes or a varlong longer than 10 bytes is refused, but redundant bytes within these limits are accepted',
+  'a varint may use more bytes than its value needs, but is refused above 5 bytes, or above 10 bytes for a varlong',
   async (t) => {
     t.throws(() => new Cursor(hex('808080808000'), 0, 6).varint(), invalid)
     t.throws(() => new Cursor(hex('8080808080808080808000'), 0, 11).varlong(), invalid)

@@ -51,23 +51,28 @@ t.test(
   },
 )
 
-t.test('an import resolves to a built-in file, or to a reference given as text or as a descriptor', async (t) => {
-  const customer = proto3('package crm; import public "google/type/money.proto"; message Customer { string name = 1; }')
-  for (const form of [customer.text, customer.serialized()]) {
-    const order = proto3('import "c.proto"; message Order { crm.Customer by = 1; google.type.Money sum = 2; }', {
-      'c.proto': form,
-    })
-    t.same(order.decode(hex('00 0a 03 0a 01 61')), { by: { name: 'a' } })
-  }
-  const google =
-    'calendar_period color date datetime dayofweek decimal expr fraction interval latlng localized_text money month phone_number postal_address quaternion timeofday'
-  const paths = [
-    ...google.split(' ').map((name) => `google/type/${name}`),
-    'confluent/type/decimal',
-    'google/protobuf/api',
-  ]
-  t.ok(proto3(paths.map((path) => `import "${path}.proto";`).join('')))
-})
+t.test(
+  'a schema can import standard files such as google/type/money.proto, and referenced schemas in .proto text or serialized descriptor form',
+  async (t) => {
+    const customer = proto3(
+      'package crm; import public "google/type/money.proto"; message Customer { string name = 1; }',
+    )
+    for (const form of [customer.text, customer.serialized()]) {
+      const order = proto3('import "c.proto"; message Order { crm.Customer by = 1; google.type.Money sum = 2; }', {
+        'c.proto': form,
+      })
+      t.same(order.decode(hex('00 0a 03 0a 01 61')), { by: { name: 'a' } })
+    }
+    const google =
+      'calendar_period color date datetime dayofweek decimal expr fraction interval latlng localized_text money month phone_number postal_address quaternion timeofday'
+    const paths = [
+      ...google.split(' ').map((name) => `google/type/${name}`),
+      'confluent/type/decimal',
+      'google/protobuf/api',
+    ]
+    t.ok(proto3(paths.map((path) => `import "${path}.proto";`).join('')))
+  },
+)
 
 t.test('a schema that protoc refuses is refused with the location and the cause of the error', async (t) => {
   const cases: [string, RegExp][] = [
@@ -206,7 +211,7 @@ t.test(
 )
 
 t.test(
-  'decoding fails as ambiguous if both the message indexes and the content of a payload fit two message types, unless the option "counting" is given',
+  'if a payload could be either of two message types, decoding needs to be told whether message indexes count the types generated for map fields',
   async (t) => {
     const schema = proto3(`message Order { map<string, string> notes = 1;
     message Tax { int32 rate = 1; } message Gift { bool wrapped = 1; } }`)

@@ -78,21 +78,24 @@ t.test(
   },
 )
 
-t.test('the error code of a fetch decides whether the follower stops fetching, retries or checks its offsets', (t) => {
-  t.equal(reactionTo(ErrorCode.FENCED_LEADER_EPOCH, true), 'fail')
-  t.equal(reactionTo(ErrorCode.FENCED_LEADER_EPOCH, false), 'retry')
-  t.equal(reactionTo(ErrorCode.OFFSET_OUT_OF_RANGE, true), 'out of range')
-  const retried = [
-    ErrorCode.UNKNOWN_LEADER_EPOCH,
-    ErrorCode.NOT_LEADER_OR_FOLLOWER,
-    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-    ErrorCode.UNKNOWN_TOPIC_ID,
-    ErrorCode.INCONSISTENT_TOPIC_ID,
-    ErrorCode.KAFKA_STORAGE_ERROR,
-  ]
-  for (const code of retried) t.equal(reactionTo(code, true), 'retry')
-  t.end()
-})
+t.test(
+  'the error code in a Fetch response decides whether the follower stops fetching, retries, or treats its fetch offset as out of range',
+  (t) => {
+    t.equal(reactionTo(ErrorCode.FENCED_LEADER_EPOCH, true), 'fail')
+    t.equal(reactionTo(ErrorCode.FENCED_LEADER_EPOCH, false), 'retry')
+    t.equal(reactionTo(ErrorCode.OFFSET_OUT_OF_RANGE, true), 'out of range')
+    const retried = [
+      ErrorCode.UNKNOWN_LEADER_EPOCH,
+      ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      ErrorCode.UNKNOWN_TOPIC_ID,
+      ErrorCode.INCONSISTENT_TOPIC_ID,
+      ErrorCode.KAFKA_STORAGE_ERROR,
+    ]
+    for (const code of retried) t.equal(reactionTo(code, true), 'retry')
+    t.end()
+  },
+)
 
 t.test('partitions are assigned to fetchers with Java’s hash codes, as in Apache Kafka', (t) => {
   // The String.hashCode() of this text is -2147483648.

@@ -266,30 +266,33 @@ t.test('DeleteRecords also waits for the future log to reach the new log start o
   t.equal(w.logs.future('t', 0)!.logStartOffset, 4)
 })
 
-t.test('invalid moves are refused, and a running move can be cancelled', async (t) => {
-  const w = await world()
-  await fill(w, 3)
-  t.equal(move(w, '/nowhere'), ErrorCode.LOG_DIR_NOT_FOUND)
-  t.equal(w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: 'b' }])[0], ErrorCode.LOG_DIR_NOT_FOUND)
-  t.equal(move(w, 'b', 'x'.repeat(220)), ErrorCode.INVALID_TOPIC_EXCEPTION)
-  t.equal(move(w, 'a'), ErrorCode.NONE, 'the replica is there already')
-  t.same(folders(w.disk), ['/a log'])
+t.test(
+  'an invalid request to move a replica to another log directory is refused, and a move in progress can be cancelled',
+  async (t) => {
+    const w = await world()
+    await fill(w, 3)
+    t.equal(move(w, '/nowhere'), ErrorCode.LOG_DIR_NOT_FOUND)
+    t.equal(w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: 'b' }])[0], ErrorCode.LOG_DIR_NOT_FOUND)
+    t.equal(move(w, 'b', 'x'.repeat(220)), ErrorCode.INVALID_TOPIC_EXCEPTION)
+    t.equal(move(w, 'a'), ErrorCode.NONE, 'the replica is there already')
+    t.same(folders(w.disk), ['/a log'])
 
-  t.equal(move(w, 'b'), ErrorCode.NONE)
-  t.equal(move(w, 'b'), ErrorCode.NONE, 'the move is running already')
-  t.same(folders(w.disk), ['/a log', '/b future'])
-  await w.time.settle()
-  assignDirectory(w, 'b')
-  t.equal(move(w, 'c'), ErrorCode.NONE)
-  t.same(asked(w), ['/b', '/a'], 'the reported directory is taken back')
-  t.same(folders(w.disk), ['/a log', '/b delete', '/c future'])
-  t.equal(move(w, 'a'), ErrorCode.NONE, 'the replica stays')
-  t.same(folders(w.disk), ['/a log', '/b delete', '/c delete'])
-  assignDirectory(w, 'a')
-  await w.time.settle()
-  t.equal(dirOf(w), '/a')
-  t.same(await values(w), numbered(3))
-})
+    t.equal(move(w, 'b'), ErrorCode.NONE)
+    t.equal(move(w, 'b'), ErrorCode.NONE, 'the move is running already')
+    t.same(folders(w.disk), ['/a log', '/b future'])
+    await w.time.settle()
+    assignDirectory(w, 'b')
+    t.equal(move(w, 'c'), ErrorCode.NONE)
+    t.same(asked(w), ['/b', '/a'], 'the reported directory is taken back')
+    t.same(folders(w.disk), ['/a log', '/b delete', '/c future'])
+    t.equal(move(w, 'a'), ErrorCode.NONE, 'the replica stays')
+    t.same(folders(w.disk), ['/a log', '/b delete', '/c delete'])
+    assignDirectory(w, 'a')
+    await w.time.settle()
+    t.equal(dirOf(w), '/a')
+    t.same(await values(w), numbered(3))
+  },
+)
 
 t.test(
   'if a move is requested for a replica that does not exist yet, the replica is later created in the requested log directory',
@@ -426,7 +429,7 @@ async function restarted(
 }
 
 t.test(
-  'a restarted broker continues a move, whether or not the metadata already names the new directory',
+  'a restarted broker resumes moving a replica to another log directory, whether or not the metadata already names that directory',
   async (t) => {
     for (const hasAgreed of [false, true]) {
       const w = await world(SMALL)
@@ -495,7 +498,7 @@ t.test(
 )
 
 t.test(
-  'a follower whose log has a gap of lost records completes a move between log directories only after the log is truncated to the start of the gap',
+  'if a follower has lost a segment, moving its replica to another log directory waits until the source log is truncated to where that segment began',
   async (t) => {
     const w = await world(SMALL)
     await fill(w, 100)

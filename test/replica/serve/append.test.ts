@@ -173,7 +173,7 @@ t.test(
 )
 
 t.test(
-  'an append with acks=-1 fails with NOT_ENOUGH_REPLICAS_AFTER_APPEND if the ISR falls below min.insync.replicas between the commit and the response',
+  'an append with acks=-1 fails with NOT_ENOUGH_REPLICAS_AFTER_APPEND if the ISR is below min.insync.replicas at response time, even if its records were already replicated',
   async (t) => {
     const w = await world({ partitions: 2, replicas: [1, 2], config: { 'min.insync.replicas': '2' } })
     const sent = () => batch(['a'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
@@ -541,7 +541,7 @@ t.test('an append to a replica whose directory cannot be created fails with KAFK
   t.match(await w.fetchOne(), { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION })
 })
 
-t.test('a disk that fails during a deletion takes the replica offline, but does not stop the broker', async (t) => {
+t.test('a disk error while a topic is being deleted does not stop the broker', async (t) => {
   const w = await world()
   w.disk.hook = ({ kind }) => (kind === 'rename' ? new DiskError('EIO', 'rename: EIO') : undefined)
   w.change('t', 0, { leader: 1 })

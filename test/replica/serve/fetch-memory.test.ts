@@ -81,7 +81,7 @@ t.test('without free memory, consumers get a shortened response and followers ge
 })
 
 t.test(
-  "a Fetch v2 response may exceed the broker's memory budget for fetches, because old clients treat a truncated message as too large",
+  "a Fetch v2 response is not cut short when the broker's memory for fetches runs out, because old clients would report a partial message as too large",
   async (t) => {
     const w = await World.start()
     w.createTopic('t')

@@ -597,7 +597,7 @@ t.test('an incremental fetch returns a partition only if it has records, changed
 })
 
 t.test(
-  'records that are to be sent straight from a segment file are marked as urgent for a follower, but not for a consumer',
+  "records that are sent straight from a segment file are flagged for low-latency sending in a follower's fetch, but not in a consumer's fetch",
   async (t) => {
     const w = await world({ replicas: [1, 2], isr: [1] })
     await w.produce(batchOf(1000))

@@ -11,7 +11,7 @@ function setUp() {
 }
 
 t.test(
-  'a share session reports every unknown partition that its client requests, but the broker stores only a limited number of unknown partitions across all sessions',
+  'clients can request many nonexistent partitions in share sessions, but the broker remembers only a limited total of those partitions between requests',
   async (t) => {
     const { sessions, open } = setUp()
     const asked = partitionsOf(1000)

@@ -53,7 +53,7 @@ t.test(
 )
 
 t.test(
-  "if a trust store contains a private key, the key's certificate and the imported certificates are trusted, but the key's issuer is not",
+  "if a trust store holds a private key with a certificate chain, the chain's leaf certificate is trusted, but the leaf's issuer is not",
   async (t) => {
     const { trusted } = read({ 'truststore.location': made('both.p12'), 'truststore.password': 'changeit' })
     const [imported] = read({ 'truststore.location': made('rsa.cer') }).trusted!
@@ -81,7 +81,7 @@ t.test(
 )
 
 t.test(
-  'keys load whatever their type and encryption, even from a store with entries that TLS does not need',
+  'private keys of various types and encryption schemes can be loaded, even from a key store that also has entries that TLS does not need',
   async (t) => {
     const stores: [Texts, string][] = [
       [store('ed25519.jks'), 'ed25519'],
@@ -156,7 +156,7 @@ t.test(
 )
 
 t.test(
-  'a store that is truncated or has a changed byte is either read, or refused with a readable error message',
+  'if a truncated or corrupted trust store fails to load, the error message explains the problem in plain words',
   async (t) => {
     const stores = ['former.jks', 'pbmac1.p12'].map((name) => readFileSync(made(name)))
     const damage = fc.tuple(fc.constantFrom(...stores), fc.nat(), fc.option(fc.nat(255), { freq: 4 }), fc.boolean())

@@ -57,12 +57,11 @@ export class CompactedLog {
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
     const stable = stableWithout([])
-    // A transaction normally holds back the last stable offset until the high watermark has passed the transaction's
-    // marker. But a producer snapshot lists a transaction as ended as soon as the marker is written. So a replica that
-    // has loaded a snapshot may advance its last stable offset early, as in Apache Kafka. To allow for that, find the
-    // markers above the high watermark.
+    // A replica that has loaded a producer snapshot may treat a transaction as ended while the transaction's marker is
+    // still above the high watermark, as in Apache Kafka.
     const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
+      // The last stable offset may be as high as if every transaction with a written marker had already ended.
       log.lastStableOffset() >= stable && log.lastStableOffset() <= stableWithout(markers.map((one) => one.producerId)),
       'a replica has other open transactions',
       () => `${this.#name}: ${replica} is stable up to ${log.lastStableOffset()} instead of ${stable}`,

@@ -12,7 +12,7 @@ interface Seen {
   leaderEpoch: number
   isLeader: boolean
   highWatermark: number
-  /** The partition's ISR. If the replica is a follower, a change of this field alone does not count as a new state. */
+  /** The partition's ISR. When only the ISR has changed, a leader is checked again, but a follower is not. */
   isr: readonly number[]
 }
 
@@ -84,9 +84,8 @@ export class PartitionChecker implements Checker {
     this.#world.trace.note(node.host, `leads ${topic}-${index} in epoch ${leaderEpoch}`, { isr, end: log.logEndOffset })
     this.#leaders.claim(`${topicId}-${index}`, leaderEpoch, node.id, node.host)
     const key = `${node.host} ${topicId}-${index}`
-    // The checks below are skipped if this node has already led the partition in this epoch or a later one. The reason
-    // is that a restarted node briefly considers itself the leader of its old epoch, but does not serve clients in that
-    // time.
+    // Check a leader's log only the first time that it leads in a newer epoch. A restarted node may briefly consider
+    // itself the leader of an earlier epoch again, but it serves no clients then.
     if (leaderEpoch <= (this.#led.get(key) ?? -1)) return
     this.#led.set(key, leaderEpoch)
     const end = committed.endBefore(leaderEpoch)

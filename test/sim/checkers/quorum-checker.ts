@@ -65,9 +65,8 @@ export class QuorumChecker implements Checker {
   #mayHave({ id, directoryId }: Voter, end: number): boolean {
     const node = this.#world.nodes.find((one) => one.id === id)
     if (node === undefined) return false
-    // A voter is identified by its node id and its directory id (KIP-853), so a voter may refer to a disk that the node
-    // has lost. The records on the lost disk still count. The node may have reported them in a Fetch request that
-    // reaches the leader only after the loss.
+    // A voter's directory id (KIP-853) may name a disk that the node has lost. The records on that disk still count
+    // towards the majority for a commit, because a Fetch request sent before the loss may reach the leader afterwards.
     if (directoryId === node.lostDirectoryId) return node.lostMetadataEnd >= end
     if (directoryId === ZERO_UUID && node.lostMetadataEnd >= end) return true
     const isItsDisk = directoryId === ZERO_UUID || directoryId === node.directoryId

@@ -26,9 +26,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const end = compactedReplicaOf(absent)!.log.logEndOffset
   absent.kill('written')
   yield () => (compactedReplicaOf(restarted)?.log.compactedTo ?? 0) > end + OFFSETS_MISSED
-  // Restart the node that will lead next. After a restart, a node must assume that compaction has removed tombstones
-  // anywhere in its log. The absent follower may have missed such tombstones and kept deleted records. So the restarted
-  // node will tell that follower to delete its log and fetch everything again (ADR 14).
+  // Restart the next leader, so that it forgets which tombstones compaction has removed. It must then assume that the
+  // follower `absent` has missed some, and will make that follower refetch the whole log (ADR 14).
   restarted.kill('written')
   restarted.boot()
   yield () => restarted.state === 'starting'
@@ -37,10 +36,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const onCrash = () => {
     hasCrashed = true
   }
-  // Pause the original leader, so that the leadership moves to another node. The original leader leads again at the end
-  // of this script. It is not restarted, because a restarted node no longer knows which tombstones it has removed. To
-  // be safe, such a node would make the crashed follower fetch the whole log again, which would hide any gap in the
-  // follower's log.
+  // Move the leadership away by pausing the leader. A restart would not do: when this node leads again, it would make
+  // the follower `absent` refetch the whole log, hiding the gap that this script tries to cause.
   leader.pause()
   crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
   absent.boot()

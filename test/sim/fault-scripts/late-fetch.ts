@@ -8,7 +8,8 @@ import type { FaultScript, ScriptContext } from './script-context.ts'
  */
 const FETCH_WAIT_MS = 700
 /**
- * The time from the expiry of the follower's old broker session until the restarted follower can join the ISR again.
+ * How much time the script allows a restarted follower to become eligible for the ISR again. This time is in addition
+ * to broker.session.timeout.ms, which must pass before the follower can register again.
  */
 const RETURN_MS = 3000
 

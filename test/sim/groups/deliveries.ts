@@ -59,8 +59,8 @@ export class Deliveries {
   checkFinished(partition: number, offset: number): void {
     const { mayBeFinished, highestCount } = this.#stateOf({ partition, offset })
     must(
-      // The test sees only deliveries whose response reached a member, so the true delivery count may be higher. Half
-      // the limit is accepted as a margin for lost responses.
+      // The test cannot count deliveries whose response was lost. So it assumes that a record has reached
+      // DELIVERY_LIMIT once it has seen half that many deliveries.
       mayBeFinished || highestCount >= DELIVERY_LIMIT / 2,
       'a share group skips a record',
       () =>

@@ -50,9 +50,8 @@ export class SimulatedGroup {
     const owned = this.#members.map(({ active }) => active)
     const isComplete = new Set(owned.flat()).size === items
     const busy = owned.filter(({ length }) => length > 0).length
-    // The assignment counts as spread if enough members have work. In a share group, that means all members. In other
-    // groups some members may stay idle: the range assignor gives two topics with two partitions each to only two
-    // members. Such a group needs no more busy members than the average number of partitions per topic.
+    // In a share group, every member must have work. Other groups may leave members idle, as the range assignor does.
+    // For those groups, it is enough to have as many busy members as an average topic has partitions.
     const isSpread =
       busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]

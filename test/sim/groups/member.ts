@@ -16,7 +16,8 @@ const NOTHING: Assignment = { active: [], standby: [] }
 const EPOCH = { JOIN: 0, LEAVE: -1, STATIC_LEAVE: -2 } as const
 
 /**
- * The errors after which a member gives up its assignment and joins again. An unexpected error fails the simulation.
+ * The heartbeat errors after which a member gives up its assignment and joins the group again. If a heartbeat ends with
+ * an error that is not in this list, the simulation fails.
  */
 const REMOVED: readonly number[] = [
   ErrorCode.UNKNOWN_MEMBER_ID,

@@ -11,7 +11,10 @@ import { useEmptyText } from '../parts/state-line.tsx'
 import { HealthStatus, healthRank } from '../parts/status.tsx'
 import { type Column, numbers, Table } from '../parts/table.tsx'
 
-/** The number of recent loads of the topic list whose offsets are kept for computing each topic's write rate. */
+/**
+ * The page fetches the topic list regularly. It keeps this many of the latest results to compute each topic's write
+ * rate.
+ */
 const RATE_LOADS = 4
 
 type Row = TopicSummary & Partial<TopicUse> & { readonly perSecond: number | null }

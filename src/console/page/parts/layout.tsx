@@ -123,8 +123,8 @@ export function useTabs<const Name extends string>(names: readonly Name[], reset
 }
 
 /**
- * Lets the user filter a list. Returns a function that tests whether any of the given texts matches the filter, and the
- * input field in which the user types the filter. The filter is kept in the URL.
+ * Lets the user filter a list by a search term, which is kept in the URL. Returns `[matches, field]`.
+ * `matches(...texts)` tests whether any of the texts contains the term. `field` is the search box to render.
  */
 export function useFilter(label: string) {
   const { q = '' } = useAddress().query

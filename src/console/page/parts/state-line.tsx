@@ -17,9 +17,7 @@ const LEAST_FINDINGS_MS = 5000
 /** The page reports that the broker's clock is ahead of the real time only if it is ahead by more than this. */
 export const NOTICEABLE_MS = 5000
 /**
- * The maximum number of cluster problems that the status line describes individually. If there are more, the line shows
- * only their count. Dead nodes and a lost quorum are reported separately, and do not count toward this limit. If both
- * of these are reported, the other problems are always shown as a count.
+ * The status line describes at most this many disk or partition problems. If there are more, it shows only their count.
  */
 const SHOWN_TROUBLES = 1
 
@@ -92,6 +90,8 @@ function remarksOfState(loaded: Loaded<State>): Remark[] {
   if (lacksController(state)) remarks.push({ tone: 'bad', text: 'There is no active controller.', page: 'cluster' })
   const others = troubles.filter(({ kind }) => !['broker-down', 'controller-down', 'no-quorum'].includes(kind))
   const toneOf = (some: typeof others) => (some.some(({ severity }) => severity === 'error') ? 'bad' : 'warn')
+  // If the line already reports both dead nodes and a missing controller, even a single further problem is only
+  // counted.
   if (others.length > SHOWN_TROUBLES || (others.length > 0 && remarks.length > 1))
     remarks.push({
       tone: toneOf(others),

@@ -8,11 +8,9 @@ const RECORDS_PER_REQUEST = 1000
 
 /**
  * Downloads the given records, untruncated, as a file of JSON lines that `odradek produce --json` can read. The records
- * of each partition keep their order. If the user has selected records of aborted or open transactions, they are saved
- * too. The file does not mark such records, so a notification warns the user.
+ * of each partition keep their order.
  *
- * @param leftOut the number of uncommitted records that the caller has removed from `records`, because the user had not
- *   selected them. A notification reports this number.
+ * @param leftOut how many records of aborted or open transactions the caller has omitted. The user is told this number.
  */
 export async function download(topic: string, records: readonly ShownRecord[], leftOut = 0): Promise<void> {
   const places = inLogOrder(records)
@@ -34,6 +32,8 @@ export async function download(topic: string, records: readonly ShownRecord[], l
   const href = URL.createObjectURL(new Blob(lines, { type: 'application/octet-stream' }))
   Object.assign(document.createElement('a'), { href, download: `${topic}.jsonl` }).click()
   URL.revokeObjectURL(href)
+  // The user may have selected records of aborted or open transactions. In the file they look like any other record, so
+  // warn the user.
   const included = records.filter(isUncommitted).length
   const uncommitted = (count: number) => `${counted(count, 'record')} that read_committed consumers do not get`
   if (included > 0) toast(`The file has ${uncommitted(included)}. Its lines do not mark such records.`)

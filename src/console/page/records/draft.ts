@@ -21,8 +21,8 @@ export interface DraftPart {
   readonly text: string
   readonly format: string
   /**
-   * The key or value as it is stored in the existing record. If the user changes nothing, the new record gets the same
-   * bytes. The exception is a `format` that names a subject without the record's schema: then the text is encoded anew.
+   * The stored key or value of the record that the user is editing. It is kept so that an unedited key or value can be
+   * written back byte for byte.
    */
   readonly original?: Data | null
 }
@@ -117,6 +117,8 @@ export function recordOf(draft: Draft, initial: Draft, isTombstone: boolean): ob
     const isUnchanged = original !== undefined && text === initial[part].text && format === initial[part].format
     const hasSchemaOf = (name: string) => original?.decoded?.subjects.includes(name) === true
     if (part === 'value' && isTombstone) return { value: null }
+    // Reuse the stored bytes if the user has changed nothing. If a schema registry subject is selected, the stored
+    // bytes must also have been encoded with one of that subject's schemas.
     if (isUnchanged && (subject === undefined || hasSchemaOf(subject))) return bytesOf(part, original)
     if (part === 'key' && text === '') return {}
     if (format === 'base64') return { [part]: text.trim(), [`${part}Encoding`]: 'base64' }

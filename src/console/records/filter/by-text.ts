@@ -14,9 +14,8 @@ const MAX_TEXT_LENGTH = 200
 /** A long value is searched in chunks of this many bytes. */
 const WINDOW_BYTES = 256 * 1024
 /**
- * A long value is searched in chunks. The chunks overlap by this many bytes, so that a match on a boundary is not
- * missed. 16 bytes per character of the search text are enough: a character has at most 4 bytes in UTF-8, and its upper
- * or lower case form has at most three times as many.
+ * The chunks in which a long value is searched overlap by this many bytes, so that no match is cut in two. 16 bytes per
+ * character are a generous bound for UTF-8, even if the match differs in case.
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
 /**
@@ -65,10 +64,11 @@ export class TextSearch {
   }
 
   /**
-   * Looks for the search text in one key, value or header value. Besides the raw bytes, this method searches the text
-   * that the console shows for them: the result of decoding with a schema, an integer, or hex digits. `isInBatch` says
-   * whether an earlier scan has found the text in the raw bytes of the record's batch. If it is false, the raw bytes
-   * are not searched again.
+   * Looks for the search text in one key, value or header value. Both the raw bytes and the displayed form are
+   * searched. The console may display an integer, hex digits, or data decoded with a schema.
+   *
+   * @param isInBatch false if the search text occurs nowhere in the raw bytes of the whole batch. In that case only the
+   *   displayed form can match.
    */
   *inContent(content: Content, isInBatch: boolean): Steps<Locate | undefined> {
     const { bytes, decoded } = content

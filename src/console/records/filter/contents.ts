@@ -59,11 +59,12 @@ export function textOf({ bytes, decoded }: Content): string {
 }
 
 /**
- * Returns a record's key, value or header value (its "content") as JSON, in which a filter can look up fields.
+ * Converts a record's key, value or header value to a form that a filter can test. Data with a schema is returned as
+ * already decoded.
  *
- * @param hasFields true if the filter names a field within the content, and false if it compares the whole content as
- *   a text or a number
- * @throws ValueError if the content cannot be decoded or is too large, or if `hasFields` is true and it is not JSON
+ * @param hasFields whether the filter looks up a field. If true, data without a schema is parsed as JSON. If false,
+ *   such data is returned as one string or integer.
+ * @throws ValueError if the data is too large, or if decoding or parsing fails
  */
 export function jsonOf({ bytes, decoded, problem }: Content, hasFields: boolean): Json {
   if (problem !== undefined) throw new ValueError(problem)

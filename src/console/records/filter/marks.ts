@@ -34,9 +34,8 @@ export function marksOf(hits: readonly Hit[]): Mark[] {
     const isSame = (other: Omit<Mark, 'pieces'>) => other.part === part && other.header === header
     if (marks.some(isSame)) continue
     const places = hits.filter(isSame).map((hit) => hit.locate())
-    // `locate` returns a text and the position of the match in that text. The texts can differ, because a match in raw
-    // bytes comes with only the excerpt around it. A mark shows one text, so keep only the matches that have the same
-    // text as the first match.
+    // Several matches in one value may each come with a different excerpt of that value. Only one excerpt can be
+    // displayed, so keep the matches whose excerpt equals that of the first match.
     marks.push({ part, header, pieces: piecesOf(places.filter(({ text }) => text === places[0]!.text)) })
   }
   return marks

@@ -17,8 +17,8 @@ import { awaitRevocation, renewSession } from './sessions.ts'
 /** Describes the most recent search for topics that match the regular expressions of a group. */
 interface RegexSearch {
   /**
-   * The value of the counter `env.counters.topicCreations` when this search began. If the counter has changed since
-   * then, a new topic may match the regular expressions.
+   * The value of `env.counters.topicCreations` when the group's regular expressions were last matched against the topic
+   * names. If the counter has changed since, a new topic may match.
    */
   readonly topicCreations: number
   readonly endedMs: number

@@ -86,9 +86,8 @@ const ownsAny = ({ owned }: Report, partitions: OwnedPartitions): boolean =>
   owned?.some((topic) => topic.partitions.some((partition) => owns(partitions, topic.topicId, partition))) ?? true
 
 /**
- * Returns whether two assignments are known to be equal. Assigned partitions are compared by object identity, since the
- * functions of partitions.ts return the same object if nothing has changed. Two separate assignments count as different
- * if either has partitions to revoke.
+ * A cheap check that a member's assignment is unchanged, so that no record needs to be written. It never compares
+ * individual partitions, so it may return false for assignments that are equal.
  */
 const isSame = (one: CurrentAssignment, other: CurrentAssignment): boolean =>
   one === other ||

@@ -94,8 +94,8 @@ function metadataFromWire(value: ConsumerGroupMemberMetadataValue): MemberMetada
     topicNames: sortedNames(subscribedTopicNames),
     topicRegex: subscribedTopicRegex ?? '',
     assignor: serverAssignor,
-    // For a member that is not classic, the tagged field `classicMemberMetadata` is null or absent. An absent field
-    // decodes as a struct with an empty list of protocols.
+    // Only members that use the classic protocol have the tagged field `classicMemberMetadata`. A missing field decodes
+    // as a struct with no protocols, so treat an empty protocol list like null.
     classic: !classic?.supportedProtocols.length
       ? null
       : {

@@ -34,9 +34,8 @@ export class StoredBytes {
     const latest = new Map(records.map((record) => [keyOf(record), record]))
     let bytes = 0
     for (const [key, record] of latest) {
-      // Do not count a member's current assignment towards the memory limit. A member gives up partitions by updating
-      // that record, so the write must succeed even at the limit. The partitions were already checked against the limit
-      // when the target assignment was written.
+      // Exempt the record of a member's current assignment, so that a member can give up partitions even at the memory
+      // limit. Its partitions were already checked against the limit as part of the target assignment.
       if ('part' in record && record.part === 'member assignment') continue
       bytes += bytesOfRecord(record) - (this.#byKey.get(key) ?? 0)
     }

@@ -29,8 +29,8 @@ export class Overlay<V> {
 }
 
 /**
- * Collects the records of one operation on a group, and shows the group as it will be when they are replayed. The group
- * itself does not change.
+ * A pending change to a group. It collects the `__consumer_offsets` records that one operation will write. Reads
+ * through this object already see the change, while the group itself stays untouched.
  */
 export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T>> {
   readonly env: GroupEnvironment

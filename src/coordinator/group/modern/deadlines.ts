@@ -47,11 +47,13 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const { memberId } = member
     const { epoch } = member.current
     const name = this.timerName(deadline, groupId, memberId)
-    // Used when the deadline's timer fires but the member need not be removed, because it has left or has acted in
-    // time. The records that say so may still be uncommitted. If they are rolled back, the timer is started again.
+    // Handles an expired timer without removing the member, because the member has already left or has met the
+    // deadline.
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
+        // The member may have been spared because of a state change that was not committed yet. If that change is
+        // rolled back, check the deadline again.
         if (code !== ErrorCode.NONE && !shard.env.timers.has(name)) shard.env.timers.schedule(name, RETRY_MS, expire)
         return undefined
       },
@@ -68,20 +70,21 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   }
 
   /**
-   * Returns a Decision that writes the records of a change to a group, and then cancels deadline timers that are no
-   * longer needed. If the write is committed, it cancels the timers of removed members. If the write is refused for
-   * exceeding a size limit, it cancels the timers of the members that tried to join.
+   * Wraps the records of a group change in a Decision. After the write, the Decision's `settled` callback cancels the
+   * timers (such as the session timeout) of members that are not in the group.
    */
   decisionOf(shard: GroupShard, { records, group, members }: ModernChange<T, G>): Decision {
     const { groupId } = group
     const removed = records.flatMap((record) =>
       'part' in record && record.part === 'member' && 'value' in record && record.value === null ? record.memberId : [],
     )
-    // If the write is refused, the timers of new members are cancelled. A member that rejoins while its removal is
-    // still uncommitted does not count as new: the removal may be rolled back, and the member then needs its timers.
+    // A member is new only if it is also missing from the committed state of the group. An uncommitted removal can
+    // still be rolled back, and the restored member would need its timers.
     const isNew = (memberId: string) => !group.members.has(memberId) && !group.members.getCommitted(memberId)
     const added = [...members.changes].flatMap(([memberId, member]) => (member && isNew(memberId) ? memberId : []))
     if (removed.length + added.length === 0) return { records, response: undefined }
+    // If the records were committed, the removed members no longer need timers. If the group or the records were too
+    // large, the new members have failed to join, and need no timers either.
     const settled = (code: ErrorCode) => {
       const isRefused = code === ErrorCode.GROUP_MAX_SIZE_REACHED || code === ErrorCode.MESSAGE_TOO_LARGE
       for (const memberId of code === ErrorCode.NONE ? removed : isRefused ? added : []) {

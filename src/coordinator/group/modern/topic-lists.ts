@@ -34,7 +34,10 @@ export class TopicLists {
    */
   #names: Set<string> | undefined
 
-  /** Adds (1) or removes (-1) one member's list of topics. Returns whether the set of distinct lists has changed. */
+  /**
+   * Counts one member more (1) or fewer (-1) as subscribing to exactly this list of topics. Returns true if the list
+   * has gained its first member or lost its last.
+   */
   count(names: TopicList, change: 1 | -1): boolean {
     const entry = this.#entryOf(names)
     entry.members += change

@@ -186,8 +186,8 @@ function joinOrCreateGroup(
   }
   const group = new ClassicGroup(groupId, shard.env.nowMs())
   shard.addClassic(group)
-  // If `other` is a classic group here, the group id has only committed offsets so far. Those offsets already make the
-  // group exist in `__consumer_offsets`, so the join need not wait for a record that creates the group.
+  // `shard.group` returned a placeholder of type 'classic' if the group id had committed offsets but no group. Those
+  // offsets already make the group exist in `__consumer_offsets`, so no record is needed to create it.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The JoinGroup response is held back until the record that creates the group has been committed.
   let early: JoinAnswer | undefined

@@ -88,9 +88,9 @@ export class ShareRequests {
         ...key,
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
-      // Mark either all or none of a topic's partitions as initialized. Suppose that only some partitions of a newly
-      // subscribed topic were marked. When the initialization is retried, the other partitions would look as if they
-      // had just been added to the topic, and would wrongly start at offset 0.
+      // Mark either all or none of a topic's partitions as initialized. Once one partition is marked, any others count
+      // as added later, and start at offset 0. That would be wrong when a newly subscribed topic's initialization is
+      // retried.
       await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })
   }

@@ -106,9 +106,8 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),
     ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
-    // This epoch tells a member whether its list of interactive query endpoints is current. If this heartbeat creates
-    // the group, report 0. The epoch may have been incremented above, but only on a temporary `group` object, and the
-    // stored group will start at 0.
+    // This epoch tells a member whether its list of interactive query endpoints is current. Report 0 if this heartbeat
+    // creates the group: the group will be rebuilt from its log records, which do not contain this epoch.
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
     partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
   }
@@ -137,9 +136,8 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [memberId], `left: member ${memberId}`), response }
   const change = new StreamsChange(shard.env, group)
-  // A member may commit with an outdated member epoch if it already owned the task at that epoch (KIP-1251). The next
-  // member with this instance id inherits these tasks, and starts again at epoch 0. So mark the tasks as owned since
-  // epoch 0, which lets that member's commits pass the check.
+  // A static member is leaving temporarily, and will rejoin at member epoch 0 with the same tasks. An offset commit
+  // must not have an older epoch than the task's assignment (KIP-1251). So mark the tasks as assigned at epoch 0.
   const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_TASKS })
   return { records: change.records, response }

@@ -95,9 +95,8 @@ export function layOut(parts: readonly Subtopology[], existing: CountOf): Layout
 }
 
 /**
- * Returns the partition counts of the repartition topics. If the topology does not fix a topic's count, the count comes
- * from a subtopology that writes to the topic. It is the highest partition count known so far among that subtopology's
- * input topics. If several subtopologies write to the topic, the first one with a known input count decides.
+ * Returns the partition counts of the repartition topics. A topic without an explicit count gets as many partitions as
+ * the largest input topic of the subtopology that writes to it.
  */
 function repartitionCounts(subtopologies: readonly Subtopology[], existing: CountOf): Counts | Refusal {
   const read = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
@@ -112,10 +111,12 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Coun
       largest(sourceTopics, existing),
     )
     if (count === 0) return repartitionSinkTopics.every((name) => counts.has(name))
+    // If several subtopologies write to one topic, the topic keeps the first count that it is given.
     for (const name of repartitionSinkTopics) if (!counts.has(name)) counts.set(name, count)
     return true
   }
   const failure = 'Failed to compute number of partitions for all repartition topics'
+  // If none of a subtopology's input topics has a known partition count yet, retry it in the next pass.
   for (let waiting = subtopologies; waiting.length > 0; ) {
     const rest = waiting.filter((subtopology) => !decide(subtopology))
     if (rest.length === waiting.length) {
@@ -135,12 +136,12 @@ function copartition(subtopologies: readonly Subtopology[], counts: Counts, coun
   const read = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
   const repartitioned = new Set(namesOf(read))
   const fixed = new Set(namesOf(read.filter(({ partitions }) => partitions > 0)))
+  // A copartition group without source topics gets its count from the repartition topics with an explicit partition
+  // count. As in Apache Kafka, these are taken from the whole topology, not only from that group.
   const fixedCounts = new Set([...fixed].map(countOf))
   for (const topics of subtopologies.flatMap(copartitionGroupsOf)) {
     const sources = topics.filter((name) => !repartitioned.has(name))
-    // The source topics of a copartition group determine its partition count. If the group has only repartition topics,
-    // the count comes from the repartition topics that have an explicit partition count, and these counts must all be
-    // equal. As in Apache Kafka, this includes such topics anywhere in the topology, not only in this group.
+    // All topics of a copartition group need the same partition count. If the group has source topics, they set it.
     const demanded = sources.length > 0 ? new Set(sources.map(countOf)) : fixedCounts
     if (demanded.size > 1) {
       const listed = (sources.length > 0 ? sources : topics).sort().map((name) => `${name}=${countOf(name)}`)

@@ -90,8 +90,8 @@ export interface StreamsEpoch extends GroupEpoch {
    */
   readonly lastAssignmentConfigs: KeyValue[]
   /**
-   * In Apache Kafka, this field holds the epoch of the topology whose description a plug-in has stored (KIP-1331). This
-   * broker preserves the field but does not use it.
+   * Apache Kafka can store a description of a group's topology (KIP-1331), and notes the described topology's epoch
+   * here. This broker preserves the field but does not use it.
    */
   readonly storedDescriptionTopologyEpoch: number
   readonly failedDescriptionTopologyEpoch: number

@@ -43,8 +43,8 @@ export function reconcile(change: StreamsChange, memberId: string, report: Repor
 }
 
 /**
- * Returns the member's next assignment. If the member is to keep a task in a different role, such as standby instead of
- * active, every intermediate assignment also includes that task. The member therefore keeps the task's local state.
+ * Returns the member's assignment after one more step towards its target. A task that only changes its role, say from
+ * active to standby, stays assigned in the old or the new role at every step. This preserves the task's local state.
  */
 function towardsTarget(change: StreamsChange, member: Member, report: Report): CurrentAssignment {
   const { assigned: had, epoch: previousEpoch, state } = member.current

@@ -169,8 +169,8 @@ class Placement {
   #spare: number
 
   /**
-   * Computes each member's share of `total`, which is the number of tasks to place. When standbys are placed, `total`
-   * also includes the active tasks that were placed earlier.
+   * Computes how many tasks each member may get. `total` is the number of tasks that all members together will have
+   * after this placement. Active tasks are placed first, so the total for standby tasks includes them.
    */
   constructor(role: Role, workers: readonly Worker[], total: number) {
     this.#role = role

@@ -44,8 +44,8 @@ export function timeTypeOf(type: AvroType): TimeType | undefined {
 }
 
 /**
- * Converts ISO text to the number that Avro stores. Returns undefined for text of another form, or with too many
- * fractional digits.
+ * Converts an ISO 8601 date, time or timestamp to the number that Avro stores. Returns undefined if the text is not
+ * valid for the given type, or is more precise than the type can store.
  */
 export function timeCount(text: string, { form, digits }: TimeType): bigint | undefined {
   const completed = { date: `${text}T00:00Z`, time: `1970-01-01T${text}Z`, local: `${text}Z`, instant: text }[form]

@@ -5,9 +5,8 @@ import { isMultiple, isWithin, type Side, wholeBound } from './numbers.ts'
 import type { Validator } from './validator.ts'
 
 /**
- * Limits how deep `isEmpty` descends into nested objects when it looks for a required property that no value can
- * satisfy. One level is usually enough. For example, no object can match two `oneOf` branches that require different
- * constants in the property `kind`.
+ * An object schema allows no value if one of its required properties allows none. `isEmpty` checks this recursively,
+ * through at most this many levels of nested objects. One level is usually enough.
  */
 const MAX_EMPTY_DEPTH = 3
 
@@ -42,8 +41,8 @@ export const standsAlone = (node: Node): boolean =>
   !(node.allOf ?? node.anyOf ?? node.oneOf ?? node.condition ?? node.dependentSchemas ?? node.contains)
 
 /**
- * Splits the values that a writer's schema allows into simpler sets, called cases. Together the cases cover all those
- * values, and perhaps more.
+ * Breaks a JSON Schema into alternatives, called cases: one for each JSON type and each choice of `anyOf` and `oneOf`
+ * branches. Every value that the schema allows is in some case. A case may also include values that the schema rejects.
  */
 export class Cases {
   readonly #budget: Budget

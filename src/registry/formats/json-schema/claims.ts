@@ -64,8 +64,8 @@ export class Sameness {
       return this.#sameKeys(a, b) && [...a].every(([name, node]) => this.holds(node, b.get(name)))
     if (Array.isArray(a) && Array.isArray(b))
       return a.length === b.length && a.every((item, at) => this.#equal(item, b[at]))
-    // The remaining values are subschemas, numeric bounds, and if/then/else groups. `holds` compares objects property
-    // by property, so it works for all of them.
+    // Here `a` and `b` are plain objects: subschemas, if/then/else groups, or bounds with an `isExclusive` flag.
+    // `holds` tests any two plain objects for deep equality, so the casts are safe.
     return this.holds(a as Node, b as Node)
   }
 }

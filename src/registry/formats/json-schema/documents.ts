@@ -158,9 +158,8 @@ const anchorsOf = (json: JsonObject, draft: Draft): Json[] =>
   [idOf(json, draft).split('#')[1], json.$anchor, json.$dynamicAnchor].filter((each) => typeof each === 'string')
 
 /**
- * Returns the subschemas in `definitions` and `$defs`, which are parsed even if nothing refers to them. Before draft
- * 2019-09 the meta-schema does not check `$defs`, so in those drafts an entry of `$defs` is parsed only when a `$ref`
- * names it.
+ * Returns the subschemas to parse even if no `$ref` points to them: those in `definitions` and, since draft 2019-09, in
+ * `$defs`. In older drafts `$defs` is not a keyword, so its entries need not be valid schemas.
  */
 const definitionsOf = (json: JsonObject, draft: Draft): Json[] =>
   [json.definitions, draft >= 2019 && json.$defs].flatMap((each) => (isObject(each) ? Object.values(each) : []))

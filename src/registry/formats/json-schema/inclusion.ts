@@ -118,9 +118,8 @@ class Inclusion {
     return (
       overlaps.length === 0 ||
       writer.excluded.some((excluded) => this.problems(excluded, [node]).length === 0) ||
-      // An overlap between the two schemas is harmless if the writer's schema forbids the overlapping values in another
-      // way, through `not` or `oneOf`. For example, two branches of the writer's `oneOf` may both allow `{}`. The
-      // writer still never produces `{}`, because `oneOf` rejects a value that matches two branches.
+      // `overlaps` holds the values that seem to match both `writer` and `node`. They cannot occur if the writer's
+      // `not` or `oneOf` rules them out. For example, `oneOf` rejects `{}` if two of its branches allow `{}`.
       overlaps.every(isExcluded)
     )
   }
@@ -128,8 +127,8 @@ class Inclusion {
   #branches(branches: readonly Node[], writer: Case, keyword: 'anyOf' | 'oneOf'): Problems {
     let nearest: Problems | undefined
     const isDeep = (problems: Problems | undefined) => problems?.every(({ path }) => path !== '') === true
-    // If one of the reader's `anyOf` or `oneOf` branches is identical to a subschema of the writer, only that branch
-    // needs to be tried.
+    // Every value of `writer` matches all the subschemas in `writer.parts`. A reader's branch that is identical to one
+    // of those subschemas therefore accepts every value, and is the only branch to try.
     const kept = branches.find((branch) => this.#isAmong(branch, writer.parts))
     for (const branch of kept === undefined ? branches : [kept]) {
       this.#budget.spend()
@@ -228,8 +227,8 @@ class Inclusion {
     const patterns = reader.patternProperties ?? new Map<string, Node>()
     const rest = reader.additionalProperties ?? reader.unevaluatedProperties ?? ANYTHING
     const accepts = (node: Node, pattern?: string) => {
-      // The writer's schema may consist of several parts that all apply, as with `allOf`. For each part, collect the
-      // rules that could govern a property that is not named under `properties`.
+      // The data was written with a schema whose parts all apply at once, as in `allOf`. For each part, collect the
+      // subschemas that an unlisted property may fall under, such as `additionalProperties` and `patternProperties`.
       const choices = writer.parts.map((part) => {
         if (pattern !== undefined && part.patternProperties?.has(pattern)) return [part.patternProperties.get(pattern)!]
         const possible = [...(part.patternProperties ?? [])].filter(

@@ -70,17 +70,16 @@ export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]):
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {
     if (nestedMessages.length === proto.nestedType.length) return nestedMessages[index] ? [nestedMessages[index]] : []
     const positions = proto.nestedType.flatMap((each, position) => (isMapEntry(each) ? [] : [position]))
-    // Accept any index between the type's position without the hidden map entry types and its position with them. The
-    // Go serializer can produce the values in between, because it numbers the types in a different order than the
-    // schema text that it registers.
+    // Serializers differ in whether the types generated for `map` fields take up an index. So a nested message after
+    // two map fields has index 0 or 2. Accept 1 too: the Go serializer orders the types differently from the schema
+    // text that it registers.
     return nestedMessages.filter((_, withoutEntries) => withoutEntries <= index && index <= positions[withoutEntries]!)
   }
   let candidates = file.messages[first!] ? [file.messages[first!]!] : []
   for (const index of rest) {
     candidates = candidates.flatMap((parent) => childrenAt(parent, index))
-    // If the indexes fit too many message types, keep both ends of the list. The first type is right if the serializer
-    // numbered all the hidden types that Protobuf generates for map fields. The last type is right if it numbered none
-    // of them. Most serializers do one or the other.
+    // Limit the number of candidate types by dropping those in the middle. Most serializers count either all or none of
+    // the types generated for `map` fields, so the right candidate is usually the first or the last.
     candidates.splice(MAX_CANDIDATES / 2, Math.max(0, candidates.length - MAX_CANDIDATES))
   }
   return candidates

@@ -53,9 +53,9 @@ const block = (head: string, body: Lines): Lines =>
   body.length === 0 ? [`${head} {}`] : [`${head} {`, ...body.map((line) => `  ${line}`), '}']
 
 /**
- * Tracks which message definitions of a `.proto` file or of a parent message are still to be printed, so that they keep
- * their original order. A map field or group field also defines a message type, implicitly. Definitions that came
- * before such a type must therefore be printed before the field.
+ * Hands out the message types of one scope (a file or a parent message) for printing, in their original order. A map or
+ * group field implicitly defines a message type too. To keep the order, the types listed before that implicit type must
+ * be printed above the field.
  */
 class Messages {
   readonly #all: readonly DescriptorProto[]
@@ -75,9 +75,9 @@ class Messages {
   }
 
   /**
-   * Returns the message definitions that must be printed before `fields`, and marks them as printed. If `fields`
-   * includes a map or group field, these are the unprinted definitions that precede the message type which the first
-   * such field defines. Otherwise there are none. If `fields` is omitted, all unprinted definitions are returned.
+   * Returns the message types to print above `fields`, and marks them as printed. For example, if the original order is
+   * `A`, a map field's entry type, `B`, then `A` is returned for that map field. Without `fields`, returns all
+   * remaining types.
    */
   take(fields?: readonly FieldDescriptorProto[]): DescriptorProto[] {
     const first = fields?.find((field) => this.declaredBy(field) !== undefined)

@@ -10,8 +10,8 @@ import { pb } from './library.ts'
 import { checkWire } from './wire.ts'
 
 /**
- * Finds the message types that a payload can have. The indexes at the start of the payload select the candidates, and a
- * candidate is kept if the remaining bytes are a valid encoding of it.
+ * Finds the message types that a Protobuf payload is a valid encoding of. A payload starts with indexes that give its
+ * type's position in the schema. Serializers count positions differently, so several types may have to be tried.
  */
 export function checkPayload(file: DescFile, registry: Registry, payload: Buffer) {
   const { indexes, bytes } = readIndexes(payload)
@@ -31,9 +31,9 @@ export function checkPayload(file: DescFile, registry: Registry, payload: Buffer
 }
 
 /**
- * Returns the message type of a payload, and the message's bytes. The indexes at the start of the payload can match
- * several types, in which case the type that fits the bytes is chosen. If several types fit, `counting` decides: it
- * says how the producer numbers nested messages.
+ * Returns the message type of a payload, and the message's bytes. The payload names its type by position, but only some
+ * serializers count the types generated for `map` fields. If that leaves several types, the one that best fits the
+ * bytes is chosen. A tie is settled by `counting`, which says whether the producer counts the generated types.
  *
  * @throws ValueError if the bytes fit no message type, or if they fit several and `counting` does not select one
  */

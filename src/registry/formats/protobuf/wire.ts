@@ -31,13 +31,12 @@ interface Layout {
 const layouts = new WeakMap<DescMessage, Layout>()
 
 /**
- * Checks that the bytes are a valid encoding of this message type, with no more work than `budget` allows. The decoder
- * of Protobuf-ES cannot be used for this check: it does not limit its work, and it accepts a field with the wrong wire
- * type. Unknown fields are allowed, as everywhere in Protobuf.
+ * Checks that the bytes are a valid encoding of this message type. The decoder of Protobuf-ES cannot be used for this
+ * check: it does not limit its work, and it accepts a field with the wrong wire type.
  *
  * @param registry the types that an `Any` may name
- * @returns whether the bytes fit this type exactly, which means that no field is unknown and no bool is above 1. An
- *   unknown field does not count in a message type that allows extensions.
+ * @returns false if the bytes are valid but were probably written for another type, for example because they have an
+ *   unknown field. Callers use this to choose between several possible types.
  * @throws ValueError if the encoding is invalid or the budget is exceeded
  */
 export function checkWire(type: DescMessage, bytes: Buffer, budget: Budget, registry?: Registry): boolean {
@@ -86,8 +85,8 @@ const UNKNOWN: Layout = { typeName: '', slots: new Map(), required: [] }
 
 class Walk {
   /**
-   * Becomes false if the payload has a bool other than 0 or 1, or an unknown field in a message type that allows no
-   * extensions.
+   * Becomes false at a sign that the bytes, although valid, were written for another message type. One sign is a bool
+   * other than 0 or 1. The other is an unknown field in a type that allows no extensions.
    */
   isExact = true
   readonly #bytes: Buffer

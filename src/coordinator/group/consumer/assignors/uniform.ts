@@ -133,9 +133,8 @@ function* leastLoaded(members: readonly number[], loads: readonly number[]): Gen
 }
 
 /**
- * Keeps a counter, called the level, for each member. `levelOf` returns a member's initial level. The generator
- * repeatedly yields the member with the lowest level, and then increments that member's level. A member is no longer
- * yielded once `canGoOn` has returned false for that member.
+ * Picks members one at a time, always the member with the lowest level. Each pick raises that member's level by one.
+ * `balance` uses the negated partition count as the level, to take partitions from the most loaded members first.
  */
 function* byLevel(
   members: readonly number[],
