@@ -203,8 +203,9 @@ t.test(
       if (String(message.value) === 'bad') throw new Error('cannot parse')
     }
     let [crashes, mayRestart] = [0, true]
-    const restartOnFailure = async () => {
-      crashes++
+    const restartOnFailure = async (error: Error) => {
+      // With so few retries, the consumer can also crash before it has joined the group.
+      if (error.message.includes('cannot parse')) crashes++
       return mayRestart
     }
     const retry = { retries: 1, initialRetryTime: 30, maxRetryTime: 30, restartOnFailure }
