@@ -2,8 +2,12 @@ import { compileWasm, instantiateWasm } from './compression/webassembly.ts'
 import { CRC32C_FOLDING } from './crc32c-folding.ts'
 
 /**
- * The length in bytes to which `Crc32cFolder` shortens its input. It equals the largest distance over which a byte is
- * XORed into later bytes; see the explanation in `shorten`.
+ * The degree of x^5275 + x^4508 + x^2751 + 1, the shortest multiple of the CRC-32C polynomial that has four terms.
+ * XORing this multiple into data flips four bits, and leaves the CRC unchanged. The last three lie 767 (5275 - 4508),
+ * 2524 (5275 - 2751) and 5275 positions after the first.
+ *
+ * `Crc32cFolder` uses the same distances in bytes. That is valid because the multiple's eighth power has the same terms
+ * with eight times the exponents.
  */
 const DEGREE = 5275
 /** The input is processed in chunks of this size, which is small enough to stay in the processor's cache. */
@@ -42,23 +46,16 @@ export class Crc32cFolder {
   }
 
   /**
-   * Returns a short buffer that stands in for `bytes`. To get the checksum, the caller computes the CRC-32C of that
-   * buffer with 0xffffffff as the previous checksum. The next call overwrites the buffer.
+   * Reduces `bytes` to a short buffer `short`, such that `crc32c(short, 0, short.length, 0xffffffff)` is the checksum
+   * of the original data. The next call overwrites `short`.
    *
-   * @param bytes the data to checksum, at least DEGREE + 4 bytes, since `sofar` is merged into the first four
-   * @param sofar the checksum of the data before `bytes`, or 0 if there is none
+   * @param bytes the data to checksum, which must be at least 4 bytes longer than the result (DEGREE bytes)
+   * @param sofar the checksum of any data before `bytes`, or 0. It is merged into the result.
    */
   shorten(bytes: Buffer, sofar: number): Buffer {
     const memory = this.#memory
     // A CRC is the remainder of a polynomial division, so XORing a multiple of the divisor into the data does not
     // change the CRC. This method uses such XORs to turn all but the last DEGREE bytes into zeros.
-    //
-    // The multiple is x^5275 + x^4508 + x^2751 + 1, the shortest one with four terms. Its first term clears one bit,
-    // and the other terms flip the bits 767, 2524 and 5275 positions later. The same distances work for whole bytes,
-    // because the multiple's eighth power has the same terms with eight times the exponents.
-    //
-    // The leading zeros can be dropped, because they do not change a CRC whose state is zero. The caller gets that
-    // state by passing 0xffffffff, since CRC-32C inverts the previous checksum.
     const cleared = bytes.length - DEGREE
     memory.fill(0, HISTORY_AT, CHUNK_AT)
     for (let at = 0; at < cleared; at += CHUNK_BYTES) {
@@ -66,16 +63,19 @@ export class Crc32cFolder {
       // Merge the checksum of the preceding data into the input. Continuing a CRC is equivalent to XORing the inverted
       // checksum into the next four bytes.
       if (at === 0) memory.writeInt32LE(memory.readInt32LE(CHUNK_AT) ^ ~sofar, CHUNK_AT)
-      // Eliminate each byte of the chunk by XORing it into the bytes 767, 2524 and 5275 positions later.
+      // The CRC stays the same if a byte is set to zero and its value is XORed into three later bytes. Do those XORs
+      // for this chunk. The distances to the later bytes are explained at `DEGREE`.
       this.#fold(CHUNK_AT, CHUNK_AT + length, HISTORY_AT)
       memory.copyWithin(HISTORY_AT, HISTORY_AT + length, CHUNK_AT + length)
     }
-    // One more `#fold` call follows. It reads past the end of the previous chunk's bytes, into the area at CHUNK_AT.
-    // Zero that area, so that reading it has no effect.
+    // `#fold` takes the bytes that it XORs in from the address HISTORY_AT onwards. The last call below reads on into
+    // the chunk buffer, which follows at CHUNK_AT. Fill that buffer with zeros, so that its stale bytes have no effect.
     memory.fill(0, CHUNK_AT, CHUNK_AT + DEGREE)
-    // The last DEGREE bytes of the input are not eliminated. XOR the eliminated bytes into them to get the result.
+    // The result is the last DEGREE bytes of the input, with the values of the earlier bytes XORed into them.
     bytes.copy(memory, RESULT_AT, cleared)
     this.#fold(RESULT_AT, RESULT_AT + DEGREE, HISTORY_AT)
+    // All earlier bytes now count as zeros. Leading zeros can be dropped if the CRC starts with a state of zero.
+    // CRC-32C inverts its initial value, so the caller must start with 0xffffffff.
     return memory.subarray(RESULT_AT, RESULT_AT + DEGREE)
   }
 }

@@ -51,8 +51,8 @@ export interface ObservedRequests {
 }
 
 /**
- * If the broker closes a connection before the client has logged in, it records a failure. The `api` field of that
- * failure holds this placeholder instead of the name of a Kafka API.
+ * The broker's diagnostics list each client's failed requests by API name. A connection that the broker closes before
+ * the client has logged in is listed under this made-up API name.
  */
 export const LOGIN = 'Login'
 /**

@@ -24,7 +24,10 @@ function withSpread(values: readonly number[]): string {
   return shown(median(values)) + spread
 }
 
-/** Each cell shows the median and the range over all rounds. The ratio is computed separately for each round. */
+/**
+ * Builds the table cells for one benchmark: Odradek's result, the other broker's result, and the ratio of the two
+ * within a round. Each cell shows the median and range over all rounds.
+ */
 export function summarize(rounds: readonly (readonly Figures[])[]): Summary {
   return Object.fromEntries(
     Object.keys(rounds[0]![0]!).map((unit) => {

@@ -25,9 +25,9 @@ function expectedKeys(account, { orders, invoices }) {
     // 'gave up' means that a write failed and was not retried. The report must list writes that a broker refused. It
     // may omit unanswered writes, because those may never have reached a broker.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // 'skipped' means that the broker never delivered a record. The report need not list every unread record, because
-    // the client may have prefetched and then dropped it. The report must list those written while the restarted
-    // consumer had no partitions, and so could not prefetch.
+    // 'skipped' means that no broker sent the record to the application's Kafka client. A record that the application
+    // never saw is only `possible`, because the client may have prefetched and dropped it. The record is `certain` if
+    // it was written during a restart, while the client had no partitions to prefetch from.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
     // The sample application writes one invoice for each record in the topic `orders`, so a duplicate invoice suggests

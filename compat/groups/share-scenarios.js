@@ -138,18 +138,18 @@ class Queue {
     await this.delivered(value, [1, 2, 3])
     await change()
     const later = (workers) => workers.deliveries(value).slice(3)
-    // Wait until each group receives the test record again. The consumer that holds the record has stopped polling, so
-    // it would not report a redelivery that it has prefetched. After HOLD_MS, tell such consumers to accept the record
-    // and poll again.
+    // Wait until each group reports a redelivery of the held record.
     const resumeAt = Date.now() + HOLD_MS
     const hasReturned = () => {
+      // A consumer stops polling while it holds a record, so it cannot report a redelivery that it has prefetched.
+      // After HOLD_MS, tell each consumer to accept its held record and poll again.
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
       return this.groups.every((workers) => later(workers).length > 0)
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // In each group, the delivery counts must continue after 1, 2, 3 instead of starting again. The count 3 may appear
-    // twice after a leader change, because a leader persists a count only when that delivery ends.
+    // The change to the cluster must not reset the record's delivery count, so 1, 2, 3 is normally followed by 4. A new
+    // leader may repeat 3, because the old leader had not persisted the unfinished third delivery.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)

@@ -26,8 +26,8 @@ function assign(next) {
   for (const partition of before) if (!owned().includes(partition)) console.log('gave', partition, Date.now())
   for (const partition of owned()) if (!before.includes(partition)) console.log('got', partition, Date.now())
 }
-// The client sets this field before it tells the coordinator. So a member prints `gave` for a partition before the
-// next owner can print `got`.
+// The setter prints `gave` for each revoked partition and `got` for each new one. The client calls the setter before it
+// confirms a revocation to the coordinator, so `gave` always precedes the next owner's `got`.
 Object.defineProperty(consumer, 'assignments', { get: () => assignments, set: assign })
 process.on('exit', () => assign(null))
 

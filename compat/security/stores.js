@@ -156,9 +156,11 @@ function logsIn(broker, username) {
 }
 
 /**
- * Starts a node with a separate TLS listener for each entry of `stores` and `clients`, and connects to each listener.
- * Returns the certificate chain that the node presents for each key store, and the names of the clients that the node
- * refuses.
+ * Starts a node with one TLS listener per test case, and connects to each listener. Returns the certificate chains that
+ * the node presents, and the names of the clients that it refuses.
+ *
+ * @param stores the key stores to test, each given as listener settings
+ * @param clients the client certificates to test, each with the settings of the listener that checks it
  */
 async function observe(program, stores, clients, common) {
   const all = [...Object.values(stores), ...Object.values(clients).map(({ settings }) => settings)]

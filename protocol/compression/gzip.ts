@@ -20,8 +20,8 @@ const PIECE_BYTES = 256 * 1024
 const GZIP_WINDOW_BITS = 31
 
 /**
- * A byte pattern for detecting empty members (concatenated gzip streams), too many of which crash the Java client. The
- * pattern is an empty member's all-zero trailer, followed by the start of the next member's header.
+ * Gzip data may consist of several concatenated streams, called members. This byte pattern marks the end of an empty
+ * member: its all-zero trailer, followed by the start of the next member's header.
  */
 const AFTER_EMPTY_MEMBER = Buffer.concat([Buffer.alloc(TRAILER_BYTES), HEADER.subarray(0, 2)])
 /**

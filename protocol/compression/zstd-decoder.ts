@@ -93,8 +93,8 @@ class Decoder {
   }
 
   /**
-   * The output buffer size to pass to `next` when this decoder must refuse the same frames as the Java client. At the
-   * start of a frame the size may be small, because a large buffer can make libzstd skip a check (see `outputBytesAt`).
+   * The output buffer size to pass to `next` in order to refuse the same frames as the Java client. The size matters
+   * because libzstd skips validating a frame's window size if the whole frame fits in the buffer.
    */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)

@@ -34,11 +34,12 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Returns the output buffer size for the first libzstd call on a frame. If the whole output fits in the buffer, libzstd
- * takes a shortcut that does not validate the frame's window size. So frames that declare a window size get the Java
- * client's small buffer, and fail wherever that client fails.
+ * Returns the output buffer size that makes libzstd refuse the same frames as the Java client. Use it for the first
+ * call on a frame.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
+  // libzstd validates a frame's window size only if the output does not fit in the buffer. So a frame that declares a
+  // window size gets a buffer as small as the Java client's.
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES
 
 /** Returns whether the headers in `data` describe one frame that ends exactly where `data` ends. */

@@ -36,9 +36,9 @@ export class RecordView {
   /** Size of the value and the headers together, in the encoding of a v2 record. */
   restBytes = 0
   /**
-   * An optional destination for the record's value and headers, which this view does not hold. The callback of
-   * `walkRecords` may set this field. After the callback returns, `walkRecords` writes the value and headers to the
-   * sink.
+   * An optional destination for the record's value and headers, which this view does not hold. If the callback of
+   * `walkRecords` sets this field, they are written to the sink after the callback returns. Do not combine a sink with
+   * the option `verify`.
    */
   sink: ByteSink | undefined = undefined
 
@@ -76,7 +76,7 @@ export interface WalkOptions {
    * Turns on extra checks. (1) The value and the headers of a v2 record must end exactly where the record's declared
    * size says. (2) A key in a compressed batch must not exceed `REQUEST_LIMITS.compressedKeyBytes`. (3) The Java client
    * must be able to decompress the records. (4) Each legacy message inside a compressed wrapper must have a correct
-   * checksum. With this option, the caller cannot have values and headers copied out through `RecordView.sink`.
+   * checksum.
    */
   verify?: boolean
 }

@@ -12,8 +12,8 @@ export const SESSION_LIMITS = {
    */
   unknownOfSession: 1000,
   /**
-   * The point at which the broker stops tolerating unknown partitions in share sessions. Once all other sessions
-   * together hold this many partitions of any kind, a session's allowance drops from `unknownOfSession` to 0.
+   * A share session may normally list some partitions that the broker's metadata does not have yet. The broker drops
+   * those partitions if its other share sessions already hold this many partitions in total.
    */
   unknownOfBroker: 50_000,
 } as const

@@ -50,8 +50,8 @@ export class Reader {
    */
   limits: ElementLimits | undefined
   /**
-   * The value of `this.elements` when the decoder began the current piece of a request, such as one topic with its
-   * partitions. Infinity means that no piece is being checked against `limits.pieceElements`.
+   * How many array elements had been read before the current piece of a request began. A piece is, for example, one
+   * topic with its partitions. Infinity turns off the size limit for pieces, `limits.pieceElements`.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0

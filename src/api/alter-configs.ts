@@ -129,8 +129,8 @@ function problemOfTls(services: Services, context: RequestContext, resource: Res
   const { resourceType, resourceName, configs } = resource
   if (resourceType !== RESOURCE.BROKER || resourceName === '') return undefined
   if (!replacesAll && !configs.some(({ name }) => name.includes('ssl.'))) return undefined
-  // Do not read any files for a client that may not alter the broker's configs. The controller refuses its request
-  // later.
+  // Validating new TLS settings reads the key store files that they name. An unauthorized client must not trigger such
+  // reads, so skip the validation. The controller refuses that client's request later.
   if (refusalOfConfigs(services, context, 'ALTER_CONFIGS')(resource) !== NONE) return undefined
   const kept = new Map(replacesAll ? [] : services.image().configs.of(resourceType, resourceName))
   for (const { name, configOperation } of configs) if (configOperation === OPERATION.DELETE) kept.delete(name)

@@ -21,8 +21,8 @@ type Division = readonly [asked: string, answered: string, elementsInPart: numbe
 export const DIVISIONS: Readonly<Record<string, Division>> = {
   MetadataRequest: ['topics', 'topics', 2048],
   FindCoordinatorRequest: ['coordinatorKeys', 'coordinators', 2048],
-  // In the APIs below, the answer for one item, such as a group, can be large. Each item is therefore handled alone. If
-  // a request names the same group thousands of times, its answer can then be computed once and reused.
+  // The requests below are split into parts of just 1 item, such as one group. If a request names the same group
+  // thousands of times, the group's possibly large answer is then computed once and reused.
   OffsetFetchRequest: ['groups', 'groups', 1],
   DescribeGroupsRequest: ['groups', 'groups', 1],
   DescribeConfigsRequest: ['resources', 'results', 1],
@@ -75,7 +75,8 @@ export function inParts(respond: Respond, services: Services): Respond {
     const asked = dividedArray(handler, request)
     if (!asked?.length) return respond(decoded)
     const division = DIVISIONS[handler.request.name]!
-    // Even a request for a few items is split if their nested arrays, such as partition lists, are too long.
+    // A large request is split into smaller requests. It is large if it names many items, such as topics, or has many
+    // array elements in total, such as one topic's partitions.
     const isSmall =
       asked.length <= Math.max(division[2], MAX_UNDIVIDED) && incoming.body.elements <= REQUEST_LIMITS.pieceElements
     // Large requests are not split while a test has injected faults. Fault injection must edit the response as an

@@ -7,8 +7,8 @@ import type { DecodedRequest } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * Both clients and other nodes use these APIs. A request is exempt from quotas if its sender reports a node's client
- * software name. A client could fake that name, which is tolerable because these APIs neither carry records nor change
+ * APIs that both clients and nodes use. Nodes are exempt from quotas, and identify themselves as `odradek-node` in
+ * ApiVersions. A client could fake that name, which is tolerable because these APIs neither carry records nor change
  * topics.
  */
 const ALSO_OF_NODES: readonly number[] = [

@@ -76,10 +76,11 @@ export class AdjustableTime implements Clock, Timers {
   }
 
   /**
-   * Returns the age of a record with this timestamp. A timestamp later than the real time is assumed to come from this
-   * adjustable clock rather than from a producer's clock.
+   * Returns the age of a record with this timestamp, including any time that a test has skipped since the record was
+   * created.
    */
   ageMs(timestampMs: number): number {
+    // A timestamp later than the real time is assumed to come from this adjusted clock, and needs no correction.
     const realMs = this.#clock.wallMs()
     // Producers stamp records with the real time, even after a test has set this clock forward. So ignore the jumps
     // made before the record was created: a record produced just after a one-hour jump is new, not an hour old.

@@ -14,9 +14,8 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether a new directory may be kept in memory for a while instead of being created on the disk at once. It
-   * is called again after DEFER_MS. Returning false then means "the directory has been deleted", and discards its
-   * files.
+   * Returns whether the creation of `dir` on the disk may be delayed by up to DEFER_MS. Must keep returning true for as
+   * long as `dir` is needed: if it returns false when the delay ends, `DeferringDisk` discards `dir` and its files.
    */
   mayDefer(dir: string): boolean
 }
@@ -148,8 +147,8 @@ export class DeferringDisk implements Disk {
   }
 
   /**
-   * Returns the underlying disk, for an operation such as listing `root`. First writes to that disk any directory that
-   * is still only in memory and is `root`, its parent or a descendant.
+   * Prepares for an operation on a whole directory tree, such as listing `root`, and returns the real disk. First
+   * creates the directories whose creation was delayed: `root`, the parent of `root`, and everything below `root`.
    */
   #diskForTree(root: string): Disk {
     const prefix = root + path.sep

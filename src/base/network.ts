@@ -137,9 +137,8 @@ export interface SocketHandlers {
    */
   onData(chunk: Buffer): void
   /**
-   * Offers the socket a buffer for its next read, to save a copy. The socket may write to the buffer until it calls
-   * `space` again or closes. If this returns undefined, or the socket ignores the offer, the socket uses its own
-   * buffer.
+   * The socket may call this to ask for a buffer to read into, which saves a copy. Return undefined to let the socket
+   * use its own buffer. The socket may write to a returned buffer until it calls `space` again or closes.
    */
   space?(): Buffer | undefined
   onDrain(): void

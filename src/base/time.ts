@@ -6,8 +6,8 @@ export interface Clock {
   wallMs(): number
   monotonicMs(): number
   /**
-   * Returns the age of a record with this timestamp. Only clocks that tests can set forward need this method. They
-   * leave out the jumps made before the record was produced, because producers stamp records with the real time.
+   * Returns the age of a record with this timestamp. Only a clock that tests can set forward needs this method. After
+   * such a clock has jumped an hour, a new record with a real-time timestamp must not look an hour old.
    */
   ageMs?(timestampMs: number): number
 }

@@ -19,8 +19,8 @@ export interface ChaosOptions {
    */
   readonly expect?: readonly string[] | undefined
   /**
-   * If true, duplicates count as faults. A duplicate is a key that an output topic of `expect` has more often than its
-   * input topic, or a record that the test passes to `processed()` twice.
+   * If true, processing a record twice is reported as a problem. It is detected when a key occurs more often in an
+   * output topic than in the input topic, or when the test calls `processed()` twice for one record.
    */
   readonly exactlyOnce?: boolean | undefined
   /**

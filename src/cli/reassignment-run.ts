@@ -26,7 +26,10 @@ export interface RunOptions {
 /** A partition and its new replicas. If `to` is null, the partition's reassignment is cancelled. */
 type Target = Pick<Move, 'topic' | 'index'> & { readonly to: readonly number[] | null }
 
-/** Throws a CommandError if the value of --throttle is invalid, or if the command would not wait to remove it. */
+/**
+ * Throws a CommandError if --throttle is below 1 or is combined with --no-wait. The command has to wait for the end of
+ * the reassignment in order to remove the throttle.
+ */
 export function checkThrottle({ throttle, wait }: { throttle: number | undefined; wait: boolean }): void {
   if (throttle === undefined) return
   if (throttle < 1) throw new CommandError(`--throttle must be at least 1 byte per second, got ${throttle}.`)

@@ -45,8 +45,8 @@ async function takeTurn(client: Client): Promise<() => void> {
 export async function* inParts<Item>(client: Client, items: readonly Item[]): AsyncGenerator<Item[]> {
   const size = partSize(client)
   for (let start = 0; start < items.length; start += size) {
-    // A client inside a broker's process sends the requests for a long list one at a time, so that the broker can serve
-    // other clients in between.
+    // The caller sends one request per sublist. Inside a broker's process these requests take turns, so that the broker
+    // can serve other clients in between.
     const endTurn = items.length > size ? await takeTurn(client) : undefined
     try {
       yield items.slice(start, start + size)

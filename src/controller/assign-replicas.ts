@@ -58,6 +58,8 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
   const partition = topic.partitions.get(index)
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   if (!partition.replicas.includes(broker.id)) return ErrorCode.NOT_LEADER_OR_FOLLOWER
+  // A broker with a stale copy of a leaderless partition is refused, and keeps retrying. The partition gets a leader
+  // again when the disk with the current copy comes back online, or through an unclean election.
   return isOldLog(partition, broker, directory) ? ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE : ErrorCode.NONE
 }
 
@@ -68,8 +70,8 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition
   const assigned = directories[replicas.indexOf(broker.id)]!
-  // A stale copy is harmless if the partition has a leader to catch up from. Until then, the broker keeps retrying its
-  // AssignReplicasToDirs request. A leaderless partition must wait for the offline disk or for an unclean election.
+  // A replica with stale data is harmless if the partition has a leader, because the replica can catch up from that
+  // leader.
   if (leader !== NO_LEADER || assigned === directory || isOnlineDirectory(broker, assigned)) return false
   return assigned !== DIRECTORY.LOST && [...isr, ...elr, ...lastKnownElr].includes(broker.id)
 }

@@ -81,7 +81,8 @@ function caseCollision(
   { access, ignoresCase }: DecisionContext,
 ): Refusal | undefined {
   const twin = ignoresCase ? created.get(name.toLowerCase()) : undefined
-  // A client that may not create the topic gets the authorization error from `problemOfName` instead.
+  // Do not report the name collision to a client that may not create the topic. That client gets an authorization error
+  // later, from `problemOfName`.
   if (twin === undefined || !access.mayCreate(name)) return undefined
   const message = `topic name ${name} collides with the topic ${twin} in this request: the disk of the broker ignores case`
   return new Refusal(ErrorCode.INVALID_TOPIC_EXCEPTION, message)

@@ -173,11 +173,12 @@ const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
 /**
- * Returns whether polling DescribeQuorum can stop. The goal is to learn whether each voter is running, and likewise
- * each broker that this client cannot reach.
+ * Returns whether polling DescribeQuorum can stop. The polling is meant to find out which of the voters and of the
+ * unreachable brokers are running.
  */
 function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
-  // Without fetch times, the responses cannot show whether a node is running.
+  // Version 0 of DescribeQuorum does not report when each node last fetched the metadata log. More polling could not
+  // show which nodes are running, so stop.
   if (!hasFetchTimes(last)) return true
   // The polling has lasted long enough for every running node to have fetched the metadata log.
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true

@@ -61,8 +61,8 @@ export class JsonOutline {
   }
 
   /**
-   * The size, counted in JSON values, of the largest text that cannot be split for parsing. That text is either one
-   * item of a long array, or everything outside the long arrays.
+   * The number of JSON values in this document's largest piece that must be parsed in one go. Each item of a long array
+   * is one such piece. Everything outside the long arrays is another.
    */
   get indivisibleValues(): number {
     return Math.max(this.#mostValuesInItem, this.values - this.#valuesInLongLists)

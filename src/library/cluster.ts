@@ -89,7 +89,10 @@ export class Cluster {
   /** All nodes share one console, which keeps running when a node stops. */
   #console: OpenConsole | undefined
   #initialData: InitialData
-  /** The nodes that were running when `stop` was called. `ClusterMember.broker` is undefined while a node stops. */
+  /**
+   * The nodes that were running when `stop` was called. They are kept so that `flushedLogs` can report their progress
+   * during the shutdown.
+   */
   #stoppedNodes: readonly Node[] | undefined
 
   constructor(system: System, setup: ClusterSetup, logger: Logger, onFatal: (error: Error, nodeId: number) => void) {

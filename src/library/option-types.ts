@@ -53,8 +53,8 @@ export interface SchemaOptions {
    */
   schemaType?: 'AVRO' | 'PROTOBUF' | 'JSON'
   /**
-   * The other schemas that this schema refers to. By default, its Avro type names, Protobuf imports and `$ref` URLs are
-   * looked up among the schemas listed before it in the option `schemaRegistry.schemas`.
+   * The other schemas that this schema refers to, through Avro type names, Protobuf imports or `$ref` URLs. By default,
+   * these references are resolved automatically from the earlier entries of `schemaRegistry.schemas`.
    */
   references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[]
 }

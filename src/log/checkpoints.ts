@@ -74,8 +74,8 @@ export class Checkpoints {
    * @throws DiskError if a write fails
    */
   ensureNotAbove(log: Log): void {
-    // After a crash, a stale offset would be applied to the new records. For example, a recovery point that is too high
-    // would make unflushed records count as flushed.
+    // Lower each checkpointed offset that a truncation has left too high. Otherwise, after a crash, an old recovery
+    // point could make records that were appended after the truncation count as flushed.
     for (const [checkpoint, limitOf] of LIMITS) this.#lower(checkpoint, log, limitOf(log))
   }
 

@@ -38,11 +38,11 @@ export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<
 }
 
 /**
- * Reads byte ranges of a file asynchronously into pooled buffers, which return to the pool at the end. To keep a buffer
- * for longer, call `hold` on it (see base/slabs.ts).
+ * Reads byte ranges of a file asynchronously into pooled buffers. The buffers go back to the pool when this function
+ * returns. To keep a buffer for longer, call `hold` on it (see base/slabs.ts).
  *
  * @param reading a generator that yields each byte range it needs, and receives the bytes.
- * @param readAhead may supply a range's prefetched bytes in a pooled buffer, which saves reading the file.
+ * @param readAhead returns a pooled buffer with a range's bytes if they were prefetched. Otherwise the file is read.
  */
 export async function runLending<T>(
   file: DiskFile,

@@ -390,6 +390,7 @@ export class Log {
    */
   appendAsFollower(
     records: Buffer,
+    // With `isFilling`, records are imported into a new log, so no follower can have missed a tombstone.
     { leaderEpoch, isFilling }: { leaderEpoch: number; isFilling?: boolean },
   ): AppendInfo {
     const state = this.#state
@@ -400,9 +401,8 @@ export class Log {
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
-      // A gap in the fetched offsets may mean that compaction has removed tombstones. Remember that, so that this
-      // replica can later, as leader, detect followers that missed them (ADR 14). An imported log is new and has no
-      // such followers.
+      // A gap in the fetched offsets may mean that compaction has removed tombstones. Remember the offset. If this
+      // replica becomes leader, it can then detect followers that never received those tombstones (ADR 14).
       if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })

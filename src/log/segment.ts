@@ -277,9 +277,8 @@ export class Segment {
   }
 
   /**
-   * Completes the index files: adds the final time index entry, and cuts off the unused space. This happens, for
-   * example, when the segment is rolled or recovered. The active segment can still be appended to afterwards, and must
-   * then be closed again.
+   * Completes the index files, for example when the segment is rolled: adds the final time index entry, and cuts off
+   * unused space. Later appends are allowed, but require another call of `close`.
    *
    * @returns false if the index files were already complete
    */

@@ -21,8 +21,8 @@ export interface AcceptThrottleOptions {
 }
 
 /**
- * The most connections that may wait to be accepted on one listener. The same limit applies to the refused connections,
- * of all listeners together, that wait to be closed. Further connections are closed at once.
+ * The maximum number of connections that may wait to be accepted on one listener. Further connections are closed at
+ * once.
  */
 const MAX_HELD = 1000
 
@@ -66,6 +66,8 @@ export class AcceptThrottle {
 
   /** Closes a connection after a delay, which slows down a client that reconnects as soon as its connection closes. */
   #refuse(socket: Socket, delayMs: number): void {
+    // MAX_HELD also limits the refused connections that wait for their delayed close. Here it covers all listeners
+    // together.
     if (this.#refused.size >= MAX_HELD) {
       socket.destroy()
       return

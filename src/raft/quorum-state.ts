@@ -66,9 +66,9 @@ export class QuorumState {
 
   constructor(options: RaftOptions) {
     this.options = options
-    // This flag stops a voter that lost its log from voting. That is needed only with an odd number of voters. With an
-    // even number, any two majorities share two voters, and the second one still has the committed records. Besides, a
-    // quorum of two could never elect a leader if one voter refused to vote.
+    // With an even number of voters, a voter that lost its log may still vote. Any two majorities then share two
+    // voters, and one of those still has the committed records. Also, a two-voter quorum needs both votes to elect a
+    // leader.
     this.mayHaveLostLog = options.mayHaveLostLog === true && options.staticVoters.length % 2 === 1
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })
@@ -104,18 +104,15 @@ export class QuorumState {
     return isVoter(this.voters, this.local)
   }
 
-  /**
-   * Whether this node may start an election. Every voter may do so, and so may a former voter until its removal is
-   * known to be committed. The reason is that the former voter might have the longest log, and then no other node could
-   * be elected (section 4.2.2 of Ongaro's Raft thesis).
-   *
-   * A voter that may have lost its log is the exception, as soon as it has fetched records. It votes for no candidate
-   * with records (see `mayHaveLostLog`), and so it must not vote for itself either.
-   */
+  /** Whether this node may start an election. Normally only voters may. */
   get mayStartElection(): boolean {
     if (!this.options.controllerRole) return false
+    // A candidate votes for itself. A voter that may have lost its log may vote only for candidates with an empty log.
+    // So once its own log has records, it cannot be a candidate.
     if (this.mayHaveLostLog && (this.log.endOffset > 0 || this.isLogPending)) return false
     if (this.isVoter) return true
+    // A removed voter may still start elections until its removal is known to be committed. It might have the longest
+    // log, and then no other node could be elected (section 4.2.2 of Ongaro's Raft thesis).
     const { voterSet, previousVoters = [] } = this.log
     // `role` may still be undefined here, because the constructor calls this getter before it sets `role`.
     const highWatermark = this.role?.highWatermark ?? UNKNOWN_OFFSET

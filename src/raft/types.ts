@@ -319,8 +319,8 @@ export interface Ready {
   /** The new content of the quorum-state file. It must be written and synced before any other action. */
   readonly electionState: ElectionState | undefined
   /**
-   * The offset below which all records are committed. It never decreases, and is at least the end of an installed
-   * snapshot. Apply it after the `snapshot` steps, so that all changes to the log come first.
+   * The new high watermark. It never decreases, and is at least the end offset of an installed snapshot. The caller
+   * must apply it out of field order, after the fields below that change the log (`truncateTo` through `snapshot`).
    */
   readonly highWatermark: Offset | undefined
   /**

@@ -155,10 +155,11 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // Older versions were stored after a JSON.parse round trip, which alters numbers and moves keys such as "404". So
-      // also try the client's schema in that form. Do this before the stored schema is reformatted below, which could
-      // reorder Avro keys and hide the match.
+      // Unless `keepsSpelling` is set, the stored schema may have passed through JSON.parse, which turns `1.0` into `1`
+      // and moves integer keys to the front. `rounded` is the fingerprint of the client's schema after the same
+      // changes.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
+      // Reformat the stored schema only after comparing it as stored, because reformatting can reorder Avro keys.
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')
       if (found === exact || (found === rounded && !version.keepsSpelling)) return version

@@ -90,9 +90,9 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // Odradek uses the fingerprint as a schema's GUID, so any other GUID comes from another registry implementation. That
-  // registry may have rewritten the number literals in the schema, for example `1.0` as `1`. The second argument
-  // therefore marks the schema text as exact only if the GUID is Odradek's.
+  // Odradek uses a schema's fingerprint as its GUID. A schema with any other GUID comes from another registry
+  // implementation, which may have respelled numbers, such as `1.0` as `1`. Such a schema is stored with
+  // `keepsSpelling` false.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   // The imported version keeps its original GUID.
   return { key, value: { ...value, guid, deleted } }

@@ -30,14 +30,14 @@ export function countingOf(schema: string, client = ''): ClientCounting {
   // Confluent's Go serializer numbers the message types by their order in its compiled descriptor. The `.proto` text
   // that it sends does not reveal that order, so the registry cannot tell which number stands for which type.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // All other clients count only the message types that their `.proto` text declares. The type generated for a `map`
-  // field is normally not declared there. If it is, the text contains `option map_entry`.
+  // All other clients assign message indexes only to the types that their `.proto` text declares. The entry type of a
+  // `map` field is normally implicit, but a schema can declare it as a message with `option map_entry`.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 
 /**
- * Returns the records to write to `_schemas` to save a client's way of numbering Protobuf message types with a schema
- * version. Returns no records if there is nothing new to save, or if the version is deleted or read-only.
+ * Each schema version remembers how its clients number Protobuf message types. Returns the `_schemas` records that add
+ * one client's numbering to `version`. Returns none if there is nothing new, or if the version is deleted or read-only.
  *
  * @param counting whether the client counts the types generated for `map` fields
  */

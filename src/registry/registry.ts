@@ -98,7 +98,8 @@ function lookupIn(store: Store): SchemaLookup {
   // missing from a copy of `_schemas` that may be outdated.
   const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
     store
-      // Report a missing item as a 404. If the copy may be outdated, `store.read` replaces the 404 with another error.
+      // Report a missing item as a 404. `store.read` turns the 404 into an "unavailable" error if this node's copy of
+      // the `_schemas` topic may be outdated.
       .read((state) => find(state) ?? Promise.reject(schemaNotFound('')))
       .catch((error: RegistryError) => (error.status === 404 ? undefined : Promise.reject(error)))
   // Looks in the local copy of `_schemas` first, and reads the topic only on a miss. Even an outdated copy is safe

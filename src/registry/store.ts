@@ -22,8 +22,8 @@ const RETRY_MS = 20
 /** A node pauses after this many writes to `_schemas`, so that other nodes get to write too. */
 const WRITES_BETWEEN_PAUSES = 16
 /**
- * The length of the pause that lets other nodes write, as a multiple of the last write's duration. That duration is
- * capped at 100 ms.
+ * When a node pauses to let other nodes write, it waits this many times as long as its last write took. A write that
+ * took more than 100 ms counts as 100 ms.
  */
 const PAUSE_IN_WRITES = 3
 

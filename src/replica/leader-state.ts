@@ -64,17 +64,17 @@ export class LeaderState {
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
     const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
-    // Active followers must also have passed the offsets that earlier compactions have removed tombstones from. The
-    // leader cannot tell old gaps in the offsets from new ones, so a follower there would seem to have missed a
-    // tombstone.
+    // Earlier compactions have left offset gaps below `log.purge.to`, so wait for active followers to pass that offset
+    // too. Otherwise the leader would mistake those gaps for newly removed tombstones, and make the followers copy the
+    // log again.
     const needed = Math.max(end, log.purge.to)
     return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
   }
 
   /**
-   * Forgets which followers began to fetch with an empty log. Such followers are trusted not to have missed a
-   * tombstone. Call this method if another broker may have been the leader in the meantime, because the followers may
-   * have fetched from that broker.
+   * Makes this leader check every follower for missed tombstones again. The check is skipped for a follower that began
+   * with an empty log, which is safe only while it fetches from this broker alone. Call this method if another broker
+   * may have been the leader in between.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined

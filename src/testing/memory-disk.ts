@@ -38,8 +38,8 @@ interface JournalEntry {
   readonly change: number
   readonly entries: Map<string, Node>
   /**
-   * True if this journal entry was added for a file truncation, which changes no file names. The next journal entry can
-   * then reuse `entries` instead of making a copy.
+   * True if this snapshot of the directory tree was taken just before a file truncation. A truncation changes no file
+   * names, so the next snapshot can share this one's map of paths instead of copying the tree.
    */
   readonly keepsNames?: boolean
 }

@@ -252,18 +252,21 @@ t.test('fault injection', async (t) => {
   })
 })
 
-t.test('a fault that ends while a request is delayed does not affect that request', async (t) => {
-  const broker = await TestBroker.start(t)
-  const { faults } = broker.broker
-  const delay = faults.delay('ListGroups', 1)
-  const error = faults.error('ListGroups', 'COORDINATOR_NOT_AVAILABLE')
-  const removed = delay.hit().then(() => error.remove())
-  t.match(await broker.send(API_KEY.LIST_GROUPS, 0, {}), { errorCode: ErrorCode.NONE })
-  await removed
-  t.equal(error.hits, 0)
-})
+t.test(
+  'a request gets no injected error if the error fault is removed while a delay fault is still holding the request',
+  async (t) => {
+    const broker = await TestBroker.start(t)
+    const { faults } = broker.broker
+    const delay = faults.delay('ListGroups', 1)
+    const error = faults.error('ListGroups', 'COORDINATOR_NOT_AVAILABLE')
+    const removed = delay.hit().then(() => error.remove())
+    t.match(await broker.send(API_KEY.LIST_GROUPS, 0, {}), { errorCode: ErrorCode.NONE })
+    await removed
+    t.equal(error.hits, 0)
+  },
+)
 
-t.test('a fault with a probability hits the requests that its seed chooses', async (t) => {
+t.test('an injected fault with a probability picks requests with a seeded random generator', async (t) => {
   const broker = await TestBroker.start(t)
   /** Sends `count` requests while a fault is in effect, and returns the indexes of the requests that it has hit. */
   const hitsOf = async (count: number, options: FaultOptions) => {
@@ -275,7 +278,7 @@ t.test('a fault with a probability hits the requests that its seed chooses', asy
     return hits
   }
 
-  t.test('a small seed does not make a hit on the first request more likely than the probability says', async (t) => {
+  t.test('low seeds such as 1 to 20 do not bias the generator towards failing the first request', async (t) => {
     t.same(await hitsOf(1, { probability: 0.001 }), [])
     let hits = 0
     for (let seed = 1; seed <= 20; seed++) hits += (await hitsOf(1, { probability: 0.25, seed })).length
@@ -289,7 +292,7 @@ t.test('a fault with a probability hits the requests that its seed chooses', asy
 })
 
 t.test(
-  'a Produce fault for one topic keeps the records of other topics, even if it closes the connection',
+  'when a fault injected for one topic closes the connection, the records for other topics in the same Produce request are still appended',
   async (t) => {
     const broker = await TestBroker.start(t, { topics: { a: 1, b: 1, c: 1, d: 1 } })
     const { faults, messages } = broker.broker

@@ -90,7 +90,7 @@ t.test('docs/limits.md documents every limit on requests', async (t) => {
 })
 
 t.test(
-  'the table of request and response arrays that the broker processes in chunks names only fields that exist in the protocol schemas',
+  'every array field that the broker uses to split a large request into chunks exists in the protocol schemas',
   async (t) => {
     for (const key of Object.keys(SERVED)) {
       const { request, response } = apiByKey(Number(key))!
@@ -155,7 +155,7 @@ t.test(
 )
 
 t.test(
-  'when the broker processes a large Metadata request in chunks, it merges the broker lists of all chunks and charges each to the request quota',
+  'when a large Metadata request is handled in chunks, the response lists the brokers from all partial responses, and every chunk counts towards the request quota',
   async (t) => {
     let parts = 0
     const respond = inParts(() => ({ topics: [], brokers: [{ nodeId: 1 }, { nodeId: 10 + parts++ }] }), services)

@@ -114,13 +114,16 @@ t.test('the controller enforces the controller mutation quota, whichever broker 
   }
 })
 
-t.test('the controller mutation quota applies to an existing topic with more than 10,000 partitions', async (t) => {
-  const context = { apiVersion: 5, usage: { admitMutation: () => false } } as unknown as RequestContext
-  t.same(
-    withinMutationQuota(['large'], context, 5, () => 10_001),
-    [[], ['large']],
-  )
-})
+t.test(
+  'the controller mutation quota throttles the deletion of a topic even if it has more partitions than one request may create (10,000)',
+  async (t) => {
+    const context = { apiVersion: 5, usage: { admitMutation: () => false } } as unknown as RequestContext
+    t.same(
+      withinMutationQuota(['large'], context, 5, () => 10_001),
+      [[], ['large']],
+    )
+  },
+)
 
 t.test(
   'a throttled connection gets its response at once, but its next request is not processed until the throttle time has passed',

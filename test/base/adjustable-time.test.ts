@@ -50,7 +50,7 @@ t.test(
   },
 )
 
-t.test('advancing the test clock by a part of a delay leaves only the rest of the delay to real time', async (t) => {
+t.test('a 60 s timer fires after 10 s of real time if the test clock is advanced by 50 s', async (t) => {
   const real = new ManualTime()
   const shift = new ClockShift()
   const time = new AdjustableTime({ clock: real, timers: real }, shift)

@@ -112,11 +112,14 @@ t.test('a power failure undoes truncations and renames in the reverse of their o
   t.same(outcomes, [{ '/d/f': 'abcd' }, { '/d/f': 'abc' }, { '/d/g': 'abc' }, { '/d/g': 'a' }])
 })
 
-t.test('a power failure can undo a truncation even if an earlier crash has undone another truncation', async (t) => {
-  const disk = journaledDiskWith('abcd')
-  disk.open('/d/f').truncate(3)
-  disk.crash('synced')
-  disk.open('/d/f').truncate(1)
-  disk.losePower(() => 0)
-  t.same(contents(disk), { '/d/f': 'abcd' })
-})
+t.test(
+  'a file that is truncated without a sync can regain its original content in each of two simulated power failures in a row',
+  async (t) => {
+    const disk = journaledDiskWith('abcd')
+    disk.open('/d/f').truncate(3)
+    disk.crash('synced')
+    disk.open('/d/f').truncate(1)
+    disk.losePower(() => 0)
+    t.same(contents(disk), { '/d/f': 'abcd' })
+  },
+)

@@ -102,7 +102,7 @@ t.test('trim() frees the pooled buffers that were not needed since its last call
 })
 
 t.test(
-  'for request bodies that have not arrived yet, the pool hands out only buffers that it already has, and only up to a byte limit',
+  'reserving a buffer for a request body before it arrives never allocates memory, and the total reserved size is limited',
   async (t) => {
     const pool = new SlabPool({ maxAheadBytes: 150 * KIB })
     t.equal(pool.takeAhead(64 * KIB), undefined, 'none is allocated')

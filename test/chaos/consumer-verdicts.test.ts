@@ -105,7 +105,7 @@ t.test('records that compaction has removed are reported neither as lost nor as 
 })
 
 t.test(
-  'the chaos report says that a group skipped a record fetched by an unknown client only once that client commits offsets for a different group',
+  'the chaos report says that a group skipped a record when the only client that fetched the record turns out to belong to another group',
   async (t) => {
     const scene = await Scene.open(t)
     await sendEach(scene, 'ab')
@@ -192,7 +192,7 @@ t.test(
 )
 
 t.test(
-  'the chaos report counts an unchecked input record only once, even if the record should cause both an output record and a side effect',
+  'when the chaos report counts input records that the application has not finished processing, a record with two expected results counts as one',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'a')

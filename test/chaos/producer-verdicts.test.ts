@@ -160,7 +160,7 @@ t.test(
 )
 
 t.test(
-  'the chaos report finds no reordering if a record overtakes an older one, is refused, and is then retried in the right order',
+  'the chaos report finds no reordering if the broker refuses a record that arrives too early, and the producer resends it after the preceding record',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendRefused(['second'], SAME_TIME)

@@ -72,17 +72,20 @@ t.test(
   },
 )
 
-t.test('a chaos run with a very short patience reports a stall with a positive duration', async (t) => {
-  const scene = await Scene.open(t)
-  // ChaosRun requires three nodes. This run injects no failures, so one broker can stand for all of them.
-  const nodes = [1, 2, 3].map(() => scene.cluster.nodes[0]!.forTests())
-  const target = { observed: scene.cluster.observed!, faults: scene.controls.faults, nodes, hasOwnMinIsr: false }
-  scene.recorder = new ChaosRun(target, { patience: '40ms' }).recorder
-  for (const key of 'ab') await scene.send([key])
-  scene.fail()
-  await scene.fetch(0)
-  await scene.commit(1)
-  scene.recorder.healed()
-  await until(async () => (await scene.summary()).length)
-  t.match((await scene.recorder.judge()).verdicts, [{ text: /made no progress for 0\.02 s/ }])
-})
+t.test(
+  'a chaos run that waits only 40 ms for progress reports a stalled consumer as stuck for 0.02 s, not for a negative time',
+  async (t) => {
+    const scene = await Scene.open(t)
+    // ChaosRun requires three nodes. This run injects no failures, so one broker can stand for all of them.
+    const nodes = [1, 2, 3].map(() => scene.cluster.nodes[0]!.forTests())
+    const target = { observed: scene.cluster.observed!, faults: scene.controls.faults, nodes, hasOwnMinIsr: false }
+    scene.recorder = new ChaosRun(target, { patience: '40ms' }).recorder
+    for (const key of 'ab') await scene.send([key])
+    scene.fail()
+    await scene.fetch(0)
+    await scene.commit(1)
+    scene.recorder.healed()
+    await until(async () => (await scene.summary()).length)
+    t.match((await scene.recorder.judge()).verdicts, [{ text: /made no progress for 0\.02 s/ }])
+  },
+)

@@ -102,7 +102,7 @@ t.test('odradek dump copies the topics and groups of a cluster to files', async 
   )
 
   t.test(
-    'if --until keeps offset 10 and excludes the next record, at offset 20, a broker that loads the dump has log end offset 20',
+    'the log end offset of a dump is the offset of the first record that --until excludes, even if compaction has left a gap before that record',
     async (t) => {
       await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
       const { broker } = await start(t, {}, { load: path('gap') })
@@ -340,7 +340,7 @@ t.test(
 )
 
 t.test(
-  '`odradek dump` fails if it cannot write a file, and does not retry just because another partition had a retriable Fetch error',
+  'if `odradek dump` cannot write the file of one partition, it fails without a retry, even if a second partition has a retriable Fetch error',
   async (t) => {
     const path = pathsOf(t)
     const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([0])], [batchAt([0])]] }])

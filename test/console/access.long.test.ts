@@ -108,7 +108,7 @@ t.test(
 )
 
 t.test(
-  'if the web console has too many logins to check the permissions of one more user, it denies that user access to the fault injection endpoints',
+  "the web console denies access to fault injection if it has reached its session limit and so cannot ask a broker for the user's permissions",
   async (t) => {
     await using broker = await startBroker({ sasl: { users: { admin: 'a' } } })
     const real = createSystem()

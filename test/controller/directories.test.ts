@@ -131,7 +131,7 @@ t.test('a replica in an offline directory leaves the ISR and cannot lead', async
 })
 
 t.test(
-  'AssignReplicasToDirs refuses to move a leader candidate from a missing disk to another disk, because the data on that other disk may be outdated',
+  'if a leaderless partition is waiting for a replica on an offline disk, AssignReplicasToDirs refuses to substitute a possibly stale copy on another disk',
   async (t) => {
     const gone = directoryOf(5)
     const only = { replicas: [1, 2], leader: -1, directories: [gone, directoryOf(2)] }

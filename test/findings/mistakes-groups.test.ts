@@ -108,7 +108,7 @@ t.test(
 )
 
 t.test(
-  'the health checks warn about a consumer that restarts every minute only after the restarts have continued for 20 minutes',
+  'if a consumer restarts every minute, the health checks stay silent at first, and report a rebalancing group after 20 minutes',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     for (let minute = 1; minute <= 20; minute++) {
@@ -204,7 +204,8 @@ t.test(
     }
     let [crashes, mayRestart] = [0, true]
     const restartOnFailure = async (error: Error) => {
-      // With so few retries, the consumer can also crash before it has joined the group.
+      // Count only the crashes that the bad record causes. With `retries: 1`, the consumer can also crash while it is
+      // joining the group.
       if (error.message.includes('cannot parse')) crashes++
       return mayRestart
     }

@@ -65,7 +65,7 @@ t.test('the test control API of a cluster', async (t) => {
   )
 
   await t.test(
-    'a node that was stopped while the clock was advanced uses the advanced time after its restart, so retention keeps new records',
+    'a node that was down while the clock was advanced gets the new time when it restarts, so its new records do not look expired',
     async (t) => {
       await cluster.node(3).stop()
       await cluster.clock.advance('8d')

@@ -108,30 +108,39 @@ t.test('a share group', async (t) => {
       ...args,
     ])
 
-  await t.test('loses no records to a command that asks for --until or enable.auto.commit=false', async (t) => {
-    await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '1', '--execute')
-    t.match(
-      await odradek('consume', TOPIC, '--group', GROUP, '--until', '2001-01-01', '-n', '1'),
-      /^odradek: --until cannot be used with the share group workers/,
-    )
-    t.match(await consoleConsumer('--command-property', 'enable.auto.commit=false', '--max-messages', '1'), {
-      code: 1,
-      stdout: '',
-      stderr: /enable\.auto\.commit=false cannot be used with the share group workers/,
-    })
-    t.equal(await odradek('consume', TOPIC, '--group', GROUP, '-n', '1'), 'b\n')
-  })
+  await t.test(
+    'cannot be read with "odradek consume --until" or with enable.auto.commit=false in kafka-console-consumer, and the refused commands consume no records',
+    async (t) => {
+      await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '1', '--execute')
+      t.match(
+        await odradek('consume', TOPIC, '--group', GROUP, '--until', '2001-01-01', '-n', '1'),
+        /^odradek: --until cannot be used with the share group workers/,
+      )
+      t.match(await consoleConsumer('--command-property', 'enable.auto.commit=false', '--max-messages', '1'), {
+        code: 1,
+        stdout: '',
+        stderr: /enable\.auto\.commit=false cannot be used with the share group workers/,
+      })
+      t.equal(await odradek('consume', TOPIC, '--group', GROUP, '-n', '1'), 'b\n')
+    },
+  )
 
-  await t.test('has its own isolation level, which "odradek consume --read-committed" points out', async (t) => {
-    t.match(
-      await odradek('consume', TOPIC, '--group', GROUP, '--read-committed', '-e'),
-      /^c\nd\n.*share\.isolation\.level/,
-    )
-  })
+  await t.test(
+    'ignores "odradek consume --read-committed", and the command warns that the group config share.isolation.level applies instead',
+    async (t) => {
+      t.match(
+        await odradek('consume', TOPIC, '--group', GROUP, '--read-committed', '-e'),
+        /^c\nd\n.*share\.isolation\.level/,
+      )
+    },
+  )
 
-  await t.test('is left by kafka-console-consumer when no record arrives within --timeout-ms', async (t) => {
-    t.match(await consoleConsumer('--timeout-ms', '1'), { code: 0, stderr: 'Processed a total of 0 messages' })
-  })
+  await t.test(
+    'can be read with kafka-console-consumer, which exits with code 0 if no record arrives within --timeout-ms',
+    async (t) => {
+      t.match(await consoleConsumer('--timeout-ms', '1'), { code: 0, stderr: 'Processed a total of 0 messages' })
+    },
+  )
 
   await t.test('can be deleted with the command "odradek groups delete"', async (t) => {
     await odradek('groups', 'delete', GROUP)

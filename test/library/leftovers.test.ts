@@ -42,7 +42,7 @@ t.test(
 )
 
 t.test(
-  'a cluster counts the logs that it flushes while it stops, so that a slow shutdown is not cut off',
+  'cluster.flushedLogs is undefined while the cluster runs, and afterwards is the number of logs that the shutdown has flushed',
   async (t) => {
     const setup = { brokers: 1, port: 0, dataDir: t.testdir(), logLevel: 'error', options: {} } as const
     const cluster = new Cluster(createSystem(), setup, silentLogger, (error) => t.threw(error))

@@ -58,7 +58,7 @@ t.test(
 )
 
 t.test(
-  'a cluster with TLS and SASL can inject faults and restore snapshots, and replaces a killed partition leader before its broker session expires',
+  'the test helpers of a cluster, such as fault injection, snapshot() and killing a node, also work when TLS and SASL are enabled',
   async (t) => {
     const config = { 'broker.session.timeout.ms': 3_600_000 }
     const cluster = await startCluster({ tls: true, sasl: { users }, topics: ['orders'], config })

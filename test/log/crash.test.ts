@@ -111,8 +111,8 @@ function check(t: Test, { disk, trace }: { disk: MemoryDisk; trace: Trace }, nam
   }
   for (const [offset, bytes] of found) {
     const known = trace.appended.get(offset)
-    // `known` can be undefined: `run` deletes batches from the trace before it truncates the log. A kill during that
-    // truncation leaves some of those batches on disk.
+    // If the kill interrupted a truncation, the log may still have batches that the test no longer lists in
+    // `trace.appended`. Such batches are allowed, and are not compared.
     if (known !== undefined && !known.equals(bytes)) t.fail(`${name}: something else is at ${offset}`)
   }
   if (world.log.logEndOffset < trace.written)

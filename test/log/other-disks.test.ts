@@ -59,27 +59,35 @@ t.test('a topic whose name differs from another only in case is refused on a dis
   await other.stop()
 })
 
-t.test('of two topics in one request whose names differ only in case, a disk that ignores case gets one', async (t) => {
-  const errorsOn = async (disk: MemoryDisk) => {
-    const node = await startNode(t, disk)
-    const topics = ['FOO', 'Foo', 'foo', 'a.b', 'a_b'].map((name) => {
-      return { name, numPartitions: 1, replicationFactor: name === 'FOO' ? 2 : 1, assignments: [], configs: [] }
-    })
-    const response = await node.wire.send(API_KEY.CREATE_TOPICS, 7, { topics, timeoutMs: 10_000, validateOnly: false })
-    await node.stop()
-    return response.topics.map(({ errorCode }) => errorCode)
-  }
-  const { NONE, INVALID_REPLICATION_FACTOR, INVALID_TOPIC_EXCEPTION } = ErrorCode
-  // Apache Kafka also creates both a.b and a_b, because it compares a name only with those of existing topics.
-  t.same(await errorsOn(diskThat('ignoresCase')), [
-    INVALID_REPLICATION_FACTOR,
-    NONE,
-    INVALID_TOPIC_EXCEPTION,
-    NONE,
-    NONE,
-  ])
-  t.same(await errorsOn(new MemoryDisk()), [INVALID_REPLICATION_FACTOR, NONE, NONE, NONE, NONE])
-})
+t.test(
+  'on a case-insensitive disk, a CreateTopics request for both "Foo" and "foo" creates only the first of the two topics',
+  async (t) => {
+    const errorsOn = async (disk: MemoryDisk) => {
+      const node = await startNode(t, disk)
+      const topics = ['FOO', 'Foo', 'foo', 'a.b', 'a_b'].map((name) => {
+        return { name, numPartitions: 1, replicationFactor: name === 'FOO' ? 2 : 1, assignments: [], configs: [] }
+      })
+      const response = await node.wire.send(API_KEY.CREATE_TOPICS, 7, {
+        topics,
+        timeoutMs: 10_000,
+        validateOnly: false,
+      })
+      await node.stop()
+      return response.topics.map(({ errorCode }) => errorCode)
+    }
+    const { NONE, INVALID_REPLICATION_FACTOR, INVALID_TOPIC_EXCEPTION } = ErrorCode
+    // The names a.b and a_b normally collide, but both topics are created here because they are in the same request.
+    // Apache Kafka does the same: it checks only for collisions with existing topics.
+    t.same(await errorsOn(diskThat('ignoresCase')), [
+      INVALID_REPLICATION_FACTOR,
+      NONE,
+      INVALID_TOPIC_EXCEPTION,
+      NONE,
+      NONE,
+    ])
+    t.same(await errorsOn(new MemoryDisk()), [INVALID_REPLICATION_FACTOR, NONE, NONE, NONE, NONE])
+  },
+)
 
 t.test(
   'if the metadata has the topics "orders" and "Orders" but the disk ignores case, the broker starts and serves the one that has a directory',

@@ -176,7 +176,7 @@ t.test(
 )
 
 t.test(
-  'a producer can append consecutive transactional batches with a new epoch, even if its transaction from the previous epoch is still open',
+  "if a producer's epoch is bumped before the partition has a marker for its open transaction, further transactional batches with the new epoch are accepted",
   async () => {
     const w = new World()
     w.append({ baseSequence: 0, isTransactional: true })

@@ -100,7 +100,7 @@ t.test(
 )
 
 t.test(
-  'loading a snapshot fills an empty metadata image, and reports no topic changes if the image already has the same content',
+  'loading a snapshot into an empty metadata image fills that image, and loading it into an up-to-date image reports no topic changes',
   async (t) => {
     const { loader } = loaderWith([])
     loader.load(NEW, 20, 1)

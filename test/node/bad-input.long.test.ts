@@ -41,7 +41,7 @@ const size = (bytes: number): Buffer => {
   return buffer
 }
 
-t.test('the broker closes a connection without a response after each kind of bad input', async (t) => {
+t.test('if a client sends an invalid request, the broker closes that connection without a response', async (t) => {
   const garbage = Buffer.from(Array.from({ length: 300 }, (_, index) => (index * 167 + 13) & 0xff))
   /** Returns a Metadata request v1 that declares an array of `length` topics but contains no topics. */
   const arrayOf = (length: number) => rawRequest(API_KEY.METADATA, 1, 1, size(length))
@@ -87,7 +87,10 @@ t.test('the broker closes a connection without a response after each kind of bad
       await t.rejects(wire.frame(), 'no response')
     })
   }
-  t.test('the broker still serves clients', isHealthy)
+  t.test(
+    'after all the invalid requests, the broker still serves another open connection and a new connection',
+    isHealthy,
+  )
 })
 
 t.test(

@@ -10,7 +10,7 @@ const BEFORE_TIMEOUT_MS = 6000
 const isFenced = (c: ScenarioCluster, id: number) => c.hasController && c.image.cluster.brokers.get(id)!.fenced
 
 t.test(
-  "after a partition leader is killed, writes resume without waiting for the followers' long-polling Fetch requests for another partition to time out",
+  'after a leader is killed, writes resume quickly, even if a follower already has a long-polling Fetch open to the new leader for another partition',
   async (t) => {
     const c = await scenario(t, {
       controllers: 1,

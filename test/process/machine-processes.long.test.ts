@@ -156,7 +156,10 @@ t.test('a configuration that cannot be used with --processes is refused, and the
   }
 })
 
-t.test('the first node of --processes keeps the warnings that the container image has collected', async (t) => {
-  const options = { file: SETTINGS, dataDir: t.testdir(), warnings: ['the volume is not writable'] }
-  t.same(machineNodes(options, 2).first.config.warnings, options.warnings)
-})
+t.test(
+  'when `start --processes` runs several nodes, the startup warnings in the options are copied into the configuration of the first node',
+  async (t) => {
+    const options = { file: SETTINGS, dataDir: t.testdir(), warnings: ['the volume is not writable'] }
+    t.same(machineNodes(options, 2).first.config.warnings, options.warnings)
+  },
+)

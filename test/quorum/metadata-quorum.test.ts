@@ -231,19 +231,22 @@ t.test('a restart restores the metadata image and raises the leader epoch', asyn
   }
 })
 
-t.test('the metadata lag is 0 after a restart, although the log then ends with control records', async (t) => {
-  const system = world()
-  const times = { commits: new RecentValues(), elections: new RecentValues() }
-  const lagOf = (quorum: MetadataQuorum) =>
-    quorumMetrics(quorum, times, 0).find(({ name }) => name.endsWith('last_applied_record_lag'))!.samples[0]!.value
-  const first = open(system)
-  await first.append([topic('a')])
-  await first.close()
-  const quorum = open(system)
-  t.equal(lagOf(quorum), 0, 'before the first commit')
-  await system.time.run(100)
-  t.equal(lagOf(quorum), 0, 'after the first commit')
-})
+t.test(
+  'the metadata lag is 0 after a restart, because control records, which are never applied to the metadata image, do not count as lag',
+  async (t) => {
+    const system = world()
+    const times = { commits: new RecentValues(), elections: new RecentValues() }
+    const lagOf = (quorum: MetadataQuorum) =>
+      quorumMetrics(quorum, times, 0).find(({ name }) => name.endsWith('last_applied_record_lag'))!.samples[0]!.value
+    const first = open(system)
+    await first.append([topic('a')])
+    await first.close()
+    const quorum = open(system)
+    t.equal(lagOf(quorum), 0, 'before the first commit')
+    await system.time.run(100)
+    t.equal(lagOf(quorum), 0, 'after the first commit')
+  },
+)
 
 t.test('a restart restores the metadata image from a real disk', async (t) => {
   const dir = mkdtempSync(path.join(tmpdir(), 'odradek-quorum-'))

@@ -27,7 +27,7 @@ t.test(
 )
 
 t.test(
-  "a voter with an empty log may vote for a candidate whose log has records, once the voter has voted in the cluster's first election",
+  "after voting in the cluster's first election, a voter with an empty log no longer suspects that it has lost its log, and votes normally",
   async (t) => {
     const { node, grants } = emptyVoter()
     t.equal(grants({ id: 2, epoch: 1, last: { epoch: 0, offset: 0 } }), true)
@@ -57,8 +57,8 @@ for (const count of [2, 4]) {
 }
 
 /**
- * Returns three static voters. `leader` has committed records that `behind` lacks. The third voter acknowledged those
- * records and then lost its disk. It runs again as `replaced`, and has so far fetched only the records of `behind`.
+ * Sets up three static voters, one of which is refetching the log after losing its disk. Only `leader` still has all
+ * committed records.
  */
 function quorumDuringRefetch() {
   const sim = Simulation.of(7, { count: 3, kraftVersion: 0 })
@@ -66,6 +66,7 @@ function quorumDuringRefetch() {
   const leader = sim.leader!
   const [lost, behind] = sim.nodes.filter((node) => node !== leader) as [TestNode, TestNode]
   sim.until('the first records', () => behind.highWatermark === leader.log.endOffset)
+  // The voter `behind` misses the next records, so the leader commits them with the voter `lost` alone.
   behind.crash()
   for (let i = 0; i < 50; i++) sim.append()
   leader.append('kept')
@@ -78,6 +79,7 @@ function quorumDuringRefetch() {
     config: { fetchMaxBytes: 1 },
     mayHaveLostLog: true,
   })
+  // Stop as soon as the voter with the new disk has refetched as many records as the voter `behind` has.
   sim.until('a part of the log', () => replaced.log.endOffset >= behind.log.endOffset)
   return { sim, leader, behind, replaced }
 }

@@ -54,8 +54,8 @@ const hasLastingKey = (value: string): boolean => numberOf(value) % 2 === 1
 
 /** Returns the key for a record of the compacted topic. The key is computed from the record's value. */
 export function keyOf(value: string): string {
-  // Transactional records have values of the form '<transactional id>.<producer instance>#<transaction number>/...'.
-  // Their keys depend only on the transactional id and the transaction number.
+  // A value written in a transaction has the form '<transactional id>.<producer instance>#<transaction number>/...'.
+  // Build the key from the id and the number, so that all records of one transaction get the same key.
   const [, transactionalId, transaction] = /^([^.]+)\.\d+#(\d+)/.exec(value) ?? []
   if (transactionalId !== undefined) return `${transactionalId}#${Number(transaction) % TRANSACTION_KEYS}`
   // Records written outside a transaction have values of the form '<producer name>:<record number>'.

@@ -46,7 +46,10 @@ export interface Aim {
    * and path, such as 'remove /data/orders-0/00000000000000000000.log'.
    */
   readonly begins: RegExp
-  /** The number of disk operations in the window, counted from the first operation that matches `begins`. */
+  /**
+   * The crash happens at a random one of this many consecutive disk operations, starting with the first operation that
+   * matches `begins`.
+   */
   readonly span: number
 }
 

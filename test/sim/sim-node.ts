@@ -184,12 +184,12 @@ export class SimNode {
   repairDir(): void {
     if (this.#broken === undefined) return
     const { dir, id, repair } = this.#broken
-    // breakDir() either installs a disk hook that throws I/O errors, or leaves the directory empty. In the second case,
-    // the node may since have created a new log directory at the same path, with a new id.
+    // The node may have replaced the broken log directory with a new one, which has a different id. The node cannot
+    // have done so if `disk.hook` is injecting I/O errors.
     const newId = this.disk.hook === undefined ? this.idOf(dir) : id
     const needsNew = newId !== id && this.#isNeeded(newId)
-    // If the old and the new directory may each hold records that no other node has, neither can be discarded. Try
-    // again later, when other nodes may have replicated the records of the new directory.
+    // Postpone the repair if both the broken log directory and its replacement may hold the only copy of some records.
+    // Other nodes then have time to replicate the records of the replacement.
     if (needsNew && this.#isNeeded(id)) {
       this.#world.time.after(COPYING_MS, () => {
         this.repairDir()
@@ -198,8 +198,8 @@ export class SimNode {
       return
     }
     this.#broken = undefined
-    // The node has replaced the broken log directory with a new one, which may hold the only copy of some records. Skip
-    // the repair, because restoring the old content would overwrite those records.
+    // Do not restore the broken log directory if the node has created a replacement that may hold the only copy of some
+    // records. Restoring would overwrite those records.
     if (needsNew) {
       this.#note(`keeps the new ${dir}`)
       return

@@ -29,8 +29,8 @@ export class Voters {
   readonly #world: World
   readonly #client: ClusterClient
   /**
-   * While this is true, the only change made to the voter set is to remove a voter that has lost its disk. Other
-   * changes could leave the voters with intact disks in the minority. Starts as true in runs that plan a disk loss.
+   * True in a run that plans a disk loss, until the voter that lost its disk has been removed. No other voter is added
+   * or removed before then, because that could leave the voters with intact disks in the minority.
    */
   #awaitsLoss: boolean
 

@@ -58,7 +58,8 @@ export class CheckedTopic {
    * @param saltAt returns the seed from which the batch at an offset was generated. The default is the topic's `salt`.
    */
   async check(wire: Wire, fetchOffset: number, count: number, saltAt?: (offset: number) => number) {
-    // Remember the seed of the batches' content now, because a test may change it while the Fetch is in flight.
+    // The expected bytes of each batch are generated from `salt`. Read it now, because a test may change `salt` while
+    // the Fetch is in flight.
     const { salt } = this
     const maxBytes = count * this.#batchAt(0, salt).length
     const topics = [{ topic: this.name, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: maxBytes }] }]

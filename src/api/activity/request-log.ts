@@ -89,8 +89,8 @@ interface ErrorFields {
 }
 
 /**
- * Returns the error code of one object of a response, without searching the objects in it; 0 if there is none. The
- * `topicConfigErrorCode` of CreateTopics does not count, because the topic was created.
+ * Returns the error code of a response or of one entry, such as a topic, or 0 for none. Nested entries are not
+ * searched. CreateTopics' `topicConfigErrorCode` is ignored, because the topic was still created.
  */
 export const ownError = ({ errorCode, partitionErrorCode, acknowledgeErrorCode }: ErrorFields): number =>
   errorCode || partitionErrorCode || acknowledgeErrorCode || 0

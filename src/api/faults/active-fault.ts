@@ -26,7 +26,10 @@ interface Waiting {
  */
 export const MODULUS = 2_147_483_647
 const MULTIPLIER = 48_271
-/** The multiples of this number, which is 2 minus the golden ratio, have evenly spread fractional parts. */
+/**
+ * Turns a small seed into a fault's first random number, as `(seed * SPREAD) % 1`. The value, 2 minus the golden ratio,
+ * spreads the seeds 1, 2, 3 and so on evenly between 0 and 1.
+ */
 const SPREAD = (3 - Math.sqrt(5)) / 2
 
 /**
@@ -35,7 +38,10 @@ const SPREAD = (3 - Math.sqrt(5)) / 2
  */
 export type Wait = (
   hit: Promise<void>,
-  /** Describes what has happened so far and a likely cause, for messages such as the timeout error. */
+  /**
+   * Returns two texts for the message about an unfinished wait: how many requests the fault has affected, and a likely
+   * reason why it has not affected more.
+   */
   progress: () => readonly [state: string, cause: string | undefined],
   options: HitOptions,
 ) => Promise<void>
@@ -155,8 +161,8 @@ export class ActiveFault implements Fault {
     const { seed = 1 } = this.#options
     const isFirstOfSmallSeed = this.#random === undefined && seed * MULTIPLIER < MODULUS
     this.#random = ((this.#random ?? seed) * MULTIPLIER) % MODULUS
-    // The generator's first number is proportional to a small seed, and 0.00002 for the seed 1. With that number, a
-    // fault would affect the first request at almost any probability.
+    // A small seed makes the generator's first number tiny, such as 0.00002 for the seed 1. The fault would then nearly
+    // always affect the first request, so replace that number with an evenly spread one.
     return isFirstOfSmallSeed ? (seed * SPREAD) % 1 : this.#random / MODULUS
   }
 

@@ -157,7 +157,8 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   const answered = isAllOrNothing(handler, context)
     ? handler.refuse(parts.rest, ErrorCode.OPERATION_NOT_ATTEMPTED, context)
     : await pass(others, run, atOnce(handler, parts.rest), at)
-  // A failed Produce request with acks=0 closes the connection, but its other partitions still get their records.
+  // For Produce with acks=0, the injected error closes the connection, so there is no response to merge. The partitions
+  // that the fault does not target have still been written to.
   return refused instanceof CloseConnection ? refused : mergeResponses(refused, answered)
 }
 

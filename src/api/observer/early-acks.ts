@@ -77,8 +77,8 @@ export class EarlyAcks {
       const first = acks.findIndex((ack) => ack.leaderEpoch === leaderEpoch)
       while (acks[first]?.leaderEpoch === leaderEpoch && acks[first].to <= highWatermark) acks.splice(first, 1)
       if (acks.length === MAX_ENTRIES && acks[0]!.leaderEpoch !== leaderEpoch) acks.shift()
-      // If the list of offset ranges is still full, the records are added to the newest range, even if that range
-      // belongs to another client.
+      // Start a new offset range for the records that this client wrote with acks=1. If the list is full, the newest
+      // range is extended instead, even if it belongs to another client.
       if (acks.length < MAX_ENTRIES) acks.push({ clientId, leaderEpoch, from, to: from, records: 0 })
     }
     const ack = acks.at(-1)!

@@ -20,6 +20,7 @@ const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join agai
 
 interface GroupHistory {
   readonly groupId: string
+  /** When the group last became active. A group is reported as stalled only once it has been active for STALL_MS. */
   activeSinceMs: number
   /** The last time at which a member of the group sent a heartbeat, joined or left. */
   activeMs: number
@@ -27,7 +28,7 @@ interface GroupHistory {
   /** The time at which a member last left the group. The next join resets it to undefined. */
   leftMs?: number | undefined
   /**
-   * How often a member has left and some member has then joined within a minute. A high count indicates a consumer that
+   * The number of joins that came at most a minute after a member had left. A high count indicates a consumer that
    * keeps crashing and restarting.
    */
   returns: number
@@ -69,8 +70,6 @@ export class GroupHistories {
     const group = this.active(groupId, nowMs)
     if (group === undefined) return
     this.#groups.set(groupId, group)
-    // A long silence before a join suggests that the group was empty, and so has only now become active again. Other
-    // events imply that the group had members, so only a join needs this check.
     if (event === 'join') noteJoin(group, pauseMs, nowMs)
     group.changedMs = nowMs
     pushBounded(group.events, { atMs: nowMs, event, reason: shortened(reason) }, MAX_EVENTS)
@@ -145,13 +144,12 @@ export class GroupHistories {
 }
 
 /**
- * When a member joins, updates since when the group has been active, and counts quick rejoins. `pauseMs` is the time
- * since the group's last heartbeat, join or leave.
+ * Updates a group's history when a member joins. `pauseMs` is the time since the group's last heartbeat, join or leave.
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {
-    // The group was silent for over a minute, so its active period starts anew, unless a consumer is in a crash loop.
-    // In a crash loop, the silence may be just a restart delay, or time that a test has skipped.
+    // No member was heard from for over a minute, so count the group as active only from now on. The exception is a
+    // consumer that keeps crashing: resetting the time at each slow restart would hide that the group is stalled.
     if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
     group.returns = 0
   } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++

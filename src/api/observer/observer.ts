@@ -245,8 +245,8 @@ export class Observer {
     const { clock, timers } = this.#options
     const dueMs = clock.wallMs() + SAMPLE_MS
     this.#sampler = timers.after(SAMPLE_MS, () => {
-      // `dueMs` is the time for which this sample was scheduled. If a test has moved the clock far past it, the sample
-      // is dated `dueMs` anyway. That is accurate, because no records are written during the skipped time.
+      // This timer fires late if a test makes the clock jump forward. Date the sample no later than its scheduled time,
+      // `dueMs`, because the sampled offsets were already reached before the jump.
       const atMs = Math.min(dueMs, clock.wallMs())
       const age = (timestampMs: number) => ageMs(clock, timestampMs)
       for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)

@@ -5,8 +5,8 @@ import { BoundedMap } from './bounded.ts'
 type Log = Partition['log']
 
 /**
- * The maximum number of clients per partition for which the broker remembers a ListOffsets result or a fetch of deleted
- * records.
+ * To diagnose skipped records, each partition keeps two maps by client id, `ends` and `gaps`. Each map holds at most
+ * this many clients.
  */
 const MAX_CLIENTS = 8
 

@@ -133,7 +133,8 @@ class CostScanner {
       if (this.#ignoresCase && last === '-' && beforeLast !== '') {
         // Characters above `lastCodePoint` are not counted, because hardly any of them has an upper or lower case.
         const span = Math.min(codePointOf(token), FOLDING.lastCodePoint) - codePointOf(beforeLast)
-        // `charactersPerUnit` says how many case lookups cost as much as one literal character in the pattern.
+        // For a case-insensitive range such as `(?i)[a-z]`, RE2 looks up the other case of each character. Add one unit
+        // of cost for every `charactersPerUnit` characters in the range.
         this.#parseCost += Math.max(0, span) / FOLDING.charactersPerUnit
       }
       this.#parseCost += 0.5

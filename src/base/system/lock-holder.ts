@@ -65,16 +65,16 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   if (holder.id === self.id) return 'running'
   const isHere = holder.boot === self.boot && (self.boot !== '' || holder.host === self.host)
   if (isHere && lockIsFree && holder.kernel) return 'gone'
-  // A lock file without `id` was written by Odradek 0.1.0, which gives no sign of life other than its pid. Such a
-  // holder counts as running only if its pid can be looked up here and is alive.
+  // The holder's pid can be checked only from the same machine and the same pid namespace (`pids`). Lock files of
+  // Odradek 0.1.0 name no namespace, and are assumed to come from this one.
   if (isHere && (holder.pids ?? self.pids) === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
     // The pid is alive, and its start time equals the one in the lock file. Unless that time is unknown (empty), this
     // proves that no other program has reused the pid.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
-  // The pid does not tell whether the lock's holder is alive, for example because the holder is on another machine. On
-  // 'unknown', the caller watches whether the holder keeps updating the lock file's modification time.
+  // The pid is inconclusive, so return 'unknown'. The caller then watches whether the holder keeps touching the lock
+  // file. Odradek 0.1.0, which writes no `id`, never touches the file, and so is assumed to be gone.
   return holder.id === undefined ? 'gone' : 'unknown'
 }
 

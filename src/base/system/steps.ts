@@ -36,16 +36,16 @@ export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
  * @param isBulk true if the last response on this connection was large
  */
 export function noteReceived(connection: number, isBulk: boolean): void {
-  // A change of connection shows that several clients are active. Ignore it if both connections receive large
-  // responses: splitting a large response only helps a client that is waiting for a small one.
+  // Data from a different connection than last time means that several clients are active. Large responses are then
+  // written in steps, so that small ones can go in between. That gains nothing if both clients receive large responses.
   if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
   lastConnection = connection
   wasBulk = isBulk
 }
 
 /**
- * Like `stepBytes`, but limits the size of a read or write even if only one client is active. The limit grows with
- * `waitedMs`, so that consumers and followers keep up when a busy event loop serves them less often.
+ * Returns how many bytes the next step of a large read or write may copy, even if only one client is active. The limit
+ * grows with `waitedMs`, the time since the previous step, so that a busy event loop does not reduce throughput.
  */
 export const stepBytesAlways = (waitedMs: number): number =>
   Math.max(MIN_STEP_BYTES, Math.floor(waitedMs * BYTES_PER_MS))

@@ -75,8 +75,9 @@ export function loopTurn(): Promise<void> {
 }
 
 /**
- * Lets pending promise callbacks run, without handling any I/O event or timer. Call it after an `await` to wait for
- * whole promise chains: Node then empties the microtask queue before it runs `process.nextTick` callbacks.
+ * Waits until all pending promise callbacks have run, without handling any I/O event or timer. This works only when
+ * called from a promise callback, such as after an `await`. Elsewhere, Node runs `process.nextTick` callbacks before
+ * promise callbacks.
  */
 export function reactionsDone(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve))

@@ -6,8 +6,8 @@ export interface Client {
   /** The name of the client library, as `libraryOf` gives it, or null if the client has not named its library. */
   library: string | null
   /**
-   * True if the client has sent ApiVersions v2, as kafkajs does and few other libraries do. Recognizing kafkajs takes
-   * this guess, because kafkajs does not send its software name.
+   * True if the client has sent ApiVersions v2. kafkajs does not send its software name, but it is one of the few
+   * libraries that use this version.
    */
   mayBeKafkajs: boolean
   /** The groups that this client id has joined or committed offsets for. */

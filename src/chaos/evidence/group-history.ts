@@ -98,11 +98,12 @@ export class GroupHistory {
     }
     if (!commit.isTransactional) this.sawConsumer(client, memberId, atMs)
     const readers = partition.readersFor(this.groupId)
-    // If it is not known where the group began to read, estimate that offset. Take the highest candidate, so that the
-    // group is not wrongly blamed for skipping earlier records.
+    // If the offset at which the group began to read is unknown, estimate it as the highest start offset among the
+    // group's clients. A lower estimate could wrongly blame the group for skipping records.
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
-      // If no client is known to have fetched for this group, consider the clients whose group is unknown.
+      // No client is known to have fetched for this group. Estimate the group's start offset from the clients whose
+      // group is unknown, since they may be its members.
       if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
       return Math.max(...own.map(({ start }) => start))
     })

@@ -135,9 +135,9 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the offset at which a consumer without a committed offset should have started, given that it did start at
-   * `position`. Normally that is 0. But if ListOffsets recently returned `position`, as with auto.offset.reset=latest,
-   * the consumer started there on purpose.
+   * Returns the offset from which a consumer without a committed offset is expected to read. The default is 0. If
+   * ListOffsets recently returned the consumer's `position`, as with auto.offset.reset=latest, the result is
+   * `position`.
    */
   startFor(position: number): number {
     return this.#listedOffsets.includes(position) ? position : 0

@@ -54,6 +54,8 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
 
   const stateOf = (first: Attempt, { send, record }: Attempt): Failed['state'] => {
     if (FINAL_ERRORS.includes(fates.answerTo(send))) return 'invalid'
+    // If the record's key was first stored after the failed write, the application may have sent a new record in place
+    // of the failed one. Values are not compared, because the new record may have a different value.
     if ((firstStored.get(keyInTopic(history, send, record)) ?? -1) > send && records.hasKey(record)) return 'replaced'
     const sentMs = sends.sentMs.get(send)
     // A request that the application sent just before it was killed can reach the broker just after the kill. The
@@ -64,7 +66,8 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
     // Retry backoffs grow, so a producer that has already been retrying for longer gets more time for its next retry.
     const backoffMs = BACKOFF_GROWTH * (sentMs - sends.sentMs.get(first.send))
     const patienceMs = Math.min(Math.max(backoffMs, PATIENCE_MS[0]), PATIENCE_MS[1], stallMs)
-    // The wait starts at the producer's next successful write to this partition, which shows that a retry could work.
+    // A later successful write to the same partition shows that the producer could have retried the failed record. If
+    // no retry follows within `patienceMs` of that write, the producer has given up.
     if (endMs - (nextSuccessMs.get(send) ?? endMs) >= patienceMs) return 'given up'
     if (endMs - Math.max(sentMs, history.healedMs ?? endMs) >= stallMs) return 'given up'
     return killedMs === undefined ? 'may come again' : 'killed'
@@ -136,9 +139,7 @@ const keyInTopic = ({ sends, records }: History, send: number, record: number): 
   records.keys.get(record) + sends.sourceOf(send).partition.topicHash
 
 /**
- * Finds the first stored batch for the key of each failed write in `attempts`. Such a batch may show that the
- * application has replaced the failed record. Values are not compared, because a replacement may have a different
- * value.
+ * For each record key in `attempts`, finds the earliest batch of the whole run that stored this key in the same topic.
  *
  * @returns a map from a hash of topic and key to the batch's index in `History.sends`
  */

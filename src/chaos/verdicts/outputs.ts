@@ -153,12 +153,14 @@ export class Outputs {
     const groups = [...history.groups.values()].filter(
       ({ committed, clients }) => clients.size > 0 && ofTopic.some((one) => committed.has(one)),
     )
+    // Consumers without a group commit no offsets, so their progress is measured by the records delivered to them. This
+    // measure is used only after the injected failures have ended.
     const readTo = Math.max(0, ...[...partition.readers.values()].map(({ delivered }) => delivered.end))
     const committedTo = Math.min(...groups.map(({ committed }) => committed.get(partition)?.offset ?? 0))
     // True if one of the partition's consumers is in a group, and so can be expected to commit offsets.
     const mayCommit = [...partition.readers.keys()].some(({ groupIds }) => groupIds.size > 0)
-    // Consumers without a group commit no offsets. For them, every delivered record counts as processed, but only once
-    // the injected failures have ended.
+    // The offset up to which the application has processed the partition. Normally the committed offsets show this. If
+    // nothing is committed, but a consumer is in a group and may still commit, no record counts as processed.
     const finishedTo = groups.length > 0 ? committedTo : mayCommit || history.healedMs === undefined ? 0 : readTo
     return { from: Math.min(finishedTo, end), to: end }
   }

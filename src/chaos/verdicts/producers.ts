@@ -42,8 +42,8 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
  * attempt can count as lost, because the producer retried the others.
  */
 function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
-  // The record is not lost if one of its earlier attempts is in the log. Ignore a stored attempt if the next attempt
-  // `isDoubtful`, which means that it may be a separate record with the same content.
+  // A record is not lost if it reached the log before the producer retried it. A doubtful retry does not count, because
+  // it may be a separate record with the same content.
   const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)
   return isStored ? attempts : attempts.slice(0, -1)
 }

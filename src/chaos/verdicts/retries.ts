@@ -150,20 +150,20 @@ class RetryFinder {
 
     const originals = attempts.filter(({ previous }) => previous === undefined)
     const originalsByStamp = groupBy(originals, stampOf)
-    // These retries were recognized by having the same timestamp as an earlier attempt. Such a match is doubtful if the
-    // producer has sent separate records with equal content and timestamp in different batches.
+    // A record with the same content and timestamp as an earlier record is probably a retry. Mark it as doubtful if the
+    // producer is known to send separate records that look alike, spread over several batches.
     for (const retry of byStamp) {
       const alike = originalsByStamp.get(stampOf(retry))
       const isUnique = alike === undefined ? originals.length === 1 : alike[0]!.send === alike.at(-1)!.send
       retry.isDoubtful = !isUnique || this.#isKilledBefore(retry)
     }
-    // These retries have the same content as an earlier attempt, but did not match its timestamp. If the client's
-    // library keeps timestamps on retries (`isStampKept`), a new timestamp suggests that the application itself sent
-    // the record again.
+    // A record that matches an earlier record only in content may be a retry, or a new record from the application.
+    // Mark it as doubtful if anything suggests a new record.
     for (const retry of byContent) {
       const previous = retry.previous!
       retry.isInferred = true
       retry.isDoubtful =
+        // This client's library keeps the timestamp on a retry, so a new timestamp suggests a new record.
         isStampKept ||
         originals.length > 1 ||
         !isUnconfirmed(previous) ||

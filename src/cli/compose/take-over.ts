@@ -83,8 +83,8 @@ export class TakeOver {
     const port = /^\d+$/.test(wanted) ? freePort(Number(wanted), this.#brokers, [...this.#ports.values()]) : wanted
     const { flag, key } = PARTS[part]
     for (const broker of this.#brokers) {
-      // Giving a broker a port for its built-in schema registry or web console turns that feature on. Use a flag if the
-      // container runs `odradek start`. A custom script would not accept the flag, so it gets an environment variable.
+      // Turn on the broker's schema registry or web console by setting its port. If the container runs `odradek start`,
+      // pass the port with --schema-registry or --console. For any other command, use an environment variable.
       const { command = 'start', entrypoint } = broker.definition
       const takesFlags = entrypoint === undefined && typeof command === 'string' && /^start\b/.test(command)
       if (takesFlags) broker.definition.command = `${command.replace(new RegExp(` ${flag} \\d+`), '')} ${flag} ${port}`

@@ -26,8 +26,8 @@ const FILTERED_MS = 250
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * A polling client sends the end offset that it last saw for each partition. The offsets of partitions outside the
- * current search are passed back for its next poll. This constant limits how many of those are accepted.
+ * When the console page polls for new records, it sends the last end offset that it saw in each partition. This
+ * constant limits how many extra offsets a request may contain, for partitions that are not being searched.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
@@ -189,5 +189,7 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })
+  // `ends` goes back to the client for its next poll. It includes the offsets that the client sent for partitions
+  // outside this search.
   return { ranges, ends: packed([...seen]), problems: [...new Set([...ends.problems, ...starts.problems])], leftOut }
 }

@@ -204,8 +204,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {
     if (value !== null) {
       this.#stored.set(groupId, value)
-      // Drop any consumer group with the same id. One can be left over from a temporary broker downgrade: the older
-      // release turned the group into a classic group, but did not delete its regular expression records.
+      // A classic group replaces any consumer group with the same group id. After a broker downgrade, an older release
+      // may have left the consumer group's regular expression records behind, and replaying them recreates that group.
       if (this.consumer(groupId)) this.#modern.delete(groupId)
       return
     }

@@ -115,11 +115,12 @@ const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
 function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress): StateResult | undefined {
   const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
   const count = value.stateBatches.length
-  // `most` is an upper bound on the number of state batches after the write, so that small states need no exact count.
-  // A new batch can split a stored batch or fill the gap beside it, so each batch counts twice.
+  // A cheap upper bound on the number of state batches after the write. Merging overlapping batches can split them, but
+  // n batches have only 2n ends, and so yield at most 2n pieces.
   const most = 2 * (count + change.stateBatches.length)
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))
+  // If even the upper bound is within the limit, there is no need to merge the batches for an exact count.
   if (most <= limit) return undefined
   const startOffset = Math.max(change.startOffset, value.startOffset)
   if (applyBatches(value.stateBatches, change.stateBatches, startOffset).length <= Math.max(limit, count))

@@ -28,9 +28,10 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
   )
   const skips = [...survey.partitionHistory].flatMap(([key, { topic, skip }]) => {
     const span = survey.spans.get(key)
-    // The partition leader knows only the client id of the consumer that skipped records. Find that consumer's group
-    // among the groups that had no committed offset for the topic. Report nothing if several groups match.
+    // A consumer has skipped records by starting at the end of the log, but only its client id is known. Consumers
+    // start there when they have no committed offset, so look for a group in which this client found none.
     const [group, other] = newGroups.get(`${topic} ${skip?.clientId}`) ?? []
+    // If the client id matches several groups, the consumer's group is unknown, so report nothing.
     return skip && span && group && !other && skip.offset > span.start ? { ...skip, span, groupId: group.groupId } : []
   })
   if (skips.length === 0) return []

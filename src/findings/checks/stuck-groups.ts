@@ -24,8 +24,8 @@ interface Watch {
 interface Stall extends GroupOffset {
   readonly forMs: number
   /**
-   * The last stable offset that the partition had a while ago, so the records below it have had time to be consumed. It
-   * comes from `Watch.earlier`, or from the leader's observation of STALL_MS ago.
+   * The partition's last stable offset at an earlier time. A healthy group should have consumed the records below this
+   * offset by now.
    */
   readonly end: number
 }

@@ -5,16 +5,16 @@ import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
 
 const CONNECT_MS = 2000
 /**
- * The initial delay before reconnecting to a broker whose connection has closed. The delay is short to detect a crash
- * quickly, even if the dying process accepts one more connection before its port closes.
+ * The initial delay before reconnecting to a broker whose connection has closed. A refused reconnect reveals a crash. A
+ * dying process may still accept one connection, so the attempts must follow each other quickly.
  */
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 30_000
 /** After a connection has lasted this long, the reconnect delay starts again at FIRST_RETRY_MS. */
 const STABLE_MS = 1000
 /**
- * When a broker starts to refuse the controller's connections, each refusal is reported as a crash for this long. That
- * leaves time to elect a new active controller, in case the old one crashed too.
+ * For this long after a broker first refuses a connection, every refusal is reported as a crash. The active controller
+ * may have crashed too, so the reports must continue until its successor is elected.
  */
 const REFUSAL_COUNTS_MS = 2000
 
@@ -127,8 +127,8 @@ class WatchedBroker {
 
   #refused(askedMs: number): void {
     this.#refusedSinceMs ??= askedMs
-    // A crashed broker would have been fenced within REFUSAL_COUNTS_MS. After that time, assume that the broker is
-    // alive, and ignore further refusals.
+    // If a broker is still unfenced REFUSAL_COUNTS_MS after it first refused a connection, assume that it is alive but
+    // unreachable. Clearing `#wasReached` stops the crash reports until a connection succeeds again.
     if (askedMs - this.#refusedSinceMs > REFUSAL_COUNTS_MS) this.#wasReached = false
     else this.#options.onRefused(this.broker, askedMs)
   }

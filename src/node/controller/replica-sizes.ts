@@ -38,12 +38,11 @@ export async function replicaSizes(options: ReplicaSizesOptions): Promise<Replic
   return (topic, index) => bytes.get(`${topic}-${index}`) ?? 0
 }
 
-/**
- * Returns the address at which to ask a broker. A node without the broker role has no TLS or SASL settings for brokers,
- * so it can use only a plaintext listener: the one in inter.broker.listener.name, or the first if that key is unset.
- */
+/** Returns the address to which the DescribeLogDirs request for a broker's replica sizes is sent. */
 function addressOf({ endpoints }: BrokerImage, { listener, config }: ReplicaSizesOptions): HostPort | undefined {
   if (listener !== '') return endpoints.find(({ name }) => name === listener)
+  // A node without the broker role has no TLS or SASL settings for connecting to brokers, so it needs a plaintext
+  // listener. If inter.broker.listener.name is unset, use the broker's first plaintext listener.
   const wanted = config['inter.broker.listener.name']?.toUpperCase()
   const plaintext = endpoints.filter(({ securityProtocol }) => securityProtocol === PLAINTEXT)
   return wanted === undefined ? plaintext[0] : plaintext.find(({ name }) => name === wanted)

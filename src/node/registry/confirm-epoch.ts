@@ -17,11 +17,11 @@ export function confirmEpoch(
   ask: (follower: number) => Promise<EpochAnswer>,
 ): Promise<void> {
   const followers = replicas.filter((id) => id !== leader)
-  // The followers that have not yet ruled out a newer epoch. Only they can have stored a newer leader's write.
+  // The followers that have not yet confirmed that they know no newer leader epoch than this node does.
   const unconfirmed = new Set(followers)
   const isEnough = () =>
-    // Enough followers have answered if the rest are too few to acknowledge a newer leader's write. The same is true if
-    // none of the rest could have been elected. Only ISR members and eligible leader replicas (ELR) can be elected.
+    // A newer leader cannot have acknowledged a write if too few unconfirmed followers remain to reach `minIsr`. Nor
+    // can a newer leader exist if no unconfirmed follower is in the ISR or is an eligible leader replica (ELR).
     unconfirmed.size < Math.min(minIsr, replicas.length) || ![...isr, ...elr].some((id) => unconfirmed.has(id))
   if (isEnough()) return Promise.resolve()
   return new Promise((resolve, reject) => {

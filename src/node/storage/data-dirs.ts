@@ -53,9 +53,8 @@ function namesIn(dir: string): string[] {
 }
 
 /**
- * Gives stale locks on the data directories time to expire. A lock taken on another machine expires once its file has
- * not changed for some seconds. The wait also ends if the lock's holder proves to be alive. Taking the lock then fails
- * later.
+ * Waits until the lock on each data directory has either expired or proved to have a live holder. A lock from another
+ * machine expires when its file has not changed for some seconds. The caller takes the locks afterwards.
  *
  * @throws LogDirError before waiting, if a directory holds the data of a whole local cluster (`node-1`, `node-2`, ...)
  */

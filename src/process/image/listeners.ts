@@ -27,8 +27,8 @@ export function derivedListeners(setting: Setting): DerivedListeners {
     const listeners = entries.map((entry) => entry.replace(/:\/\/.*:/, '://:')).join()
     return { settings: { ...settings, listeners } }
   }
-  // A single advertised port can have two meanings: it is a port inside the container, or it is a host port that Docker
-  // forwards to 9092 or to `port`. The broker cannot tell which is meant, so it listens on all of these ports.
+  // The advertised port may be a port inside the container, or a host port that Docker forwards. To cover both cases,
+  // listen on the advertised port, on 9092, and on the port from KAFKA_PORT.
   const advertisedPort = Number(/:(\d+)$/.exec(entries[0] ?? '')?.[1] ?? 0)
   if (advertisedPort === 0) return { settings: { ...settings, listeners: `PLAINTEXT://:${port}` } }
   const extraPorts = [...new Set([advertisedPort, Number(port)])].filter((one) => one !== DEFAULT_PORT && one !== 0)

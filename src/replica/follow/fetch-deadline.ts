@@ -1,8 +1,8 @@
 /** The minimum time that a follower waits for a Fetch response, in addition to the request's max_wait_ms. */
 const MIN_ANSWER_MS = 2000
 /**
- * The factor by which a slow Fetch response raises the next time limit. If a response arrives 1 s after max_wait_ms,
- * the next one may arrive 4 s after max_wait_ms.
+ * After a late Fetch response, the follower tolerates this many times that delay for the next response. For example,
+ * after a response at max_wait_ms + 1 s, the next timeout is max_wait_ms + 4 s.
  */
 const SLOWDOWN = 4
 

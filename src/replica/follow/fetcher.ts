@@ -354,10 +354,11 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // A truncation to offset 0 is not always a divergence. An Odradek leader also orders one to repair a follower (ADR
-    // 14) that missed tombstones, or whose log starts later than the leader's. Assume such a repair if this log is
-    // compacted or starts above 0, and has committed records.
+    // Guess whether the leader may want this follower to fetch the whole log again. A compacted log may have missed
+    // tombstones, and a log that starts above 0 may have lost its first segments.
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
+    // An Odradek leader can repair a follower by making it truncate to offset 0 and fetch the whole log again (ADR 14).
+    // Such a repair must not be reported as a log divergence.
     if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
       this.#context.onDivergence?.(partition, truncation.to)
     try {

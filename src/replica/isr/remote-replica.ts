@@ -30,8 +30,8 @@ export class RemoteReplica {
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
   /**
-   * Identifies the leader's latest removal of tombstones at the time when this follower began to fetch with an empty
-   * log. Until compaction removes more tombstones, the follower cannot have missed one that it needs.
+   * The value of the leader's `log.purge` when this follower last fetched with an empty log. The follower had no
+   * records to delete then, so it does not need the tombstones that compaction had already removed.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY

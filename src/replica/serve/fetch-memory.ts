@@ -17,8 +17,9 @@ export const MIN_CONSUMER_BYTES = 256 * 1024
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
- * The size that a response to Fetch v0 to v2 may have even when memory is short. These versions get more than other
- * consumers, because they cut off a message that does not fit. The client then wrongly blames its own fetch size.
+ * The size that a Fetch v0 to v2 response may have even when memory is short. It is generous because in these versions
+ * the broker cuts off a message that does not fit. The client would then wrongly report that its fetch size is too
+ * small.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 

@@ -367,8 +367,8 @@ class ReadPass {
     empty: FetchPartitionResult,
   ): FetchPartitionResult | undefined {
     if (!this.#mayMissDeletions(partition, asked)) return undefined
-    // Removed tombstones leave gaps in the offsets, and gaps can only be found in batches that are in memory. If the
-    // records are only references to a segment file, send nothing. The follower's next Fetch reads them into memory.
+    // Checking for removed tombstones needs the batches in memory. They are still file ranges only if the check became
+    // necessary after the read began. In that case send nothing, and let the follower fetch again.
     if (records.some(isFileRange)) return empty
     return missesDeletions(asked, buffersOf(records))
       ? { ...empty, divergingEpoch: divergenceAtStart(asked) }

@@ -14,8 +14,8 @@ const READ_BYTES = 1024 * 1024
 export async function* readBatches(manager: ReplicaManager, name: PartitionName): AsyncGenerator<Buffer, void, void> {
   const partition = manager.find(name)
   if (typeof partition === 'number') throw new ProtocolError(partition)
-  // Pending appends are first written to the log's files, so that the read includes records that this broker has just
-  // fetched from the former leader. The caller must see those records, because they will be committed.
+  // If this broker has just become the leader, records that it fetched as a follower may not be in the log's files yet.
+  // Write them now, because a coordinator that loads its state from this log must see them.
   manager.writer.flush()
   const upTo = partition.writtenEnd
   let offset = partition.log.logStartOffset

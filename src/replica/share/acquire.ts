@@ -74,7 +74,10 @@ class Acquisition {
   readonly #deliveryLimit: number
   readonly #lockedUntilMs: number
   #count = 0
-  /** The offset range in which the most recently acquired records were first delivered. */
+  /**
+   * Records that were first sent to a consumer together are also redelivered together. This is the offset range of the
+   * group that the most recently acquired records belong to.
+   */
   #delivery: OffsetRange | undefined
 
   constructor(

@@ -101,8 +101,8 @@ export class InFlightRecords {
   }
 
   setState(run: Run, deliveryState: number, pending?: number): void {
-    // Offsets below the start offset are no longer in flight, so they are left out of the counts. The start offset may
-    // have moved past `run` during a write to the share coordinator.
+    // Update the number of in-flight records per delivery state. The offset range `run` no longer counts if the start
+    // offset has moved past it, which can happen during a write to the share coordinator.
     const size = run.lastOffset < this.#startOffset ? 0 : sizeOf(run)
     this.#count(stateOf(run), -size)
     Object.assign(run, { deliveryState, pending })

@@ -62,7 +62,7 @@ t.test(
 )
 
 t.test(
-  'the error of a partition in an AddPartitionsToTxn response is found, with its topic and transactional id',
+  "the broker's request observer extracts the partition error code, topic and transactional id of a failed AddPartitionsToTxn request",
   async (t) => {
     const code = ErrorCode.PRODUCER_FENCED
     const resultsByPartition = [{ partitionIndex: 0, partitionErrorCode: code }]
@@ -74,13 +74,18 @@ t.test(
   },
 )
 
-t.test('the error of an acknowledgement in a ShareFetch response is found, with its topic and message', async (t) => {
-  const code = ErrorCode.INVALID_RECORD_STATE
-  const partitions = [{ errorCode: 0, errorMessage: null, acknowledgeErrorCode: code, acknowledgeErrorMessage: 'late' }]
-  const response = { errorCode: 0, responses: [{ topicId: 'id', partitions }] }
-  t.equal(firstError(API_KEY.SHARE_FETCH, response), code)
-  t.match(
-    subjectOf({}, response, code, () => 'orders'),
-    { topic: 'orders', message: 'late' },
-  )
-})
+t.test(
+  "the broker's request observer extracts the error code, topic and error message of a failed acknowledgement from a ShareFetch response",
+  async (t) => {
+    const code = ErrorCode.INVALID_RECORD_STATE
+    const partitions = [
+      { errorCode: 0, errorMessage: null, acknowledgeErrorCode: code, acknowledgeErrorMessage: 'late' },
+    ]
+    const response = { errorCode: 0, responses: [{ topicId: 'id', partitions }] }
+    t.equal(firstError(API_KEY.SHARE_FETCH, response), code)
+    t.match(
+      subjectOf({}, response, code, () => 'orders'),
+      { topic: 'orders', message: 'late' },
+    )
+  },
+)

@@ -133,7 +133,7 @@ for (const [what, folder] of [
 }
 
 t.test(
-  'locking a data directory deletes any .odradek-temporary file in it, because Odradek 0.2.0 takes that file as permission to delete the directory',
+  'locking a data directory removes a leftover .odradek-temporary marker file, so that an older Odradek release will not delete the directory as abandoned',
   async (t) => {
     const dir = join(t.testdir({ 'odradek-keep': { '.odradek-temporary': '' } }), 'odradek-keep')
     createSystemDisk().lock(join(dir, '.lock')).release()
@@ -142,7 +142,7 @@ t.test(
 )
 
 t.test(
-  'storing broker data in a temporary directory leaves the directory marked as temporary, as long as the process that created it is still running',
+  'a broker that locks its data directory inside a temporary directory does not make that directory permanent if its creator is still running',
   async (t) => {
     const dir = abandoned(t.testdir())
     const owner = takeLock(markerOf(dir))

@@ -117,7 +117,7 @@ t.test('a file that is closed during a read on the thread pool keeps its descrip
 })
 
 t.test(
-  'sendfile reaches the right peer even if the socket is closed while the call still waits for the thread pool',
+  'a sendfile call that is queued in the thread pool still delivers its bytes if the socket is destroyed before the call runs',
   async (t) => {
     if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
     const { socket, peer } = await connected()

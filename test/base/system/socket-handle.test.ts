@@ -21,16 +21,20 @@ const changes: Record<string, (options: object) => object> = {
 }
 
 for (const [name, changed] of Object.entries(changes)) {
-  t.test(`provesHandleAccess() returns false if the net.Socket constructor ${name}`, { skip }, async (t) => {
-    const { Socket } = net
-    t.teardown(() => void Object.assign(net, { Socket }))
-    net.Socket = class extends Socket {
-      constructor(options: object) {
-        super(changed(options))
-      }
-    } as typeof Socket
-    t.equal(await provesHandleAccess(), false)
-  })
+  t.test(
+    `the probe for access to Node's internal socket handles fails if the net.Socket constructor has this incompatibility: ${name}`,
+    { skip },
+    async (t) => {
+      const { Socket } = net
+      t.teardown(() => void Object.assign(net, { Socket }))
+      net.Socket = class extends Socket {
+        constructor(options: object) {
+          super(changed(options))
+        }
+      } as typeof Socket
+      t.equal(await provesHandleAccess(), false)
+    },
+  )
 }
 
 t.test(

@@ -46,8 +46,8 @@ t.test(
         const timeline = new Timeline()
         const map = new TimelineMap<string, number>(timeline)
         /**
-         * What `map` should contain at each uncommitted `timeline.begin()`, oldest first. A revert must restore the
-         * oldest of these snapshots.
+         * The expected content of `map` before each uncommitted batch of changes, oldest batch first. A revert must
+         * restore the oldest entry.
          */
         const befores: Map<string, number>[] = []
         let now = new Map<string, number>()

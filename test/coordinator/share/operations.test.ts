@@ -42,10 +42,13 @@ t.test(
   },
 )
 
-t.test('a write is refused if it would exceed a limit by filling the gaps between stored offset ranges', async (t) => {
-  const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
-  const available = { ...accepted(0, 2 * ofPartition), deliveryState: 0 }
-  t.equal(write(available, ofPartition / 2, 0).errorCode, ErrorCode.UNKNOWN_SERVER_ERROR)
-  t.equal(write(available, guaranteed / 2, ofBroker).errorCode, ErrorCode.UNKNOWN_SERVER_ERROR)
-  t.equal(write(available, ofPartition / 2 - 1, 0).errorCode, ErrorCode.NONE)
-})
+t.test(
+  'a write that spans many stored offset ranges adds one range per gap between them, and is refused if that makes too many ranges',
+  async (t) => {
+    const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
+    const available = { ...accepted(0, 2 * ofPartition), deliveryState: 0 }
+    t.equal(write(available, ofPartition / 2, 0).errorCode, ErrorCode.UNKNOWN_SERVER_ERROR)
+    t.equal(write(available, guaranteed / 2, ofBroker).errorCode, ErrorCode.UNKNOWN_SERVER_ERROR)
+    t.equal(write(available, ofPartition / 2 - 1, 0).errorCode, ErrorCode.NONE)
+  },
+)

@@ -8,7 +8,10 @@ import { TOPIC, withTopic } from '../../controller/partitions.ts'
 
 const [CURRENT, TARGET] = [directoryOf(1), directoryOf(2)]
 
-/** Returns the assignments of a broker whose only replica is in the directory CURRENT, according to the metadata. */
+/**
+ * Sets up the part of a broker that tells the controller which log directory holds each replica. The metadata lists one
+ * replica, in the directory CURRENT.
+ */
 function broker() {
   const time = new ManualTime()
   const image = withTopic(clusterOf(1), { replicas: [1], isr: [1], leader: 1, directories: [CURRENT] })
@@ -29,17 +32,23 @@ function broker() {
   return { time, sent, assign }
 }
 
-t.test('an assignment that the metadata already has is sent only once', async (t) => {
-  const { time, sent, assign } = broker()
-  assign(TARGET)
-  assign(CURRENT)
-  await time.run(1000)
-  t.same(sent, [CURRENT])
-})
+t.test(
+  "if a replica's move to another log directory is cancelled at once, the broker reports the original directory to the controller once and does not retry",
+  async (t) => {
+    const { time, sent, assign } = broker()
+    assign(TARGET)
+    assign(CURRENT)
+    await time.run(1000)
+    t.same(sent, [CURRENT])
+  },
+)
 
-t.test('an assignment is repeated while the metadata names another directory', async (t) => {
-  const { time, sent, assign } = broker()
-  assign(TARGET)
-  await time.run(1000)
-  t.same(sent.slice(0, 2), [TARGET, TARGET])
-})
+t.test(
+  "a broker keeps reporting a replica's new log directory to the controller as long as the metadata still shows the old directory",
+  async (t) => {
+    const { time, sent, assign } = broker()
+    assign(TARGET)
+    await time.run(1000)
+    t.same(sent.slice(0, 2), [TARGET, TARGET])
+  },
+)

@@ -10,7 +10,10 @@ const ENDPOINTS = [
   { name: 'INTERNAL', host: 'broker', port: 3, securityProtocol: 0 },
 ]
 
-/** Returns the size of a partition on a broker that answers with the number of the port on which it was asked. */
+/**
+ * Returns the port to which `replicaSizes` connects, or 0 if it does not connect. To reveal the port, a fake broker
+ * reports the port number as the size of a partition.
+ */
 async function sizeSeenBy(listener: string, configured: string | null): Promise<number> {
   const cluster = clusterOf(1)
   const broker = { ...cluster.cluster.brokers.get(1)!, endpoints: ENDPOINTS }
@@ -31,12 +34,18 @@ async function sizeSeenBy(listener: string, configured: string | null): Promise<
   return sizeOf('a', 0)
 }
 
-t.test('a controller that is also a broker asks for replica sizes on its inter-broker listener', async (t) => {
-  t.equal(await sizeSeenBy('SECURE', null), 1)
-})
+t.test(
+  'a controller that is also a broker uses the inter-broker listener to ask the brokers for their replica sizes',
+  async (t) => {
+    t.equal(await sizeSeenBy('SECURE', null), 1)
+  },
+)
 
-t.test('a controller without the broker role asks for replica sizes on a plaintext listener', async (t) => {
-  t.equal(await sizeSeenBy('', 'internal'), 3, 'inter.broker.listener.name chooses the listener')
-  t.equal(await sizeSeenBy('', null), 2, 'the default is the first plaintext listener')
-  t.equal(await sizeSeenBy('', 'SECURE'), 0, 'the controller has no credentials for a secured listener')
-})
+t.test(
+  'a controller without the broker role uses only plaintext listeners to ask the brokers for their replica sizes',
+  async (t) => {
+    t.equal(await sizeSeenBy('', 'internal'), 3, 'inter.broker.listener.name chooses the listener')
+    t.equal(await sizeSeenBy('', null), 2, 'the default is the first plaintext listener')
+    t.equal(await sizeSeenBy('', 'SECURE'), 0, 'the controller has no credentials for a secured listener')
+  },
+)

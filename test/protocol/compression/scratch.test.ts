@@ -79,7 +79,7 @@ t.test(
 )
 
 t.test(
-  'decompressing random bytes in a Scratch buffer neither changes the data that the buffer already holds nor produces more than maxBytes',
+  "decompressing random bytes into the reusable output buffer never overwrites the buffer's earlier content and never produces more than maxBytes",
   async (t) => {
     const scratch = new Scratch()
     const earlier = Buffer.alloc(100, 7)

@@ -101,7 +101,7 @@ t.test(
 )
 
 t.test(
-  'if the native and WebAssembly zstd decoders disagree about a damaged frame, zstdPieces() gives the same result with strict=true as with strict=false',
+  'the `strict` option does not change the result of zstdPieces() for a slightly damaged frame that the WebAssembly decoder rejects',
   options,
   async (t) => {
     t.throws(() => joined(wasmPieces(ODD_ZSTD_FRAME, true)), /cannot decompress zstd/)

@@ -52,7 +52,7 @@ t.test(
 )
 
 t.test(
-  'a schema can import standard files such as google/type/money.proto, and referenced schemas in .proto text or serialized descriptor form',
+  'a schema can import both standard files, such as google/type/money.proto, and other schemas that are given as .proto text or as serialized descriptors',
   async (t) => {
     const customer = proto3(
       'package crm; import public "google/type/money.proto"; message Customer { string name = 1; }',
@@ -211,7 +211,7 @@ t.test(
 )
 
 t.test(
-  'if a payload could be either of two message types, decoding needs to be told whether message indexes count the types generated for map fields',
+  'if a map field makes the message index in a payload ambiguous, decode() throws unless the `counting` option says how the message types are numbered',
   async (t) => {
     const schema = proto3(`message Order { map<string, string> notes = 1;
     message Tax { int32 rate = 1; } message Gift { bool wrapped = 1; } }`)

@@ -597,7 +597,7 @@ t.test('an incremental fetch returns a partition only if it has records, changed
 })
 
 t.test(
-  "records that are sent straight from a segment file are flagged for low-latency sending in a follower's fetch, but not in a consumer's fetch",
+  "a follower's fetch sets `isUrgent` on ranges of segment files, so that sendfile can bypass the thread pool, but a consumer's fetch does not",
   async (t) => {
     const w = await world({ replicas: [1, 2], isr: [1] })
     await w.produce(batchOf(1000))

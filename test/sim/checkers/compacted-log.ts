@@ -57,11 +57,13 @@ export class CompactedLog {
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
     const stable = stableWithout([])
-    // A replica that has loaded a producer snapshot may treat a transaction as ended while the transaction's marker is
-    // still above the high watermark, as in Apache Kafka.
+    // Collect the transaction markers above the high watermark. A replica that has loaded a producer snapshot may
+    // already treat their transactions as ended, because a snapshot does not record whether a marker is replicated.
+    // Apache Kafka does the same.
     const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
-      // The last stable offset may be as high as if every transaction with a written marker had already ended.
+      // Accept a range of last stable offsets. The lower bound assumes that only markers below the high watermark end a
+      // transaction. The upper bound assumes that every written marker does.
       log.lastStableOffset() >= stable && log.lastStableOffset() <= stableWithout(markers.map((one) => one.producerId)),
       'a replica has other open transactions',
       () => `${this.#name}: ${replica} is stable up to ${log.lastStableOffset()} instead of ${stable}`,

@@ -84,8 +84,8 @@ export class PartitionChecker implements Checker {
     this.#world.trace.note(node.host, `leads ${topic}-${index} in epoch ${leaderEpoch}`, { isr, end: log.logEndOffset })
     this.#leaders.claim(`${topicId}-${index}`, leaderEpoch, node.id, node.host)
     const key = `${node.host} ${topicId}-${index}`
-    // Check a leader's log only the first time that it leads in a newer epoch. A restarted node may briefly consider
-    // itself the leader of an earlier epoch again, but it serves no clients then.
+    // Skip the check if this node has already led the partition in this epoch or a later one. After a restart, a node
+    // may briefly act on an old leader epoch, but it serves no clients during that time.
     if (leaderEpoch <= (this.#led.get(key) ?? -1)) return
     this.#led.set(key, leaderEpoch)
     const end = committed.endBefore(leaderEpoch)

@@ -36,8 +36,9 @@ export const interruptedCopy: FaultScript = function* (context) {
   const onCrash = () => {
     hasCrashed = true
   }
-  // Move the leadership away by pausing the leader. A restart would not do: when this node leads again, it would make
-  // the follower `absent` refetch the whole log, hiding the gap that this script tries to cause.
+  // Force a leader election by pausing the leader. Do not restart it: it would forget which tombstones compaction has
+  // removed. When it leads again, it would then make the crashed follower refetch everything, which would hide a
+  // half-deleted log.
   leader.pause()
   crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
   absent.boot()

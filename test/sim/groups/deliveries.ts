@@ -59,8 +59,8 @@ export class Deliveries {
   checkFinished(partition: number, offset: number): void {
     const { mayBeFinished, highestCount } = this.#stateOf({ partition, offset })
     must(
-      // The test cannot count deliveries whose response was lost. So it assumes that a record has reached
-      // DELIVERY_LIMIT once it has seen half that many deliveries.
+      // A record can reach DELIVERY_LIMIT unnoticed, because the responses with its last deliveries may be lost. To
+      // leave a margin for such losses, require only half of the limit.
       mayBeFinished || highestCount >= DELIVERY_LIMIT / 2,
       'a share group skips a record',
       () =>

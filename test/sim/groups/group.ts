@@ -50,8 +50,8 @@ export class SimulatedGroup {
     const owned = this.#members.map(({ active }) => active)
     const isComplete = new Set(owned.flat()).size === items
     const busy = owned.filter(({ length }) => length > 0).length
-    // In a share group, every member must have work. Other groups may leave members idle, as the range assignor does.
-    // For those groups, it is enough to have as many busy members as an average topic has partitions.
+    // The work counts as spread if enough members are busy. In a share group, all members must be busy. Other groups
+    // may have idle members: with two topics of two partitions each, the range assignor uses only two members.
     const isSpread =
       busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]

@@ -14,8 +14,8 @@ const MAX_TEXT_LENGTH = 200
 /** A long value is searched in chunks of this many bytes. */
 const WINDOW_BYTES = 256 * 1024
 /**
- * The chunks in which a long value is searched overlap by this many bytes, so that no match is cut in two. 16 bytes per
- * character are a generous bound for UTF-8, even if the match differs in case.
+ * Consecutive search chunks overlap by this many bytes, so that a match on a chunk boundary is still found. The factor
+ * 16 is a generous upper bound for the UTF-8 bytes per character.
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
 /**

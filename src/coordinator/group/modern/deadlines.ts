@@ -52,8 +52,8 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
-        // The member may have been spared because of a state change that was not committed yet. If that change is
-        // rolled back, check the deadline again.
+        // The member was not removed at its deadline, because it had left or had responded in time. The write that
+        // recorded this can still fail and be rolled back. In that case, check the deadline again.
         if (code !== ErrorCode.NONE && !shard.env.timers.has(name)) shard.env.timers.schedule(name, RETRY_MS, expire)
         return undefined
       },
@@ -70,8 +70,8 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   }
 
   /**
-   * Wraps the records of a group change in a Decision. After the write, the Decision's `settled` callback cancels the
-   * timers (such as the session timeout) of members that are not in the group.
+   * Returns the records to write for a group change, with a callback that runs after the write. The callback cancels
+   * timers that are no longer needed, such as the session timeout of a removed member.
    */
   decisionOf(shard: GroupShard, { records, group, members }: ModernChange<T, G>): Decision {
     const { groupId } = group
@@ -83,9 +83,9 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const isNew = (memberId: string) => !group.members.has(memberId) && !group.members.getCommitted(memberId)
     const added = [...members.changes].flatMap(([memberId, member]) => (member && isNew(memberId) ? memberId : []))
     if (removed.length + added.length === 0) return { records, response: undefined }
-    // If the records were committed, the removed members no longer need timers. If the group or the records were too
-    // large, the new members have failed to join, and need no timers either.
+    // After a successful write, cancel the timers of the members that this change has removed.
     const settled = (code: ErrorCode) => {
+      // If the group is full or the write is too large, the joining members are rejected. Cancel their timers.
       const isRefused = code === ErrorCode.GROUP_MAX_SIZE_REACHED || code === ErrorCode.MESSAGE_TOO_LARGE
       for (const memberId of code === ErrorCode.NONE ? removed : isRefused ? added : []) {
         if (this.#kind.groupOf(shard, groupId)?.members.has(memberId)) continue

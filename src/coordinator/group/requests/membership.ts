@@ -186,8 +186,8 @@ function joinOrCreateGroup(
   }
   const group = new ClassicGroup(groupId, shard.env.nowMs())
   shard.addClassic(group)
-  // `shard.group` returned a placeholder of type 'classic' if the group id had committed offsets but no group. Those
-  // offsets already make the group exist in `__consumer_offsets`, so no record is needed to create it.
+  // Here `other` has the type 'classic' only if the group id has committed offsets and nothing else. Such a group
+  // already exists in `__consumer_offsets`, so the member can join without first writing a group metadata record.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The JoinGroup response is held back until the record that creates the group has been committed.
   let early: JoinAnswer | undefined

@@ -88,9 +88,8 @@ export class ShareRequests {
         ...key,
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
-      // Mark either all or none of a topic's partitions as initialized. Once one partition is marked, any others count
-      // as added later, and start at offset 0. That would be wrong when a newly subscribed topic's initialization is
-      // retried.
+      // Mark a topic's partitions as initialized only if all of them succeed. Otherwise a retry would mistake the
+      // failed partitions for newly added ones. They would then start at offset 0, and ignore share.auto.offset.reset.
       await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })
   }

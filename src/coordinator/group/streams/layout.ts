@@ -111,7 +111,7 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Coun
       largest(sourceTopics, existing),
     )
     if (count === 0) return repartitionSinkTopics.every((name) => counts.has(name))
-    // If several subtopologies write to one topic, the topic keeps the first count that it is given.
+    // If several subtopologies write to one repartition topic, the first one to get here sets its partition count.
     for (const name of repartitionSinkTopics) if (!counts.has(name)) counts.set(name, count)
     return true
   }
@@ -136,12 +136,13 @@ function copartition(subtopologies: readonly Subtopology[], counts: Counts, coun
   const read = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
   const repartitioned = new Set(namesOf(read))
   const fixed = new Set(namesOf(read.filter(({ partitions }) => partitions > 0)))
-  // A copartition group without source topics gets its count from the repartition topics with an explicit partition
-  // count. As in Apache Kafka, these are taken from the whole topology, not only from that group.
+  // The partition counts that are set explicitly on repartition topics. As in Apache Kafka, they are collected from the
+  // whole topology, not per copartition group.
   const fixedCounts = new Set([...fixed].map(countOf))
   for (const topics of subtopologies.flatMap(copartitionGroupsOf)) {
     const sources = topics.filter((name) => !repartitioned.has(name))
-    // All topics of a copartition group need the same partition count. If the group has source topics, they set it.
+    // All topics of a copartition group need the same partition count. The group's source topics set that count. In a
+    // group without source topics, the explicitly sized repartition topics set it.
     const demanded = sources.length > 0 ? new Set(sources.map(countOf)) : fixedCounts
     if (demanded.size > 1) {
       const listed = (sources.length > 0 ? sources : topics).sort().map((name) => `${name}=${countOf(name)}`)

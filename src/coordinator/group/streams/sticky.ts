@@ -169,8 +169,9 @@ class Placement {
   #spare: number
 
   /**
-   * Computes how many tasks each member may get. `total` is the number of tasks that all members together will have
-   * after this placement. Active tasks are placed first, so the total for standby tasks includes them.
+   * Computes how many tasks each member may get.
+   *
+   * @param total the number of tasks of all members together. For the standby role, include the active tasks.
    */
   constructor(role: Role, workers: readonly Worker[], total: number) {
     this.#role = role

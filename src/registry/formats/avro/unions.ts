@@ -49,7 +49,10 @@ export function needsName(union: UnionType, branch: AvroType, value: Json): bool
   return timeCount(value, time) !== undefined
 }
 
-/** Returns whether a value has the form `{"branch": inner}`, and `inner` needs the name of that branch. */
+/**
+ * Returns whether a JSON value is a wrapper such as `{"long": 5}`, whose only key names a branch of the union. It
+ * counts as a wrapper only if the inner value alone could be mistaken for a value of another branch.
+ */
 export function isWrapped(union: UnionType, value: Json): boolean {
   if (!isObject(value)) return false
   const keys = Object.keys(value)

@@ -64,8 +64,8 @@ export class Sameness {
       return this.#sameKeys(a, b) && [...a].every(([name, node]) => this.holds(node, b.get(name)))
     if (Array.isArray(a) && Array.isArray(b))
       return a.length === b.length && a.every((item, at) => this.#equal(item, b[at]))
-    // Here `a` and `b` are plain objects: subschemas, if/then/else groups, or bounds with an `isExclusive` flag.
-    // `holds` tests any two plain objects for deep equality, so the casts are safe.
+    // `a` and `b` may be plain objects other than a `Node`. The casts are still safe, because `holds` just compares two
+    // objects key by key.
     return this.holds(a as Node, b as Node)
   }
 }

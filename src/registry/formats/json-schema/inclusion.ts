@@ -118,8 +118,8 @@ class Inclusion {
     return (
       overlaps.length === 0 ||
       writer.excluded.some((excluded) => this.problems(excluded, [node]).length === 0) ||
-      // `overlaps` holds the values that seem to match both `writer` and `node`. They cannot occur if the writer's
-      // `not` or `oneOf` rules them out. For example, `oneOf` rejects `{}` if two of its branches allow `{}`.
+      // The two schemas also have no value in common if a `not` or `oneOf` in the writer's schema rejects every overlap
+      // between them.
       overlaps.every(isExcluded)
     )
   }
@@ -127,8 +127,8 @@ class Inclusion {
   #branches(branches: readonly Node[], writer: Case, keyword: 'anyOf' | 'oneOf'): Problems {
     let nearest: Problems | undefined
     const isDeep = (problems: Problems | undefined) => problems?.every(({ path }) => path !== '') === true
-    // Every value of `writer` matches all the subschemas in `writer.parts`. A reader's branch that is identical to one
-    // of those subschemas therefore accepts every value, and is the only branch to try.
+    // A shortcut: the writer's data is known to match every subschema in `writer.parts`. If the reader's `anyOf` or
+    // `oneOf` has one of those subschemas as a branch, only that branch needs to be tried.
     const kept = branches.find((branch) => this.#isAmong(branch, writer.parts))
     for (const branch of kept === undefined ? branches : [kept]) {
       this.#budget.spend()

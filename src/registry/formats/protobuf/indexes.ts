@@ -70,9 +70,9 @@ export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]):
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {
     if (nestedMessages.length === proto.nestedType.length) return nestedMessages[index] ? [nestedMessages[index]] : []
     const positions = proto.nestedType.flatMap((each, position) => (isMapEntry(each) ? [] : [position]))
-    // Serializers differ in whether the types generated for `map` fields take up an index. So a nested message after
-    // two map fields has index 0 or 2. Accept 1 too: the Go serializer orders the types differently from the schema
-    // text that it registers.
+    // A nested message's position depends on how many of the types generated for `map` fields are counted before it.
+    // Accept any count from none to all, because the Go serializer may order the types differently from the schema
+    // text.
     return nestedMessages.filter((_, withoutEntries) => withoutEntries <= index && index <= positions[withoutEntries]!)
   }
   let candidates = file.messages[first!] ? [file.messages[first!]!] : []

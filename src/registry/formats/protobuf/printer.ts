@@ -53,9 +53,8 @@ const block = (head: string, body: Lines): Lines =>
   body.length === 0 ? [`${head} {}`] : [`${head} {`, ...body.map((line) => `  ${line}`), '}']
 
 /**
- * Hands out the message types of one scope (a file or a parent message) for printing, in their original order. A map or
- * group field implicitly defines a message type too. To keep the order, the types listed before that implicit type must
- * be printed above the field.
+ * Decides where to print the message types of a file or parent message, so that parsing the printed text gives the
+ * types in their original order. Map and group fields affect that order, because each implicitly declares a type.
  */
 class Messages {
   readonly #all: readonly DescriptorProto[]
@@ -75,11 +74,11 @@ class Messages {
   }
 
   /**
-   * Returns the message types to print above `fields`, and marks them as printed. For example, if the original order is
-   * `A`, a map field's entry type, `B`, then `A` is returned for that map field. Without `fields`, returns all
-   * remaining types.
+   * Returns the message types that must be printed before `fields` to keep the original type order, and marks them as
+   * printed. Without `fields`, returns all remaining types.
    */
   take(fields?: readonly FieldDescriptorProto[]): DescriptorProto[] {
+    // A map or group field implicitly declares a type. All types that precede that type must be printed first.
     const first = fields?.find((field) => this.declaredBy(field) !== undefined)
     const end = fields === undefined ? this.#all.length : (this.#indexes.get(first?.typeName ?? '') ?? 0)
     const taken = this.#all.slice(this.#next, end)

@@ -31,9 +31,9 @@ export function checkPayload(file: DescFile, registry: Registry, payload: Buffer
 }
 
 /**
- * Returns the message type of a payload, and the message's bytes. The payload names its type by position, but only some
- * serializers count the types generated for `map` fields. If that leaves several types, the one that best fits the
- * bytes is chosen. A tie is settled by `counting`, which says whether the producer counts the generated types.
+ * Returns the message type and the message bytes of a Protobuf payload. The message indexes at the start of a payload
+ * can refer to several types, because serializers number nested types differently. The type that best fits the bytes is
+ * chosen.
  *
  * @throws ValueError if the bytes fit no message type, or if they fit several and `counting` does not select one
  */
@@ -43,6 +43,7 @@ export function messageOfPayload(file: DescFile, registry: Registry, payload: Bu
   const types = (exact.length > 0 ? exact : fitting).map(({ type }) => type)
   const isCounted = (type: DescMessage) =>
     counting !== undefined && String(indexesOf(type, counting)) === String(indexes)
+  // If several types fit equally well, choose the one that has these indexes in the producer's numbering (`counting`).
   const type = types.length === 1 ? types[0] : types.find(isCounted)
   if (type !== undefined) return { type, bytes }
   throw new ValueError(

@@ -104,6 +104,7 @@ function balance({ owners, subscribers }: Topic, loads: number[]): number {
   const takers = leastLoaded(subscribers, loads)
   const givers = byLevel(
     [...held.keys()],
+    // `byLevel` yields the lowest value first, so negate the partition count to get the most loaded member first.
     (member) => -loads[member]!,
     (member) => held.get(member)!.length > 0,
   )
@@ -133,8 +134,8 @@ function* leastLoaded(members: readonly number[], loads: readonly number[]): Gen
 }
 
 /**
- * Picks members one at a time, always the member with the lowest level. Each pick raises that member's level by one.
- * `balance` uses the negated partition count as the level, to take partitions from the most loaded members first.
+ * Repeatedly yields the member with the lowest rank, and then adds 1 to that member's rank. The rank is called `level`,
+ * and `levelOf` gives its initial value.
  */
 function* byLevel(
   members: readonly number[],
