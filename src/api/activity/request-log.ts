@@ -1,5 +1,5 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
-import { errorName } from '../../../protocol/errors.ts'
+import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { RequestHeader } from '../../base/request.ts'
 import type { DecodedRequest } from '../respond.ts'
 import type { SeenRequest } from './seen-request.ts'
@@ -95,18 +95,22 @@ interface ErrorFields {
 export const ownError = ({ errorCode, partitionErrorCode, acknowledgeErrorCode }: ErrorFields): number =>
   errorCode || partitionErrorCode || acknowledgeErrorCode || 0
 
-/** Returns the first error code in a response; 0 if there is none. */
+/**
+ * Returns the first error code in a response; 0 if there is none. OPERATION_NOT_ATTEMPTED only means that another part
+ * of the request has failed, so any other error code is preferred.
+ */
 export function errorIn(response: unknown): number {
-  if (typeof response !== 'object' || response === null || ArrayBuffer.isView(response)) return 0
-  let code = 0
-  // The loop iterates over the array itself, because Object.values is slow for the thousands of elements of a large
-  // response.
-  if (Array.isArray(response)) {
-    for (const element of response) code ||= errorIn(element)
-    return code
-  }
-  const fields = response as { readonly [name: string]: unknown }
-  code = ownError(fields)
-  for (const name in fields) code ||= errorIn(fields[name])
+  return errorAfter(0, response)
+}
+
+/** Continues the search for a response's error code in `value`. `found` is the result of the search so far. */
+function errorAfter(found: number, value: unknown): number {
+  const isFinal = found !== 0 && found !== ErrorCode.OPERATION_NOT_ATTEMPTED
+  if (isFinal || typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return found
+  // Arrays are handled separately, because `for in` is slow for the thousands of elements of a large response.
+  if (Array.isArray(value)) return value.reduce<number>(errorAfter, found)
+  const fields = value as { readonly [name: string]: unknown }
+  let code = ownError(fields) || found
+  for (const name in fields) code = errorAfter(code, fields[name])
   return code
 }

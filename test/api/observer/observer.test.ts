@@ -89,3 +89,14 @@ t.test(
     )
   },
 )
+
+t.test('the error of a response is OPERATION_NOT_ATTEMPTED only if the response has no other error', async (t) => {
+  const { OPERATION_NOT_ATTEMPTED, TOPIC_AUTHORIZATION_FAILED } = ErrorCode
+  const errorOf = (...codes: number[]) =>
+    firstError(API_KEY.ADD_PARTITIONS_TO_TXN, {
+      errorCode: 0,
+      resultsByTopicV3AndBelow: codes.map((partitionErrorCode) => ({ resultsByPartition: [{ partitionErrorCode }] })),
+    })
+  t.equal(errorOf(OPERATION_NOT_ATTEMPTED, TOPIC_AUTHORIZATION_FAILED), TOPIC_AUTHORIZATION_FAILED)
+  t.equal(errorOf(OPERATION_NOT_ATTEMPTED, 0), OPERATION_NOT_ATTEMPTED)
+})
