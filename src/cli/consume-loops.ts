@@ -90,7 +90,8 @@ export async function consumeInGroup(
  */
 async function consumeInShareGroup(client: Client, range: Range, printer: Printer, options: Membership): Promise<void> {
   const { topics, group } = options
-  if (range.untilMs !== undefined) throw notForShareGroup('--until', group)
+  if (range.untilMs !== undefined && range.untilMs <= Date.now())
+    throw notForShareGroup('--until with a past time', group)
   if (!options.commits) throw notForShareGroup('enable.auto.commit=false', group)
   if (range.isolationLevel === ISOLATION.READ_COMMITTED) process.stderr.write(`${isolationIgnored(group)}\n`)
   if (options.isStartNamed) process.stderr.write(`${startIgnored(group, topics[0]!)}\n`)

@@ -109,19 +109,19 @@ t.test('a share group', async (t) => {
     ])
 
   await t.test(
-    'cannot be read with "odradek consume --until" or with enable.auto.commit=false in kafka-console-consumer, and the refused commands consume no records',
+    'is not consumed by `odradek consume --until` with a past time, or by kafka-console-consumer with enable.auto.commit=false',
     async (t) => {
       await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '1', '--execute')
       t.match(
         await odradek('consume', TOPIC, '--group', GROUP, '--until', '2001-01-01', '-n', '1'),
-        /^odradek: --until cannot be used with the share group workers/,
+        /^odradek: --until with a past time cannot be used with the share group workers/,
       )
       t.match(await consoleConsumer('--command-property', 'enable.auto.commit=false', '--max-messages', '1'), {
         code: 1,
         stdout: '',
         stderr: /enable\.auto\.commit=false cannot be used with the share group workers/,
       })
-      t.equal(await odradek('consume', TOPIC, '--group', GROUP, '-n', '1'), 'b\n')
+      t.equal(await odradek('consume', TOPIC, '--group', GROUP, '--until', '2999-01-01', '-n', '1'), 'b\n')
     },
   )
 

@@ -25,12 +25,6 @@ interface Waiting {
  * must be above 0 and below the modulus.
  */
 export const MODULUS = 2_147_483_647
-const MULTIPLIER = 48_271
-/**
- * Turns a small seed into a fault's first random number, as `(seed * SPREAD) % 1`. The value, 2 minus the golden ratio,
- * spreads the seeds 1, 2, 3 and so on evenly between 0 and 1.
- */
-const SPREAD = (3 - Math.sqrt(5)) / 2
 
 /**
  * Waits for the promise `hit`, which resolves once an injected fault has affected as many requests as the test expects.
@@ -68,8 +62,7 @@ export class ActiveFault implements Fault {
   readonly #onEnd: (fault: ActiveFault) => void
   #waiting: readonly Waiting[] = []
   #hasEnded = false
-  /** The state of the random number generator. It is undefined until the first number is drawn. */
-  #random: number | undefined
+  #random: number
   /** Number of requests for the fault's API since the fault was added. */
   #requests = 0
   #lastClientId = ''
@@ -83,6 +76,7 @@ export class ActiveFault implements Fault {
     this.#options = definition.options
     this.#wait = wait
     this.#onEnd = onEnd
+    this.#random = definition.options.seed ?? 1
   }
 
   get isForTopic(): boolean {
@@ -158,12 +152,9 @@ export class ActiveFault implements Fault {
 
   /** Returns a random number from 0 to 1, using the minimal standard generator of Park and Miller. */
   #nextRandom(): number {
-    const { seed = 1 } = this.#options
-    const isFirstOfSmallSeed = this.#random === undefined && seed * MULTIPLIER < MODULUS
-    this.#random = ((this.#random ?? seed) * MULTIPLIER) % MODULUS
-    // A small seed makes the generator's first number tiny, such as 0.00002 for the seed 1. The fault would then nearly
-    // always affect the first request, so replace that number with an evenly spread one.
-    return isFirstOfSmallSeed ? (seed * SPREAD) % 1 : this.#random / MODULUS
+    // Users' tests depend on which requests a seed hits, so this sequence of numbers must not change.
+    this.#random = (this.#random * 48_271) % MODULUS
+    return this.#random / MODULUS
   }
 
   hit(timesOrOptions: number | HitOptions = 1, given: HitOptions = {}): Promise<void> {
