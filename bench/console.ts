@@ -223,8 +223,8 @@ async function besideProducer(
     perSecond,
     check: { apiKey: 0, version: PRODUCE_VERSION },
   })
-  // Wait until the load generator has written its first record. A control message such as 'lap' would be lost if the
-  // message arrived before the load generator had started.
+  // Wait until the load generator has written its first record. The loop below asks the generator for its latencies,
+  // and a generator that is still starting would miss that request.
   while ((await endOffset()) === before) await sleep(100)
   await sleep(2000)
   for (let done = 0; done < rounds; done++) {

@@ -3,11 +3,10 @@ import { CRC32C_FOLDING } from './crc32c-folding.ts'
 
 /**
  * The degree of x^5275 + x^4508 + x^2751 + 1, the shortest multiple of the CRC-32C polynomial that has four terms.
- * XORing this multiple into data flips four bits, and leaves the CRC unchanged. The last three lie 767 (5275 - 4508),
- * 2524 (5275 - 2751) and 5275 positions after the first.
+ * XORing a multiple of that polynomial into data leaves the data's CRC unchanged.
  *
- * `Crc32cFolder` uses the same distances in bytes. That is valid because the multiple's eighth power has the same terms
- * with eight times the exponents.
+ * The eighth power, x^(8*5275) + x^(8*4508) + x^(8*2751) + 1, is a multiple too. Its terms lie whole bytes apart, so
+ * `Crc32cFolder` can XOR bytes instead of bits.
  */
 const DEGREE = 5275
 /** The input is processed in chunks of this size, which is small enough to stay in the processor's cache. */
@@ -46,11 +45,11 @@ export class Crc32cFolder {
   }
 
   /**
-   * Reduces `bytes` to a short buffer `short`, such that `crc32c(short, 0, short.length, 0xffffffff)` is the checksum
-   * of the original data. The next call overwrites `short`.
+   * Reduces `bytes` to a buffer of DEGREE bytes, which the next call overwrites. To get the checksum, call `crc32c` on
+   * the returned buffer with the initial checksum 0xffffffff.
    *
-   * @param bytes the data to checksum, which must be at least 4 bytes longer than the result (DEGREE bytes)
-   * @param sofar the checksum of any data before `bytes`, or 0. It is merged into the result.
+   * @param bytes the data to checksum, at least DEGREE + 4 bytes long
+   * @param sofar the checksum of preceding data that the final checksum must also cover, or 0
    */
   shorten(bytes: Buffer, sofar: number): Buffer {
     const memory = this.#memory
@@ -63,19 +62,20 @@ export class Crc32cFolder {
       // Merge the checksum of the preceding data into the input. Continuing a CRC is equivalent to XORing the inverted
       // checksum into the next four bytes.
       if (at === 0) memory.writeInt32LE(memory.readInt32LE(CHUNK_AT) ^ ~sofar, CHUNK_AT)
-      // The CRC stays the same if a byte is set to zero and its value is XORed into three later bytes. Do those XORs
-      // for this chunk. The distances to the later bytes are explained at `DEGREE`.
+      // Eliminate each byte of this chunk by XORing its value into the bytes 767, 2524 and 5275 positions later. The
+      // CRC stays the same, because these distances match the terms of the polynomial described at `DEGREE`.
       this.#fold(CHUNK_AT, CHUNK_AT + length, HISTORY_AT)
       memory.copyWithin(HISTORY_AT, HISTORY_AT + length, CHUNK_AT + length)
     }
-    // `#fold` takes the bytes that it XORs in from the address HISTORY_AT onwards. The last call below reads on into
-    // the chunk buffer, which follows at CHUNK_AT. Fill that buffer with zeros, so that its stale bytes have no effect.
+    // Clear the last chunk from the memory. The final `#fold` call reads this area too, and would otherwise XOR stale
+    // bytes into the result.
     memory.fill(0, CHUNK_AT, CHUNK_AT + DEGREE)
-    // The result is the last DEGREE bytes of the input, with the values of the earlier bytes XORed into them.
+    // Build the result in two steps. Copy the last DEGREE bytes of the input, and then apply the XORs that are still
+    // pending for those bytes.
     bytes.copy(memory, RESULT_AT, cleared)
     this.#fold(RESULT_AT, RESULT_AT + DEGREE, HISTORY_AT)
-    // All earlier bytes now count as zeros. Leading zeros can be dropped if the CRC starts with a state of zero.
-    // CRC-32C inverts its initial value, so the caller must start with 0xffffffff.
+    // The result omits the leading bytes, which the XORs have turned into zeros. Leading zeros do not affect a CRC
+    // whose state is 0. The caller gets that state by passing 0xffffffff, because CRC-32C inverts its initial value.
     return memory.subarray(RESULT_AT, RESULT_AT + DEGREE)
   }
 }

@@ -66,11 +66,15 @@ export const LOGIN_ERROR = {
 } as const
 
 /**
- * A series of failed requests from one client, all with the same API, error, topic, group and transactional id. A
- * successful request for the same API, topic and group ends the series, unless the error is a fencing error.
+ * A series of failed requests from one client, all with the same API, error, topic, group and transactional id. The
+ * series normally ends when such a request succeeds.
  */
 export interface Refusal {
   readonly api: string
+  /**
+   * The name of the error. A series of fencing errors continues despite successful requests, because those may come
+   * from another producer with the same client id.
+   */
   readonly error: string
   readonly topic?: string | undefined
   readonly groupId?: string | undefined
@@ -207,10 +211,9 @@ export interface TruncationEvidence {
   readonly partition: number
   readonly atMs: number
   /**
-   * Says why a producer may have believed that the removed records were safe. `acks=1` means that this broker
-   * acknowledged the records to a producer that uses acks=1. `replicated` means that the records were below the high
-   * watermark. `unknown` means that the records were already in the log when the broker started, and the broker cannot
-   * tell whether it acknowledged them.
+   * Says why the records that the log truncation removed may have been acknowledged to a producer. `acks=1`: this
+   * broker acknowledged them before replication. `replicated`: they were below the high watermark. `unknown`: they were
+   * written before this broker started, so it cannot tell.
    */
   readonly reason: 'acks=1' | 'replicated' | 'unknown'
   readonly leaderEpoch: number

@@ -17,9 +17,8 @@ export async function rebalanceMs(address: string, groupId: string, count: numbe
   const members = (await Connection.openMany(address, count)).map((connection) => new Member(connection, groupId))
   const [first, ...others] = members
   await until(TIMEOUT_MS, 'the group had no coordinator', () => first!.askForId(), Boolean)
-  // One member completes the group's first rebalance alone, before the measurement starts. The first rebalance is
-  // unsuitable for measuring, because it may finish without some members. In a first rebalance, the coordinator does
-  // not wait for members that have a member id but have not joined yet.
+  // A new group's first rebalance does not wait for all members, so it must not be measured. Let one member complete it
+  // alone. The argument is a round number that the measured rounds do not use.
   await first!.rebalance(REBALANCES)
   for (const member of others) await member.askForId()
   const times: number[] = []

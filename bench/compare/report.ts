@@ -25,8 +25,8 @@ function withSpread(values: readonly number[]): string {
 }
 
 /**
- * Builds the table cells for one benchmark: Odradek's result, the other broker's result, and the ratio of the two
- * within a round. Each cell shows the median and range over all rounds.
+ * Builds three table cells for a benchmark: Odradek's result, the other broker's result, and the first divided by the
+ * second. Each cell shows the median and the range of its per-round values.
  */
 export function summarize(rounds: readonly (readonly Figures[])[]): Summary {
   return Object.fromEntries(

@@ -43,8 +43,8 @@ const WARM_UPS: Partial<Record<PairName, readonly Workload[]>> = {
   'three nodes': [manySmallRequests],
 }
 /**
- * How often a setup in `PAIRS` may fail to start. After that, the measurements that need the setup fail at once,
- * because each further attempt could take minutes.
+ * The benchmark gives up on a pair of brokers after this many failed starts, because each attempt can take minutes.
+ * Later measurements on those brokers fail at once.
  */
 const MAX_FAILED_STARTS = 2
 

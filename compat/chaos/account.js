@@ -22,12 +22,13 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // 'gave up' means that a write failed and was not retried. The report must list writes that a broker refused. It
-    // may omit unanswered writes, because those may never have reached a broker.
+    // 'gave up' means that the application did not retry a failed write. `odradek chaos` is `certain` to notice this if
+    // a broker refused the write. For an unanswered write that is only `possible`, because it may never have reached a
+    // broker.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // 'skipped' means that no broker sent the record to the application's Kafka client. A record that the application
-    // never saw is only `possible`, because the client may have prefetched and dropped it. The record is `certain` if
-    // it was written during a restart, while the client had no partitions to prefetch from.
+    // 'skipped' means that no broker sent the record to the consumer. Any record that the application never saw may
+    // have been skipped. It certainly was if it was written while the restarted application had no partitions assigned
+    // yet.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
     // The sample application writes one invoice for each record in the topic `orders`, so a duplicate invoice suggests

@@ -138,18 +138,18 @@ class Queue {
     await this.delivered(value, [1, 2, 3])
     await change()
     const later = (workers) => workers.deliveries(value).slice(3)
-    // Wait until each group reports a redelivery of the held record.
     const resumeAt = Date.now() + HOLD_MS
+    // Returns whether each share group has received the record again.
     const hasReturned = () => {
-      // A consumer stops polling while it holds a record, so it cannot report a redelivery that it has prefetched.
-      // After HOLD_MS, tell each consumer to accept its held record and poll again.
+      // The test's consumers do not poll while they leave a record unacknowledged, so they may not see its redelivery.
+      // After HOLD_MS, tell them to accept the record and poll again.
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
       return this.groups.every((workers) => later(workers).length > 0)
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // The change to the cluster must not reset the record's delivery count, so 1, 2, 3 is normally followed by 4. A new
-    // leader may repeat 3, because the old leader had not persisted the unfinished third delivery.
+    // The record was delivered three times before `change()` ran, so its next delivery count should be 4. A count of 3
+    // is also allowed, because a new partition leader may not know of the unacknowledged third delivery.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)
@@ -237,8 +237,8 @@ shareScenario('a share group moves to Apache Kafka and back with its state', MIX
     // written.
     await queue.holdDuring(() => move(to, OFFSETS, STATE, 'jobs'))
     assert.deepEqual(await queue.describe(), before)
-    // Test that Odradek and Apache Kafka can exchange share state. Move the share coordinator back to the node `from`,
-    // while the partition leader stays on the node `to`.
+    // Test a partition leader on Odradek with a share coordinator on Apache Kafka, or the other way round. To separate
+    // the two, move only the share coordinator back to its previous node.
     await move(from, STATE)
     await queue.reject()
   }

@@ -93,8 +93,8 @@ class Application {
       const peer = await this.cluster.peer((await this.cluster.partition(OFFSETS)).leader)
       const request = { groupIds: ['counter'], includeAuthorizedOperations: false }
       group = (await peer.send(API_KEY.STREAMS_GROUP_DESCRIBE, request)).groups[0]
-      // The test also waits until the group's description has the partition count of the repartition topic. Apache
-      // Kafka includes that count only after the current coordinator has received a heartbeat.
+      // Also wait for the repartition topic's partition count. After a change of coordinator, Apache Kafka omits that
+      // count until a group member has sent a heartbeat to the new coordinator.
       const internal = group.topology?.subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
       return internal?.[0].partitions > 0 && group.groupState === 'Stable' && group.members.length === instances.length
     }

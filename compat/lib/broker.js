@@ -124,8 +124,8 @@ async function ownBroker(config, scramUsers) {
   let findings = ''
 
   async function end(signal) {
-    // Before a clean shutdown, `odradek doctor` checks the broker for problems, and `stop()` later throws if there were
-    // any. A SIGKILL is sent without this check, because the signal must arrive while the broker is still busy.
+    // Before a clean shutdown, run `odradek doctor` on the broker. `stop()` throws if it found problems. SIGKILL
+    // simulates a sudden crash, so no check may delay that signal.
     if (isOpen && signal === 'SIGTERM') findings += await diagnose(running.bootstrap)
     running.child.kill(signal)
     let timer

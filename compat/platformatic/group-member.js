@@ -26,8 +26,8 @@ function assign(next) {
   for (const partition of before) if (!owned().includes(partition)) console.log('gave', partition, Date.now())
   for (const partition of owned()) if (!before.includes(partition)) console.log('got', partition, Date.now())
 }
-// The setter prints `gave` for each revoked partition and `got` for each new one. The client calls the setter before it
-// confirms a revocation to the coordinator, so `gave` always precedes the next owner's `got`.
+// Print each assignment change, so that the test can check that no two members own a partition at once. The client sets
+// this property before it confirms a revocation, so the old owner always prints first.
 Object.defineProperty(consumer, 'assignments', { get: () => assignments, set: assign })
 process.on('exit', () => assign(null))
 

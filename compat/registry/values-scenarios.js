@@ -19,8 +19,8 @@ const CASES = [
     schema: readFileSync('schemas/payment.avsc', 'utf8'),
     value: { total: '1234567890123456.78', notes: { a: 'b' }, payer: { name: 'Jörg' } },
   },
-  // Each program sets the Protobuf option `java_package` to its own name. The registry therefore stores a separate
-  // schema for each program, instead of giving both the same schema id.
+  // The Protobuf schemas of values.py and values.cjs differ in the option `java_package`. Without that difference, the
+  // registry would give both schemas the same id.
   {
     type: 'PROTOBUF',
     message: 'shop.Basket',

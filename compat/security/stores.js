@@ -56,8 +56,8 @@ const dir = mkdtempSync(join(tmpdir(), 'odradek-stores-'))
 process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
 
 /**
- * Runs Stores.java, which first creates the stores that need keytool, and then tries to load each of `stores`. Returns
- * the names of the stores that Apache Kafka cannot load.
+ * Returns the names of the key stores in `stores` that Apache Kafka cannot load. Before loading them, Stores.java runs
+ * `commands`, such as keytool calls, to create the store files that are still missing.
  */
 function runJava({ stores, commands }) {
   const loads = Object.entries(stores).map(([name, settings]) => [

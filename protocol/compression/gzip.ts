@@ -64,9 +64,8 @@ export class GzipEncoder {
 
 /** Decompresses one or more concatenated gzip members. Each yielded buffer may overwrite the previous buffer. */
 export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
-  // With `strict`, data that the Java client cannot read must be refused. That includes data with too many empty
-  // members (concatenated gzip streams). Node's zlib cannot count members, so `inflateInPieces` decodes suspicious data
-  // with the package pako.
+  // Like the Java client, strict mode refuses data with too many empty gzip members (see MAX_EMPTY_MEMBERS). Node's
+  // zlib cannot count members, so data that may contain an empty one goes to `inflateInPieces`, which counts them.
   if (strict && data.includes(AFTER_EMPTY_MEMBER)) return yield* inflateInPieces(data, strict)
   // The reusable buffer is removed from `idleOutput` while the caller reads from the buffer. Otherwise another call of
   // `gzipPieces` could overwrite the buffer in the meantime.

@@ -138,9 +138,9 @@ let scratch: Scratch | undefined
 
 /**
  * Decompresses the records of a producer's v2 batch into a shared buffer, which the next call overwrites. Returns
- * undefined if the output is too large for this: more than 8 MiB, or more than MAX_SCRATCH_PIECES chunks.
+ * undefined if the output exceeds 8 MiB, or if the decoder yields more than MAX_SCRATCH_PIECES pieces.
  *
- * @throws the same errors as `decompressInPieces`, including for data that the Java client cannot read
+ * @throws the same errors as `decompressInPieces` with the option `strict`
  */
 export function decompressToScratch(codec: number, data: Buffer): Buffer | undefined {
   scratch ??= new Scratch()

@@ -103,8 +103,8 @@ function checkBlockEnd(block: Buffer, maxBytes: number): void {
   if (lastMatch === undefined) return
   if (size - lastMatch.end < LAST_LITERALS)
     throw undecodable('lz4', `a block has fewer than ${LAST_LITERALS} literals after its last match`)
-  // The LZ4 format forbids a match that starts in the last 12 bytes of a block. The reference library liblz4 counts
-  // back from the maximum block size instead of the actual size, so this check uses `maxBytes` too.
+  // The LZ4 format forbids a match that starts in a block's last 12 bytes. liblz4 enforces this as if every block had
+  // the maximum size. Do the same, to accept the same blocks as clients that use liblz4.
   if (maxBytes - lastMatch.start < LAST_MATCH_DISTANCE)
     throw undecodable('lz4', `a match begins in the last ${LAST_MATCH_DISTANCE} bytes of a full block`)
 }

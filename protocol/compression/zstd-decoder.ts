@@ -93,8 +93,8 @@ class Decoder {
   }
 
   /**
-   * The output buffer size to pass to `next` in order to refuse the same frames as the Java client. The size matters
-   * because libzstd skips validating a frame's window size if the whole frame fits in the buffer.
+   * The output limit to pass to `next` in strict mode. At the start of a frame the limit may be small, which makes
+   * libzstd validate the frame's window size, as in the Java client. See `outputBytesAt`.
    */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)
@@ -132,9 +132,8 @@ class Decoder {
 export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
   let skipped = canDecodeNatively(data) ? yield* nativePieces(data, strict) : 0
   if (skipped === undefined) return
-  // Node's native decoder was not usable, or has failed. What it accepts depends on the Node version, so the
-  // WebAssembly decoder gets the last word and decodes all the data again. The first `skipped` bytes are left out,
-  // because the native decoder has already yielded them.
+  // Node's native decoder was unusable or has failed. Some Node versions refuse data that others accept, so start again
+  // with the WebAssembly decoder. Leave out the bytes that the native decoder has already yielded.
   for (const piece of wasmPieces(data, strict)) {
     yield piece.subarray(skipped)
     skipped = Math.max(0, skipped - piece.length)

@@ -34,12 +34,12 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Returns the output buffer size that makes libzstd refuse the same frames as the Java client. Use it for the first
- * call on a frame.
+ * Returns the size of the output buffer with which to start decompressing a frame in strict mode. The size matters
+ * because libzstd refuses an invalid window size only if the frame's output does not fit in the buffer.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
-  // libzstd validates a frame's window size only if the output does not fit in the buffer. So a frame that declares a
-  // window size gets a buffer as small as the Java client's.
+  // If the frame declares a window size, use the same small buffer as the Java client. libzstd then validates the
+  // window size in the same cases as it does for that client.
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES
 
 /** Returns whether the headers in `data` describe one frame that ends exactly where `data` ends. */

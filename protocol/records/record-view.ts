@@ -36,9 +36,8 @@ export class RecordView {
   /** Size of the value and the headers together, in the encoding of a v2 record. */
   restBytes = 0
   /**
-   * An optional destination for the record's value and headers, which this view does not hold. If the callback of
-   * `walkRecords` sets this field, they are written to the sink after the callback returns. Do not combine a sink with
-   * the option `verify`.
+   * The callback of `walkRecords` can set this field to get a copy of the record's value and headers, written after the
+   * callback returns. This does not work with the option `verify`, which consumes those bytes itself.
    */
   sink: ByteSink | undefined = undefined
 

@@ -12,8 +12,8 @@ export const SESSION_LIMITS = {
    */
   unknownOfSession: 1000,
   /**
-   * A share session may normally list some partitions that the broker's metadata does not have yet. The broker drops
-   * those partitions if its other share sessions already hold this many partitions in total.
+   * Once a broker's other share sessions hold this many partitions in total, known or unknown, a session may keep only
+   * partitions that are in the broker's metadata.
    */
   unknownOfBroker: 50_000,
 } as const

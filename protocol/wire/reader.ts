@@ -18,13 +18,13 @@ const INT64 = new DataView(new ArrayBuffer(8))
 export interface ElementLimits {
   readonly elements: number
   /**
-   * The maximum number of array elements in a part of a request that is decoded without a pause, such as one topic with
-   * its partitions. The limit keeps the decoder from blocking the event loop for long.
+   * A large request is decoded piece by piece, for example one topic at a time. Decoding a piece blocks the event loop,
+   * so a piece may have at most this many array elements.
    */
   readonly pieceElements: number
   /**
-   * Limits (all array elements in the message) * (bytes of the message's longest string). This bounds the memory used
-   * if, for example, a topic name is copied for each partition.
+   * The upper limit for a product: the number of array elements in a message, multiplied by the bytes of its longest
+   * string. This bounds memory use if, for example, a topic name is copied for each partition.
    */
   readonly elementTextBytes: number
 }
@@ -50,8 +50,8 @@ export class Reader {
    */
   limits: ElementLimits | undefined
   /**
-   * How many array elements had been read before the current piece of a request began. A piece is, for example, one
-   * topic with its partitions. Infinity turns off the size limit for pieces, `limits.pieceElements`.
+   * The value of `elements` when decoding of the current piece, such as one topic, began. The reader checks `elements -
+   * pieceStart` against `limits.pieceElements`. With Infinity, that check always passes.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0

@@ -48,8 +48,8 @@ export const streamsGroupDescribe = (services: Services) =>
   })
 
 /**
- * Returns the response with each empty assignor name replaced by null. The entry of a group that has an error has no
- * assignor name, and this API requires null there instead of an empty string.
+ * Sets `assignorName` to null for the groups that have no assignor, such as a group with an error. This API requires
+ * null instead of an empty string.
  */
 const withoutAssignors = ({ groups, ...response }: Response): Response => ({
   ...response,

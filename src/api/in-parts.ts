@@ -21,8 +21,8 @@ type Division = readonly [asked: string, answered: string, elementsInPart: numbe
 export const DIVISIONS: Readonly<Record<string, Division>> = {
   MetadataRequest: ['topics', 'topics', 2048],
   FindCoordinatorRequest: ['coordinatorKeys', 'coordinators', 2048],
-  // The requests below are split into parts of just 1 item, such as one group. If a request names the same group
-  // thousands of times, the group's possibly large answer is then computed once and reused.
+  // The requests below are split into parts of 1 item, because the answers to such parts can be cached. If a request
+  // names one large group thousands of times, that group's answer is computed only once.
   OffsetFetchRequest: ['groups', 'groups', 1],
   DescribeGroupsRequest: ['groups', 'groups', 1],
   DescribeConfigsRequest: ['resources', 'results', 1],

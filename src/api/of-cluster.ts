@@ -7,9 +7,8 @@ import type { DecodedRequest } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * APIs that both clients and nodes use. Nodes are exempt from quotas, and identify themselves as `odradek-node` in
- * ApiVersions. A client could fake that name, which is tolerable because these APIs neither carry records nor change
- * topics.
+ * The APIs for which a sender that calls itself `odradek-node` in ApiVersions counts as a cluster node, and so escapes
+ * quotas. A client could fake that name, but gains little: these APIs neither carry records nor change topics.
  */
 const ALSO_OF_NODES: readonly number[] = [
   API_KEY.API_VERSIONS,
@@ -28,8 +27,8 @@ export function isOfCluster(services: Rights, handler: Handler, context: Request
   const isForNodes =
     handler.requiredClusterAccess === 'CLUSTER_ACTION' ||
     handler.key === API_KEY.WRITE_TXN_MARKERS ||
-    // Any client can fake the software name by which a node is recognized. So the name is trusted only if the request
-    // either arrives on a controller listener or is for an API in `ALSO_OF_NODES`.
+    // Nodes identify themselves by their software name in ApiVersions. A client could fake that name to escape quotas.
+    // So trust the name only on a controller listener, or for a few APIs that carry no records.
     (isFromNode(context.connection) && (kind === 'controller' || ALSO_OF_NODES.includes(handler.key)))
   return isForNodes && mayOnCluster(services, context, 'CLUSTER_ACTION')
 }

@@ -38,7 +38,7 @@ export class ClockShift {
   /**
    * Sets the wall clock and the monotonic clocks forward by `ms`.
    *
-   * @param realMs the current time of the real clock, which records when this jump happened
+   * @param realMs the real time of the jump. It is stored to tell later which records were created before the jump.
    * @param keepSessions if true, the clock for session timeouts does not jump, so no group member expires
    */
   add(ms: number, realMs: number, keepSessions = false): void {
@@ -80,10 +80,10 @@ export class AdjustableTime implements Clock, Timers {
    * created.
    */
   ageMs(timestampMs: number): number {
-    // A timestamp later than the real time is assumed to come from this adjusted clock, and needs no correction.
+    // A timestamp ahead of the real time is assumed to come from this adjusted clock, so its age is a plain difference.
     const realMs = this.#clock.wallMs()
-    // Producers stamp records with the real time, even after a test has set this clock forward. So ignore the jumps
-    // made before the record was created: a record produced just after a one-hour jump is new, not an hour old.
+    // Producers use the real time, so clock jumps made before a record was created must not add to its age. For
+    // example, a record produced just after a one-hour jump is new, not an hour old.
     const aheadMs = timestampMs > realMs ? 0 : this.#shift.aheadAt(timestampMs)
     return this.wallMs() - timestampMs - aheadMs
   }

@@ -5,8 +5,8 @@ import type { Clock, Timers } from './time.ts'
 /** The longest time for which a new directory exists only in memory before it is created on the disk. */
 export const DEFER_MS = 2000
 /**
- * A write is kept in memory only if it lies within this many bytes from the start of the file. The limit is below the
- * 61 bytes of a record batch header, so records always go to the disk.
+ * The files of a new directory can stay in memory until a write goes beyond this many bytes of a file. A record batch
+ * header alone has 61 bytes, so records always go to the disk.
  */
 const MAX_DEFERRED_BYTES = 60
 
@@ -14,8 +14,8 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether the creation of `dir` on the disk may be delayed by up to DEFER_MS. Must keep returning true for as
-   * long as `dir` is needed: if it returns false when the delay ends, `DeferringDisk` discards `dir` and its files.
+   * Returns whether the new directory `dir` and its files may be kept in memory at first. After DEFER_MS, it is called
+   * again for the same directory: true then writes the directory to the disk, and false discards it.
    */
   mayDefer(dir: string): boolean
 }

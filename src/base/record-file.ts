@@ -52,9 +52,8 @@ export function parseRecordLine(line: string, place: string): PlacedRecord | und
 }
 
 /**
- * Parses JSON that holds Kafka records, as an array or in a field `records` or `record`. Where JSON.parse would alter a
- * record's key, value or header value, returns the text to produce instead: `1.0` becomes the string "1.0", not the
- * number 1.
+ * Parses JSON that holds Kafka records, as an array or in a field `records` or `record`. Numbers in keys, values and
+ * headers keep their spelling: `{"value": 1.0}` gives the value "1.0", not 1.
  */
 export const parseWithRecords = (text: string): unknown => parseRecords(text, 'the text')
 

@@ -6,8 +6,8 @@ export interface Clock {
   wallMs(): number
   monotonicMs(): number
   /**
-   * Returns the age of a record with this timestamp. Only a clock that tests can set forward needs this method. After
-   * such a clock has jumped an hour, a new record with a real-time timestamp must not look an hour old.
+   * Returns the age of a record with this timestamp. Only a clock that tests can set forward needs this method. Such a
+   * clock adds to the age only the jumps made after the record was created.
    */
   ageMs?(timestampMs: number): number
 }

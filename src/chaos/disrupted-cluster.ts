@@ -93,9 +93,8 @@ export class DisruptedCluster {
   }
 
   /**
-   * Resolves with true as soon as `holds` returns true, or with false after `limitMs`. Each pause between two checks
-   * counts as LOOK_AGAIN_MS towards the limit, however long the pause really takes, and the checks do not count. A
-   * stall of the machine therefore does not cause a timeout.
+   * Polls `holds`, and resolves with true as soon as it returns true, or with false after `limitMs`. The limit is
+   * measured by counting polls instead of reading a clock, so a stalled machine does not cause a timeout.
    */
   async holdsWithin(limitMs: number, holds: () => boolean | Promise<boolean>): Promise<boolean> {
     for (let waitedMs = 0; !(await holds()); waitedMs += LOOK_AGAIN_MS) {

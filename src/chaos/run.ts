@@ -40,9 +40,8 @@ export class ChaosRun {
     this.settings = settings
     this.#hooks = hooks
     const { expect, exactlyOnce, patienceMs } = settings
-    // The run stops waiting for an application that has made no progress for `patienceMs`. The report should then say
-    // that the application has stalled. To make sure that it does, the threshold for a stall (`stallMs`) is one polling
-    // interval shorter than the wait, or half of the wait if that is longer.
+    // The run gives up on an application after `patienceMs` without progress. By then the application must already
+    // count as stalled in the report, so `stallMs` is a little shorter.
     const stallMs = Math.max(patienceMs - CATCH_UP_CHECK_MS, patienceMs / 2)
     this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs })
   }
@@ -125,8 +124,8 @@ export class ChaosRun {
       if (leftMs <= 0 || this.#isCancelled) break
       if (!hasRested) await this.#cluster.pause(planned.quietMs)
       if (this.#isCancelled) break
-      // Each failure is preceded by a quiet period. A failure is skipped if it has no target, such as a consumer group
-      // to disturb. The cluster has then stayed quiet, so the next failure needs no quiet period of its own.
+      // `#cause` returns false if it had nothing to disrupt, such as no consumer group. The pause just taken then also
+      // serves as the pause before the next failure.
       hasRested = !(await this.#cause(planned))
       if (!hasRested) leftMs -= planned.costMs
     }

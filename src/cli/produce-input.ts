@@ -48,8 +48,8 @@ export class TextLines implements LineParser {
   readonly #skipsBlankLines: boolean
   #lineNumber = 0
   /**
-   * The line number of the last line that became a record or was skipped. Empty lines after that line become records
-   * only when a non-empty line follows, so empty lines at the end of the input are dropped.
+   * The number of the last input line that has been dealt with. Any empty lines after it are held back until a
+   * non-empty line follows, so that trailing empty lines do not become records.
    */
   #lastRecord = 0
   #withoutKey = 0

@@ -253,8 +253,8 @@ async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArgumen
  */
 function httpSettings({ metrics, controls }: StartArguments): Record<string, string> {
   if (controls === undefined) return metrics === undefined ? {} : { 'odradek.admin.listener': metrics }
-  // Metrics get their own HTTP server only if --metrics names an address other than that of --controls. `0` means any
-  // free port, so the --controls server will do.
+  // The HTTP server that --controls starts also serves metrics. A second server is needed only if --metrics asks for a
+  // different address. `--metrics 0` accepts any port, so it needs no second server.
   const isSeparate = metrics !== undefined && metrics !== controls && metrics !== '0'
   return {
     'odradek.admin.listener': controls,

@@ -45,8 +45,8 @@ async function takeTurn(client: Client): Promise<() => void> {
 export async function* inParts<Item>(client: Client, items: readonly Item[]): AsyncGenerator<Item[]> {
   const size = partSize(client)
   for (let start = 0; start < items.length; start += size) {
-    // The caller sends one request per sublist. Inside a broker's process these requests take turns, so that the broker
-    // can serve other clients in between.
+    // A client that runs in the same process as a broker must not flood that broker. So if the list needs several
+    // requests, each one first waits for the client's previous request.
     const endTurn = items.length > size ? await takeTurn(client) : undefined
     try {
       yield items.slice(start, start + size)

@@ -58,8 +58,8 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
   const partition = topic.partitions.get(index)
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   if (!partition.replicas.includes(broker.id)) return ErrorCode.NOT_LEADER_OR_FOLLOWER
-  // A broker with a stale copy of a leaderless partition is refused, and keeps retrying. The partition gets a leader
-  // again when the disk with the current copy comes back online, or through an unclean election.
+  // Refuse the assignment if the partition has no leader and `directory` may hold an outdated copy, left over from a
+  // move between disks. The broker keeps retrying until the newer disk returns or an unclean election picks a leader.
   return isOldLog(partition, broker, directory) ? ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE : ErrorCode.NONE
 }
 
@@ -70,23 +70,22 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition
   const assigned = directories[replicas.indexOf(broker.id)]!
-  // A replica with stale data is harmless if the partition has a leader, because the replica can catch up from that
-  // leader.
+  // An outdated copy in `directory` is no danger if the replica can catch up from a leader. Nor is there a danger if
+  // the directory on record (`assigned`) is the same one, or is still online.
   if (leader !== NO_LEADER || assigned === directory || isOnlineDirectory(broker, assigned)) return false
   return assigned !== DIRECTORY.LOST && [...isr, ...elr, ...lastKnownElr].includes(broker.id)
 }
 
 /**
- * Returns the log directory of each replica of a partition, with lost directories replaced. A directory is lost if its
- * broker is active but the directory is no longer online. The replacement is the directory that a new replica on that
- * broker would get, which is UNASSIGNED if the broker has several to choose from. The replica starts empty there.
- * Returns undefined if no directory is lost.
+ * Returns the log directory of each replica of a partition, after replacing those that an active broker no longer has
+ * online. The affected replicas start again with an empty log. Returns undefined if nothing needs replacing.
  */
 export function withoutLostDirectories(image: MetadataImage, partition: PartitionImage): string[] | undefined {
   const { replicas, directories } = partition
   const kept = directories.map((id, place) => {
     const broker = image.cluster.brokers.get(replicas[place]!)
     const isLost = broker !== undefined && isActive(image, broker.id) && !isOnlineDirectory(broker, id)
+    // If the broker has several usable directories, the replacement is UNASSIGNED and the broker picks one later.
     return isLost ? directoryForNewReplica(broker) : id
   })
   return kept.some((id, place) => id !== directories[place]) ? kept : undefined

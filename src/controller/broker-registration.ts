@@ -24,10 +24,8 @@ export interface RegistrationContext extends DecisionContext {
 const PREVIOUS_EPOCH_SINCE = 3
 
 /**
- * Registers a broker. The broker stays fenced until its heartbeats show that it has caught up with the metadata log.
- * Its broker epoch is the offset of the first record that this operation writes. That record is the registration
- * record, unless leader and ISR changes precede it. If the same broker process registers again, it keeps its epoch and
- * state.
+ * Registers a broker. The broker stays fenced until its heartbeats show that it has caught up with the metadata log. If
+ * the same broker process registers again, it keeps its epoch and state.
  */
 export function registerBroker(
   image: MetadataImage,
@@ -39,6 +37,7 @@ export function registerBroker(
   const errorCode = problemOf(image, request, old, context)
   if (errorCode !== ErrorCode.NONE) return { records: [], response: { throttleTimeMs: 0, errorCode } }
   const again = old?.incarnationId === request.incarnationId ? old : undefined
+  // A new broker epoch is the metadata log offset of the first record that this function returns.
   const broker = registration(request, again, context.nextOffset)
   const level = image.features.metadataVersion
   const response = { throttleTimeMs: 0, errorCode, brokerEpoch: BigInt(broker.epoch) }
@@ -47,6 +46,7 @@ export function registerBroker(
   // After an unclean shutdown, the broker's replicas may lack committed records.
   const clean = version >= PREVIOUS_EPOCH_SINCE && request.previousBrokerEpoch === BigInt(old.epoch)
   const elr = (image.features.levels.get(FEATURE.ELR_VERSION) ?? 0) > 0
+  // The broker has restarted, so it gives up the leaderships and ISR memberships of its previous process.
   const changes = partitionChanges(image, old.id, clean || !elr ? 'LEAVES' : 'LOST_DATA', context.config)
   return { records: [...changes, brokerRecord(broker, level)], response, mayBeSplit: true }
 }

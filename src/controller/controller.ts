@@ -323,8 +323,8 @@ export class Controller {
   ): BrokerImage | undefined {
     const former = this.image.cluster.brokers.get(brokerId)
     if (former === undefined || former.incarnationId === incarnationId) return undefined
-    // A broker process locks its log directories. If the new process has all directories of the former process, the
-    // former process can no longer write to them. This is a condition for ending its session early.
+    // A restarted broker is registering while its old registration still exists. Brokers lock their log directories. So
+    // if the request lists all the old directories, the old process can no longer write to them.
     const isSame = former.logDirs.length > 0 && former.logDirs.every((id) => logDirs.includes(id))
     return isSame && this.#sessions.isLive(former, nowMs) ? former : undefined
   }

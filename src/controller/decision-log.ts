@@ -106,8 +106,8 @@ export class DecisionLog {
     try {
       return decide({ random: system.random, config, rules, ignoresCase, access, nextOffset: log.nextOffset })
     } catch (error) {
-      // The controller carries on after a ProtocolError or an AssertionFailure. After any other error it resigns,
-      // because its state may be wrong.
+      // These two kinds of error fail only the current operation, so just rethrow them. Any other error may have left
+      // wrong state behind, so the code below also makes the controller resign.
       if (error instanceof ProtocolError || error instanceof AssertionFailure) throw error
       logger.error('unexpected error in the controller; resigning leadership', { error })
       onUnexpectedError?.()

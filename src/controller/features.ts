@@ -31,10 +31,11 @@ export const freshFeatureRecords = (release: KafkaRelease | null = null): Metada
   })
 
 /**
- * Returns the highest level that a feature may start with when imitating an Apache Kafka release. This is the level in
- * a new cluster of that release. ZooKeeper-based releases have no metadata.version, so its level is not capped.
+ * Returns the highest initial level of a feature when imitating an Apache Kafka release. This is the level that a new
+ * cluster of that release would have.
  */
 function freshLevelOf(release: KafkaRelease, feature: string): number {
+  // A ZooKeeper-based release has no metadata.version. When imitating such a release, allow any metadata.version.
   const isUnlimited = feature === FEATURE.METADATA_VERSION && !featuresOf(release).has(feature)
   return isUnlimited ? Number.POSITIVE_INFINITY : (featuresOf(release).get(feature)?.fresh ?? 0)
 }

@@ -173,8 +173,8 @@ class TargetState {
       // all committed records, so they stay eligible.
       this.elr = this.elr.filter((id) => id !== leader)
     }
-    // The election may have made the new leader the only ISR member. That completes a reassignment whose target is just
-    // this broker. No other replica then remains, so clear the eligible leader replicas.
+    // If a reassignment is moving the partition to the new leader alone, this election can complete it. In that case
+    // all other replicas are removed, so clear the eligible leader replicas too.
     if (this.#maybeCompleteReassignment()) this.elr = []
   }
 

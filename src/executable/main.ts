@@ -13,8 +13,8 @@ const ENTRY = join('bin', 'odradek.js')
  * Unpacks the npm package embedded in this executable to disk if necessary, and returns the path of its entry script.
  */
 function entryScript(): string {
-  // A child process started by `child_process.fork` gets the path of the entry script as its first argument. Such a
-  // child need not unpack the embedded npm package, because its parent has done so.
+  // If this process was started by `child_process.fork`, its first argument is the path of the entry script. The parent
+  // has already unpacked that script, so use the path as it is.
   const first = process.argv[2]
   // Remove the script's path from `process.argv`, so that it is not parsed as a command-line argument.
   if (process.send !== undefined && first !== undefined && isAbsolute(first) && first.endsWith(ENTRY))

@@ -173,8 +173,8 @@ const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
 /**
- * Returns whether polling DescribeQuorum can stop. The polling is meant to find out which of the voters and of the
- * unreachable brokers are running.
+ * DescribeQuorum is polled to learn which nodes are running: a broker that this client cannot reach may still be
+ * fetching metadata. Returns true once more polling would not help.
  */
 function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
   // Version 0 of DescribeQuorum does not report when each node last fetched the metadata log. More polling could not

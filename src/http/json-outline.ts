@@ -61,8 +61,8 @@ export class JsonOutline {
   }
 
   /**
-   * The number of JSON values in this document's largest piece that must be parsed in one go. Each item of a long array
-   * is one such piece. Everything outside the long arrays is another.
+   * The size, in JSON values, of the largest part of the document that cannot be split for parsing. Long arrays can be
+   * split between their items. Everything outside those arrays counts as one part.
    */
   get indivisibleValues(): number {
     return Math.max(this.#mostValuesInItem, this.values - this.#valuesInLongLists)

@@ -22,9 +22,8 @@ export interface ProducerChecks {
   /** For a transaction marker: its transaction version (KIP-1228). Default: 0. */
   transactionVersion?: number | undefined
   /**
-   * The token that `startVerification` returned. The broker gets this token before it asks the transaction coordinator
-   * whether this partition is part of the transaction. A batch that begins a transaction is accepted only with this
-   * token. Null means that no verification was started. Undefined disables the check of the token.
+   * The token from `startVerification`, for a transaction that the coordinator has verified. A batch that begins a
+   * transaction is rejected if the token is wrong or null. Omit this field to skip the check.
    */
   verification?: Verification | null | undefined
 }

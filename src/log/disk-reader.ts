@@ -76,14 +76,14 @@ export async function runLending<T>(
 const MAX_CACHED_READS = 4
 
 /**
- * Reads the byte ranges that the generator `reading` asks for into pooled buffers. It is meant for a few small reads,
- * such as batch headers. Bytes that are in the page cache are read synchronously, which costs much less than using the
- * thread pool.
+ * Runs the generator `reading`, and serves its read requests from `file` using pooled buffers. Use it for a few small
+ * reads, such as batch headers, that are likely to hit the page cache.
  */
 export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs: SlabPool): Promise<T> {
   let reads = 0
   return runLending(file, reading, slabs, ({ position, length }) => {
     if (++reads > MAX_CACHED_READS || !file.underlying.isCached?.(position, length)) return undefined
+    // The bytes are in the page cache, so a synchronous read costs much less than using the thread pool.
     const into = slabs.take(length)
     return Promise.resolve(into.subarray(0, file.read(position, into)))
   })

@@ -5,9 +5,8 @@ import type { Segment } from './segment.ts'
 import type { Segments } from './segments.ts'
 
 /**
- * Returns whether the log contains flushed records below the start offset of the first known leader epoch. The epochs
- * of such records are missing if a power failure destroyed leader-epoch-checkpoint: recovery does not read flushed
- * records, so recovery finds only the epochs of later records.
+ * Returns whether the leader epoch cache lacks the epochs of the oldest records. This happens if a power failure
+ * destroyed leader-epoch-checkpoint, because log recovery restores only the epochs of unflushed records.
  */
 export function lacksEpochs(
   epochs: LeaderEpochs,

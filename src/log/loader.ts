@@ -164,9 +164,9 @@ class Loader {
     for (const name of names) if (name.endsWith(DELETED_SUFFIX)) this.#remove(name)
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX))
     const firstCleaned = Math.min(...cleaned.map((name) => offsetOfFile(name) ?? 0))
-    // Sort the .log.swap files first, so that they lose the .swap suffix before their indexes do. In the opposite
-    // order, a crash could leave 0.log.swap beside the new 0.index. The restarted broker would mistake 0.index for the
-    // old segment's index, and delete it.
+    // Sort the .log.swap files first, so that they are renamed before their indexes. After a crash, startup deletes all
+    // non-.swap files in the offset range of a remaining .log.swap file. That would include an index that was already
+    // renamed.
     const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX))
     swaps.sort((one, other) => Number(isSwapLog(other)) - Number(isSwapLog(one)))
     for (const name of swaps) if ((offsetOfFile(name) ?? 0) >= firstCleaned) this.#remove(name)
@@ -491,6 +491,8 @@ class Loader {
       (offset) => offset > endOffset || (offset <= logStartOffset && offset > 0 && !recovered),
     )
     if (recovered && this.#producers.endOffset === endOffset) return
+    // A clean shutdown leaves a producer snapshot. If there is none, assume, as Apache Kafka does, that the log was
+    // written by an old Kafka version that had no producer state.
     if (this.#isClean && !damaged && this.#snapshots.offsets.length === 0) {
       this.#assumeNoProducers(endOffset)
       return
@@ -500,9 +502,8 @@ class Loader {
   }
 
   /**
-   * Writes empty producer snapshots instead of reading the whole log to rebuild the producer state. Apache Kafka does
-   * the same if it finds no snapshots after a clean shutdown, because the log must then come from a version that had no
-   * producer state.
+   * Writes empty producer snapshots for a log that is assumed to have no producer state. This avoids reading the whole
+   * log.
    */
   #assumeNoProducers(endOffset: number): void {
     const bases = this.#segments.all.slice(-2).map((segment) => segment.baseOffset)

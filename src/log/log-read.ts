@@ -170,9 +170,8 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   if (first === undefined) return undefined
   let latest = first
   if (typeof first.batch.exactMaxTimestamp === 'bigint') {
-    // `first` is the first batch that contains the segment's largest timestamp, judged by JavaScript numbers. Above
-    // 2^53 those numbers are rounded, so a later batch may have a slightly larger timestamp. Compare the exact
-    // timestamps of the remaining batches.
+    // Timestamps above 2^53 were rounded when the segment recorded its largest timestamp. So a later batch may have a
+    // slightly larger one. Compare the exact timestamps of the remaining batches.
     yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
       if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
       return false

@@ -384,13 +384,14 @@ export class Log {
 
   /**
    * Appends batches fetched from the leader, keeping their offsets and leader epochs. An incomplete last batch is
-   * ignored. A leader also uses this method to import records, for example from a dump, and then sets `isFilling`.
+   * ignored. A leader also uses this method to import records, for example from a dump.
    *
    * @throws ProtocolError if a batch is invalid, for example CORRUPT_MESSAGE if its checksum is wrong
    */
   appendAsFollower(
     records: Buffer,
-    // With `isFilling`, records are imported into a new log, so no follower can have missed a tombstone.
+    // `isFilling` turns off the check for offset gaps, which may be tombstones that compaction has removed. Set it when
+    // importing into a new log, where no follower has old records for such tombstones to delete.
     { leaderEpoch, isFilling }: { leaderEpoch: number; isFilling?: boolean },
   ): AppendInfo {
     const state = this.#state
@@ -401,8 +402,8 @@ export class Log {
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
-      // A gap in the fetched offsets may mean that compaction has removed tombstones. Remember the offset. If this
-      // replica becomes leader, it can then detect followers that never received those tombstones (ADR 14).
+      // An offset gap may mean that compaction has removed tombstones, so remember where these batches end. If this
+      // replica becomes leader, it knows that followers fetching below that offset may miss tombstones (ADR 14).
       if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })

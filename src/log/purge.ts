@@ -6,8 +6,8 @@ import type { BatchView } from '../../protocol/records/batch.ts'
  */
 export interface Purge {
   /**
-   * Tombstones and transaction markers may be gone below this offset. A follower that never fetched them would keep
-   * deleted or aborted data, so it must copy the log again (ADR 14).
+   * Compaction may have removed tombstones and transaction markers below this offset. A follower whose log ends earlier
+   * may never receive them, and may have to copy the whole log again (ADR 14).
    */
   readonly to: number
 }

@@ -35,8 +35,8 @@ const ALWAYS_COPY_BYTES = 4 * 1024
  */
 const NEVER_COPY_BYTES = 12 * 1024
 /**
- * Caching a batch in its receive buffer keeps that whole buffer in memory. So a medium-sized batch is copied out if the
- * buffer's size divided by the batch's size exceeds this ratio.
+ * Caching a batch in its receive buffer keeps that whole buffer in memory. So a batch between ALWAYS_COPY_BYTES and
+ * NEVER_COPY_BYTES is copied if the buffer is more than this many times its size.
  */
 const MAX_SLAB_RATIO = 4
 const MIN_ARENA_BYTES = 4 * 1024

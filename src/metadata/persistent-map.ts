@@ -191,13 +191,12 @@ function compare<V>(
   for (let leaf = after; leaf; leaf = leaf.next) if (!inChain(before, leaf.key)) visit(leaf.key, undefined, leaf.value)
 }
 
-/**
- * Returns the child of a trie node at the position that the mask `bit` selects in the node's bitmap. If the node is a
- * leaf, it is treated as a branch whose only child is that leaf.
- */
+/** Returns the child in one of the 32 slots of a trie node. For slot n, `bit` is `1 << n`. */
 function childOf<V>(node: Node<V> | undefined, bit: number, shift: number): Node<V> | undefined {
   if (node === undefined) return undefined
   if ('slots' in node) return node.bitmap & bit ? node.slots[indexOf(node.bitmap, bit)] : undefined
+  // A leaf has no children. Return the leaf itself for the slot in which its hash belongs, so that the caller can
+  // compare a leaf with a branch slot by slot.
   return bitOf(node.hash, shift) === bit ? node : undefined
 }
 

@@ -66,8 +66,7 @@ export class AcceptThrottle {
 
   /** Closes a connection after a delay, which slows down a client that reconnects as soon as its connection closes. */
   #refuse(socket: Socket, delayMs: number): void {
-    // MAX_HELD also limits the refused connections that wait for their delayed close. Here it covers all listeners
-    // together.
+    // If too many refused connections are already waiting to be closed, across all listeners, close this one at once.
     if (this.#refused.size >= MAX_HELD) {
       socket.destroy()
       return

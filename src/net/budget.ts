@@ -66,8 +66,8 @@ export class RequestBudget {
   }
 
   /**
-   * Reserves memory like `take`, but for a request that has only partly arrived. `bytes` is the total that the request
-   * needs so far, including the bytes reserved by earlier calls.
+   * Reserves `bytes` in total for a partly received request, including what earlier calls reserved. Returns false if no
+   * memory is left, and notifies `waiter` when it should try again.
    */
   reserve(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0

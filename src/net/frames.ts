@@ -21,15 +21,7 @@ export class FrameError extends Error {
   override name = 'FrameError'
 }
 
-/**
- * Splits a byte stream into frames. Each frame is an int32 size followed by that many bytes.
- *
- * A frame that spans several socket reads gets a buffer of its own, and the socket reads the rest directly into that
- * buffer (see `space`). The buffer is allocated only when a quarter of the frame has arrived, so that merely announcing
- * a size costs no memory. However, if the reader's buffer pool has a free buffer that is large enough, the frame gets
- * that buffer before a quarter has arrived. Frames that arrive in the same socket read share one copy of the received
- * bytes.
- */
+/** Splits a byte stream into frames. Each frame is an int32 size followed by that many bytes. */
 export class FrameReader {
   #maxBytes: number
   /** The configuration key that sets `#maxBytes`. The error message for an oversized frame names this key. */
@@ -46,6 +38,10 @@ export class FrameReader {
   #waitingBytes = 0
   /** Size of the next frame, or -1 while it is unknown. */
   #size = -1
+  /**
+   * The buffer for a frame that spans several socket reads. Once this buffer exists, the socket reads the rest of the
+   * frame directly into it. Until then, the received bytes wait in `#chunks`.
+   */
   #frame: Buffer | undefined
   #filled = 0
   /**
@@ -158,6 +154,7 @@ export class FrameReader {
     } else {
       const first = this.#chunks[0]
       if (first !== undefined && first.length - this.#start >= size) {
+        // Avoid another copy: frames that arrived in the same socket read share one buffer.
         frame = first.subarray(this.#start, this.#start + size)
         hold(frame)
       } else {
@@ -203,6 +200,7 @@ export class FrameReader {
    */
   #place(size: number, arrived: number): Buffer | undefined {
     if (arrived >= size / MAX_ALLOCATION_FACTOR) return this.#allocate(size)
+    // Too little of the frame has arrived to allocate new memory, but the buffer pool may have a free buffer to lend.
     const slab = this.#slabs?.takeAhead(size)
     this.#isAhead = slab !== undefined
     return slab

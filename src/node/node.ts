@@ -308,8 +308,10 @@ export class Node {
   }
 
   /**
-   * Stops the broker role, flushes the logs, and closes every socket, timer and file.
-   * @param handOver false if all controllers stop, so that none can take over from this one
+   * Stops this node's broker and controller, flushes the logs, and closes every socket, timer and file.
+   *
+   * @param handOver whether to pass the leadership of the KRaft quorum to another controller. Use false if all
+   *   controllers stop together.
    */
   async stop({ handOver = true }: { handOver?: boolean } = {}): Promise<void> {
     if (this.#stopping) return

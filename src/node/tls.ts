@@ -133,8 +133,8 @@ export class NodeTls {
     const loaded = this.#loaded.get(name ?? '')
     const certificate = loaded?.stores.identities[0]?.chain[0].raw
     if (loaded === undefined || certificate === undefined) return undefined
-    // If this node serves the listener with ssl.client.auth=none, assume that its peers request no certificate.
-    // If this node only connects to the listener, the setting is unknown, so assume that a certificate is requested.
+    // With ssl.client.auth=none, the other nodes never ask for this node's certificate, so they derive no user name.
+    // That setting is known only for listeners on which this node accepts connections.
     if (loaded.server !== undefined && loaded.config['ssl.client.auth'] === 'none') return undefined
     return loaded.rules(subjectOf(certificate))
   }

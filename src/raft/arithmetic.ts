@@ -42,9 +42,8 @@ const ATTEMPT_SPREAD_MS = 150
 const MAX_DOUBLINGS = 10
 
 /**
- * Returns the longest delay before a follower of an unreachable leader starts an election. The delay doubles with each
- * failed attempt, so that a single voter that cannot reach a healthy leader does not keep sending extra requests to the
- * other voters. After a few attempts the delay exceeds the fetch timeout, and the fetch timeout then decides when the
- * election starts.
+ * Returns the upper limit of the random delay before an election when the leader is unreachable. The limit doubles with
+ * each failed election, so that a voter cut off from a healthy leader does not flood the other voters with Vote
+ * requests.
  */
 export const attemptSpreadMs = (attempts: number): number => ATTEMPT_SPREAD_MS * 2 ** Math.min(attempts, MAX_DOUBLINGS)

@@ -66,9 +66,9 @@ export class QuorumState {
 
   constructor(options: RaftOptions) {
     this.options = options
-    // With an even number of voters, a voter that lost its log may still vote. Any two majorities then share two
-    // voters, and one of those still has the committed records. Also, a two-voter quorum needs both votes to elect a
-    // leader.
+    // A voter that lost its log has to withhold its vote only if the number of voters is odd. With an even number, any
+    // two majorities share two voters, and one of them still has the committed records. Besides, a quorum of two needs
+    // both votes.
     this.mayHaveLostLog = options.mayHaveLostLog === true && options.staticVoters.length % 2 === 1
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })
@@ -104,7 +104,10 @@ export class QuorumState {
     return isVoter(this.voters, this.local)
   }
 
-  /** Whether this node may start an election. Normally only voters may. */
+  /**
+   * Whether this node may start an election. It must be a voter, or a removed voter whose removal may not be committed
+   * yet.
+   */
   get mayStartElection(): boolean {
     if (!this.options.controllerRole) return false
     // A candidate votes for itself. A voter that may have lost its log may vote only for candidates with an empty log.

@@ -320,7 +320,8 @@ export interface Ready {
   readonly electionState: ElectionState | undefined
   /**
    * The new high watermark. It never decreases, and is at least the end offset of an installed snapshot. The caller
-   * must apply it out of field order, after the fields below that change the log (`truncateTo` through `snapshot`).
+   * must first carry out the changes to the log (the fields `truncateTo` through `snapshot`), and only then apply this
+   * value.
    */
   readonly highWatermark: Offset | undefined
   /**

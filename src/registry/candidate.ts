@@ -159,7 +159,8 @@ export class Candidate {
       // and moves integer keys to the front. `rounded` is the fingerprint of the client's schema after the same
       // changes.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
-      // Reformat the stored schema only after comparing it as stored, because reformatting can reorder Avro keys.
+      // If the stored text already matches the client's schema, do not reformat it. Reformatting can reorder the JSON
+      // keys of an Avro schema, which would spoil the match.
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')
       if (found === exact || (found === rounded && !version.keepsSpelling)) return version

@@ -90,9 +90,9 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // Odradek uses a schema's fingerprint as its GUID. A schema with any other GUID comes from another registry
-  // implementation, which may have respelled numbers, such as `1.0` as `1`. Such a schema is stored with
-  // `keepsSpelling` false.
+  // If the GUID is the schema's fingerprint, the schema comes from Odradek. Otherwise it comes from another registry,
+  // which may have rewritten numbers such as `1.0` to `1`. The second argument records this, so that lookups tolerate
+  // such differences.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   // The imported version keeps its original GUID.
   return { key, value: { ...value, guid, deleted } }

@@ -30,16 +30,16 @@ export function countingOf(schema: string, client = ''): ClientCounting {
   // Confluent's Go serializer numbers the message types by their order in its compiled descriptor. The `.proto` text
   // that it sends does not reveal that order, so the registry cannot tell which number stands for which type.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // All other clients assign message indexes only to the types that their `.proto` text declares. The entry type of a
-  // `map` field is normally implicit, but a schema can declare it as a message with `option map_entry`.
+  // Except in Go, a client that sends `.proto` text numbers only the message types written out in that text. The types
+  // generated for `map` fields are among them only if the text declares them with `option map_entry`.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 
 /**
- * Each schema version remembers how its clients number Protobuf message types. Returns the `_schemas` records that add
- * one client's numbering to `version`. Returns none if there is nothing new, or if the version is deleted or read-only.
+ * Returns the `_schemas` records that add `counting` to the list `version.countings`, which is later used to decode
+ * Protobuf records. Returns none if the list already has that value, or if the version is deleted or read-only.
  *
- * @param counting whether the client counts the types generated for `map` fields
+ * @param counting how a client numbers the nested message types of a Protobuf schema
  */
 export function countingRecords(
   state: RegistryState,

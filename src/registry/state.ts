@@ -33,8 +33,8 @@ export interface Version extends Content {
    */
   readonly countings: readonly ClientCounting[]
   /**
-   * The way of numbering Protobuf message types (with or without the types generated for `map` fields) to assume when
-   * decoding. Set only if all clients seen with this schema id are known to use the same way.
+   * Tells the decoder how producers number nested Protobuf message types (see `IndexCounting`). Set only if all clients
+   * seen with this schema id are known to number them alike.
    */
   messageIndexes?: IndexCounting | undefined
   /** True if this version has been soft-deleted. */

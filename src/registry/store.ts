@@ -45,8 +45,8 @@ interface Write<T> {
    */
   readonly unanswered: Map<string, T>
   /**
-   * Set if a batch whose append got no response turns up in `_schemas` after all. `Store.write` then resolves with this
-   * result, and does not write the batch again.
+   * An append can succeed although its response is lost. If the batch is later found in `_schemas`, this field holds
+   * the value for `Store.write` to return, and the batch is not written again.
    */
   found?: { readonly result: T }
   /** The reason why the last attempt to write the change failed. */
@@ -115,8 +115,8 @@ export class Store {
   async write<T>(decide: Decide<T>): Promise<T> {
     const { clock } = this.#system
     let deadlineMs = clock.monotonicMs() + GIVE_UP_MS
-    // Changes wait in a queue and are written one at a time. Compute this change once before it joins the queue.
-    // `decide` caches its expensive work, so the second call, inside the queue, does not hold up other changes.
+    // Call `decide` once before this change joins the write queue, so that `decide` can cache its expensive work. The
+    // queue runs one change at a time, so slow work there would hold up other changes.
     if (this.#copy.isCurrent || (await this.#updateWithin(STALE_AFTER_MS)) === undefined) {
       const { records, result } = await decide(this.#copy.last.state)
       if (records.length === 0) return result
@@ -207,8 +207,8 @@ export class Store {
       await pause(timers, 1)
     }
     if (!isAppended) return undefined
-    // Read the appended records back at once, since only reading updates this node's highest schema id. If someone then
-    // deletes `_schemas`, the node still knows that the id is taken, and does not give it to another schema.
+    // The appended records may assign a new schema id. This node learns of used ids only by reading `_schemas`, so read
+    // it now. The node then will not reuse the id, even if someone deletes the topic.
     this.#copy.update().catch(() => {})
     // Pause now and then to let other nodes write. Otherwise the node that leads `_schemas` would win every race to
     // append, since its writes need no network round trip.

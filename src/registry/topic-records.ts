@@ -24,9 +24,9 @@ export interface TopicRecord {
 const HIGHEST_ID = 'odradek.highest.id'
 
 /**
- * The value of the field `odradekFormat` in a `_schemas` record. The field says that the schema text has not passed
- * through JSON.parse and JSON.stringify (see `roundedText`). Without the field, `1.0` may have been stored as `1`, and
- * numeric keys such as "404" may have moved to the front of their object.
+ * A `_schemas` record has this value in its field `odradekFormat` if its schema keeps the client's number spelling and
+ * key order. In other records, the schema may have been altered by JSON.parse, such as `1.0` to `1` (see
+ * `roundedText`).
  */
 const FORMAT = 2
 

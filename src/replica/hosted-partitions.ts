@@ -131,8 +131,8 @@ export class HostedPartitions {
       return isNewEpoch ? partition : undefined
     } catch (error) {
       if (!isStorageFailure(error)) throw error
-      // A storage error on a replica that is already open means that its log directory has failed. Skip that case:
-      // `#absent` only tracks replicas that this broker could not create.
+      // If the replica is already open, the caught error means that its log directory has failed. Only replicas that
+      // could not be created are recorded as absent below.
       if (this.get(topic, index) !== undefined) return undefined
       this.#absent.add(topic, index, error.message)
       if (error instanceof DiskError && error.code === 'EEXIST')

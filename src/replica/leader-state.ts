@@ -64,17 +64,17 @@ export class LeaderState {
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
     const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
-    // Earlier compactions have left offset gaps below `log.purge.to`, so wait for active followers to pass that offset
-    // too. Otherwise the leader would mistake those gaps for newly removed tombstones, and make the followers copy the
-    // log again.
+    // `log.purge.to` is the offset below which tombstones were removed earlier. Wait until active followers have passed
+    // that offset too. After a new removal, a follower that meets any offset gap below it would have to copy the log
+    // again.
     const needed = Math.max(end, log.purge.to)
     return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
   }
 
   /**
-   * Makes this leader check every follower for missed tombstones again. The check is skipped for a follower that began
-   * with an empty log, which is safe only while it fetches from this broker alone. Call this method if another broker
-   * may have been the leader in between.
+   * Forgets which followers began with an empty log, and so do not need the tombstones that compaction had already
+   * removed. Call this method after skipping a leader epoch, because those followers may have fetched records from
+   * another leader in that epoch.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined

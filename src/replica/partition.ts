@@ -263,18 +263,18 @@ export class Partition {
 
   /**
    * Handles records that are missing from the middle of the log, for example because a segment file was removed. A
-   * follower outside the ISR truncates its log at the first missing offset, and then fetches everything from that
-   * offset again. A follower in the ISR does not truncate, since it may have to become the leader. The leader accepts
-   * the loss.
+   * follower truncates its log at the first missing offset, so that it fetches the records again.
    *
-   * @param image the partition's metadata. It must be newer than this broker's registration, since registering ends the
-   *   broker's earlier ISR membership and leadership.
+   * @param image the partition's metadata. It must be newer than this broker's registration. Older metadata may still
+   *   list this broker as the leader or in the ISR.
    * @returns whether records were removed
    */
   removeHole({ leader, isr }: PartitionImage): boolean {
     const { holeOffset } = this.log
+    // A leader does not fetch from other replicas, so it accepts the loss of the missing records.
     if (this.isLeader && leader === this.#context.brokerId) this.log.acceptHoles()
     if (holeOffset === undefined || this.#state !== 'follower') return false
+    // Do not truncate if there is no leader to fetch from, or if this follower is in the ISR and may have to take over.
     if (leader === NO_LEADER || isr.includes(this.#context.brokerId)) return false
     this.truncateTo(holeOffset as Offset)
     return true

@@ -29,8 +29,8 @@ export interface WrittenPartition extends PartitionName {
 export interface VerifiedPartition {
   readonly errorCode: ErrorCode
   /**
-   * The token of this verification. The caller must pass the token to the log when appending the records.
-   * `ProducerChecks` in log/append.ts explains the token, and what null and undefined mean.
+   * A token to pass to the log with the records. The log accepts the first batch of a transaction only with this token.
+   * Null means that no verification was started. Undefined turns the log's check off.
    */
   readonly verification: Verification | null | undefined
 }

@@ -527,11 +527,10 @@ class FileNode {
    * Simulates a power failure for this file. Unsynced overwrites are lost. Of the unsynced bytes that were appended, a
    * prefix of random length may survive.
    *
-   * @param lastChange The value of the counter `MemoryDisk.changes` to which the disk is rolled back. Unsynced
-   * truncations that came later are undone, and in that case no unsynced bytes survive.
-   * @param below The source of random numbers.
+   * @param lastChange The number of the last disk operation that survives, as counted by `MemoryDisk.changes`.
    */
   losePower(lastChange: number, below: Below): void {
+    // Undo the unsynced truncations that came after the last surviving disk operation.
     const undone = this.#cuts.find(({ change }) => change > lastChange)
     if (undone !== undefined) {
       this.#cutAt = undone.cutAt
@@ -539,6 +538,7 @@ class FileNode {
     }
     const written = this.content()
     this.revert('journaled')
+    // If a truncation was undone, keep no appended bytes, because they may have been written after that truncation.
     const lost = undone === undefined ? written.length - this.size : 0
     if (lost > 0) this.write(this.size, written.subarray(this.size, this.size + below(lost + 1)))
     this.sync()

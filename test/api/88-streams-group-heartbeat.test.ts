@@ -57,7 +57,7 @@ t.test(
 )
 
 t.test(
-  'if the internal topics of two Streams groups cannot be created, neither failure hides the other: both groups see the reason in every heartbeat',
+  'if two Streams groups both fail to create their internal topics, each group keeps getting "Creation failed" in every heartbeat response',
   async (t) => {
     const config = { 'group.streams.heartbeat.interval.ms': 1, 'group.streams.min.heartbeat.interval.ms': 1 }
     const broker = await TestBroker.start(t, { topics: ['orders'], logLevel: 'error', config })

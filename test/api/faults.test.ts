@@ -129,16 +129,19 @@ t.test('fault injection', async (t) => {
     },
   )
 
-  t.test('LeaveGroup reports an injected error for the member', async (t) => {
-    const leave = () => broker.send(API_KEY.LEAVE_GROUP, 5, { groupId: 'g', members: [{ memberId: 'm' }] })
-    t.match(await during('LeaveGroup', 'UNKNOWN_MEMBER_ID', leave), {
-      errorCode: 0,
-      members: [{ memberId: 'm', errorCode: ErrorCode.UNKNOWN_MEMBER_ID }],
-    })
-  })
+  t.test(
+    'UNKNOWN_MEMBER_ID injected into LeaveGroup appears in the response entry of the leaving member, not as the top-level error code',
+    async (t) => {
+      const leave = () => broker.send(API_KEY.LEAVE_GROUP, 5, { groupId: 'g', members: [{ memberId: 'm' }] })
+      t.match(await during('LeaveGroup', 'UNKNOWN_MEMBER_ID', leave), {
+        errorCode: 0,
+        members: [{ memberId: 'm', errorCode: ErrorCode.UNKNOWN_MEMBER_ID }],
+      })
+    },
+  )
 
   t.test(
-    'a fault injected for one topic does not affect the other topics of a request that goes to the controller',
+    'an error injected for one topic does not affect the other topics in the same CreateTopics or DeleteTopics request',
     async (t) => {
       const created = await during(
         'CreateTopics',

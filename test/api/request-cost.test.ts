@@ -155,7 +155,7 @@ t.test(
 )
 
 t.test(
-  'when a large Metadata request is handled in chunks, the response lists the brokers from all partial responses, and every chunk counts towards the request quota',
+  'when a large Metadata request is split into chunks, the merged response lists each broker once, even if the broker list changes between chunks',
   async (t) => {
     let parts = 0
     const respond = inParts(() => ({ topics: [], brokers: [{ nodeId: 1 }, { nodeId: 10 + parts++ }] }), services)

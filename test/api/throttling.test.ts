@@ -115,7 +115,7 @@ t.test('the controller enforces the controller mutation quota, whichever broker 
 })
 
 t.test(
-  'the controller mutation quota throttles the deletion of a topic even if it has more partitions than one request may create (10,000)',
+  'deleting a topic with over 10,000 partitions is subject to the controller mutation quota, unlike creating one, which is refused anyway',
   async (t) => {
     const context = { apiVersion: 5, usage: { admitMutation: () => false } } as unknown as RequestContext
     t.same(

@@ -37,7 +37,7 @@ t.test(
 )
 
 t.test(
-  'a write of 61 bytes, the size of the smallest record batch, goes to disk at once instead of being deferred',
+  'records are never held back in memory: even the smallest record batch (61 bytes) is too large for its disk write to be deferred',
   async (t) => {
     const { below, disk } = setUp()
     disk.open(join(DIR, 'index'), { create: true }).truncate(1000)

@@ -113,7 +113,7 @@ t.test('a power failure undoes truncations and renames in the reverse of their o
 })
 
 t.test(
-  'a file that is truncated without a sync can regain its original content in each of two simulated power failures in a row',
+  'a power failure restores the original content of a file that was truncated without a sync, restored by a crash, and then truncated again',
   async (t) => {
     const disk = journaledDiskWith('abcd')
     disk.open('/d/f').truncate(3)

@@ -102,7 +102,7 @@ t.test('trim() frees the pooled buffers that were not needed since its last call
 })
 
 t.test(
-  'reserving a buffer for a request body before it arrives never allocates memory, and the total reserved size is limited',
+  'for request bodies that have not yet arrived, the buffer pool only lends existing free buffers, up to a limit on their total size',
   async (t) => {
     const pool = new SlabPool({ maxAheadBytes: 150 * KIB })
     t.equal(pool.takeAhead(64 * KIB), undefined, 'none is allocated')

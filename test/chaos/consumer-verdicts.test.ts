@@ -105,7 +105,7 @@ t.test('records that compaction has removed are reported neither as lost nor as 
 })
 
 t.test(
-  'the chaos report says that a group skipped a record when the only client that fetched the record turns out to belong to another group',
+  'the chaos report says that a group skipped a record if the group committed past it and only a consumer of another group fetched it',
   async (t) => {
     const scene = await Scene.open(t)
     await sendEach(scene, 'ab')
@@ -192,7 +192,7 @@ t.test(
 )
 
 t.test(
-  'when the chaos report counts input records that the application has not finished processing, a record with two expected results counts as one',
+  'the chaos report counts an unfinished input record only once, even if the record should cause both an output record and a side effect',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'a')

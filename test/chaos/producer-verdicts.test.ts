@@ -67,7 +67,7 @@ t.test('an idempotent retry is not reported as a duplicate, but a retry with a n
 })
 
 t.test(
-  'records are reported as lost if the client sends them with a sequence number that it has already used for other records',
+  'the chaos report lists a new record as lost if the producer reuses a sequence number, so that the broker drops the record as a duplicate',
   async (t) => {
     const scene = await Scene.open(t)
     const producer = await scene.initProducer()
@@ -174,23 +174,26 @@ t.test(
   },
 )
 
-t.test('a refused record is reported as abandoned once its producer has gone on without retrying it', async (t) => {
-  const scene = await Scene.open(t, { stallMs: 20 })
-  scene.fail()
-  await scene.sendRefused(['a'], {}, 'rdkafka')
-  t.same(await scene.summary(), [])
-  t.match(
-    await scene.notes(),
-    /did not store 1 record for which client rdkafka got NOT_ENOUGH_REPLICAS. The run ended too early/,
-  )
-  t.same(scene.recorder.pending(), ['The producers have not sent 1 failed record again.'])
-  await scene.send(['b'], {}, 'rdkafka')
-  scene.recorder.healed()
-  await until(() => scene.recorder.pending().length === 0)
-  t.match((await scene.recorder.judge()).verdicts, [
-    { kind: 'gave up', library: 'librdkafka', remedy: /delivery report/, records: [{ key: 'a', offset: null }] },
-  ])
-})
+t.test(
+  'the chaos report says that a producer gave up on a refused record if the producer sends later records but never retries the refused one',
+  async (t) => {
+    const scene = await Scene.open(t, { stallMs: 20 })
+    scene.fail()
+    await scene.sendRefused(['a'], {}, 'rdkafka')
+    t.same(await scene.summary(), [])
+    t.match(
+      await scene.notes(),
+      /did not store 1 record for which client rdkafka got NOT_ENOUGH_REPLICAS. The run ended too early/,
+    )
+    t.same(scene.recorder.pending(), ['The producers have not sent 1 failed record again.'])
+    await scene.send(['b'], {}, 'rdkafka')
+    scene.recorder.healed()
+    await until(() => scene.recorder.pending().length === 0)
+    t.match((await scene.recorder.judge()).verdicts, [
+      { kind: 'gave up', library: 'librdkafka', remedy: /delivery report/, records: [{ key: 'a', offset: null }] },
+    ])
+  },
+)
 
 t.test(
   'if an application exits normally without retrying a record that got a retriable error, the chaos report says that the producer gave up',

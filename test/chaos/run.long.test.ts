@@ -55,7 +55,7 @@ t.test('a chaos run names exactly the records that a producer with acks=1 has lo
 })
 
 t.test(
-  'during an injected failure, reset() brings all nodes of the cluster back, and stop() leaves all of them stopped',
+  'if a chaos run has taken a node down, reset() starts the node again; in the same situation, stop() leaves every node stopped',
   async (t) => {
     const running = await cluster(t)
     const stop = await startShop(running)
@@ -73,7 +73,7 @@ t.test(
 )
 
 t.test(
-  'a chaos run that waits only 40 ms for progress reports a stalled consumer as stuck for 0.02 s, not for a negative time',
+  'even if a chaos run has a very short progress timeout (40 ms), its report gives a positive duration for the stall of a consumer',
   async (t) => {
     const scene = await Scene.open(t)
     // ChaosRun requires three nodes. This run injects no failures, so one broker can stand for all of them.

@@ -102,7 +102,7 @@ t.test('odradek dump copies the topics and groups of a cluster to files', async 
   )
 
   t.test(
-    'the log end offset of a dump is the offset of the first record that --until excludes, even if compaction has left a gap before that record',
+    'if compaction left an offset gap just before the --until cutoff time, the partition restored from the dump ends after that gap',
     async (t) => {
       await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
       const { broker } = await start(t, {}, { load: path('gap') })

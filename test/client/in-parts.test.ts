@@ -52,7 +52,7 @@ t.test(
 )
 
 t.test(
-  'when a client queues its requests about many topics, partitions or groups, a failed or unanswered request does not block the queue',
+  'when a client splits long lists into several requests that are sent one at a time, a failed or unanswered request does not block later ones',
   async (t) => {
     const { client, timeouts } = clientOf(true)
     await t.rejects(async () => {

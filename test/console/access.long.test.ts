@@ -108,7 +108,7 @@ t.test(
 )
 
 t.test(
-  "the web console denies access to fault injection if it has reached its session limit and so cannot ask a broker for the user's permissions",
+  "the web console denies access to fault injection if it has too many broker connections to open another one for checking the user's permissions",
   async (t) => {
     await using broker = await startBroker({ sasl: { users: { admin: 'a' } } })
     const real = createSystem()

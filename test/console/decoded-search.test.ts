@@ -145,7 +145,7 @@ t.test(
 )
 
 t.test(
-  'search results include only the record headers that were asked for, and fetching a single record can return a long header in full',
+  'a record search in the web console looks through all record headers, but returns only those named in the "headers" field of the request',
   async (t) => {
     const trace = `${'\tat a.b.C\n'.repeat(500)}Caused by: the end`
     await broker.produce('dead', [{ value: 'x', headers: { trace, reason: 'late' } }])

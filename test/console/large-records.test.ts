@@ -78,7 +78,7 @@ t.test(
 )
 
 t.test(
-  'the test control API writes a long list of records in order, and writes nothing if the last record is invalid',
+  "a POST of 12,000 records to the broker's HTTP API writes them in order, and writes nothing if the last record is invalid",
   async (t) => {
     const records = Array.from({ length: 12_000 }, (_, index) => ({ value: String(index), partition: index % 3 }))
     t.match(await postToControls('many', [...records, { value: '', partition: 3 }]), {

@@ -19,7 +19,7 @@ t.teardown(() => broker.stop())
 const { get, post, ok, refusal, until } = routesAt(broker.consoleUrl)
 
 t.test(
-  'the console lists the members of consumer, share and streams groups, and resets their offsets once they are empty',
+  "for consumer, share and streams groups, the web console lists a group's members, and can reset the group's offsets after all members have left",
   async (t) => {
     await broker.produce('orders', ['a', 'b', 'c'])
     const wire = await Wire.open(broker.port)

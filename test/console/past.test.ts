@@ -37,7 +37,7 @@ function samplers(count: number) {
 }
 
 t.test(
-  'the console merges the offset histories of all brokers without counting a partition twice, and follows a group from one coordinator to the next',
+  'the web console computes past lag from the offsets sampled by all brokers, even if two brokers report the same partition or a group changes coordinator',
   async (t) => {
     const { sample, past } = samplers(2)
     const end = (offset: number) => ({ ...ORDERS, offset })

@@ -103,7 +103,7 @@ t.test('a search picks up newly written records, and skips over records that wer
 })
 
 t.test(
-  'large records are shortened in lists but complete in downloads, and a backward search finds all of them',
+  'a search in the web console finds every 3 MB record and shows a shortened value, but downloading a record returns the whole value',
   async (t) => {
     const big = Buffer.alloc(3_000_000, 0xff)
     for (let at = 0; at < 5; at++) await broker.produce('big', [{ value: big }])

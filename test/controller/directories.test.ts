@@ -131,7 +131,7 @@ t.test('a replica in an offline directory leaves the ISR and cannot lead', async
 })
 
 t.test(
-  'if a leaderless partition is waiting for a replica on an offline disk, AssignReplicasToDirs refuses to substitute a possibly stale copy on another disk',
+  "AssignReplicasToDirs refuses to reassign a leaderless partition's replica from an offline disk to another disk, which may hold only a stale copy",
   async (t) => {
     const gone = directoryOf(5)
     const only = { replicas: [1, 2], leader: -1, directories: [gone, directoryOf(2)] }

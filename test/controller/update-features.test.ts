@@ -174,7 +174,7 @@ t.test('if one feature update is invalid, all updates of the request are refused
 })
 
 t.test(
-  'an upgrade of kraft.version writes a NoOpRecord, so that the response is sent only after that record is committed',
+  'an upgrade of kraft.version yields only a NoOpRecord, whose commit proves that the earlier Raft control records with the new version are committed too',
   async (t) => {
     t.match(update([[KRAFT_VERSION, 1]]), { code: NONE, records: [] })
     t.match(update([[KRAFT_VERSION, 1]], { kraftVersion: 0 }), { code: NONE, records: [{ type: 'NoOpRecord' }] })

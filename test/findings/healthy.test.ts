@@ -16,7 +16,7 @@ async function staysHealthy(t: Test, broker: TestControls, options: FindingsOpti
 }
 
 t.test(
-  'no problems or errors are reported for a producer and a consumer group, and the client list shows which topics they use',
+  "the health checks find no problem with a correctly working producer and consumer group, and the broker's client list shows which topics they use",
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 2, users: 1 })
     const producer = await producerOf(t, kafka)
@@ -65,17 +65,20 @@ t.test(
   },
 )
 
-t.test('producers that use the same transactional id one after another are not reported', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await consume(t, kafka, 'orders')
-  for (const end of ['commit', 'abort', 'commit'] as const) {
-    const transaction = await (await producerOf(t, kafka, { transactionalId: 'checkout' })).transaction()
-    await send(transaction, 'orders')
-    await transaction[end]()
-  }
-  await broker.waitForNoLag('billing')
-  await staysHealthy(t, broker)
-})
+t.test(
+  'the health checks find no problem when several producers use the same transactional id one after another',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await consume(t, kafka, 'orders')
+    for (const end of ['commit', 'abort', 'commit'] as const) {
+      const transaction = await (await producerOf(t, kafka, { transactionalId: 'checkout' })).transaction()
+      await send(transaction, 'orders')
+      await transaction[end]()
+    }
+    await broker.waitForNoLag('billing')
+    await staysHealthy(t, broker)
+  },
+)
 
 t.test('the health checks find no problem when two groups read different topics', async (t) => {
   const { broker, kafka } = await start(t, { orders: 2, users: 2 })

@@ -6,7 +6,7 @@ import { until } from '../until.ts'
 import { consume, findingOf, KEEP_SESSIONS, kindsOf, onlyFinding } from './setup.ts'
 
 t.test(
-  'the health checks warn that a group skipped records by starting at the end of a topic, until another group reads those records',
+  'the health checks warn if a group starts at the end of a topic and skips records, but only while no other group has read them',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a', 'b', 'c'])
@@ -33,15 +33,18 @@ t.test(
   },
 )
 
-t.test('a request for a missing topic is reported only if a topic with a similar name exists', async (t) => {
-  const { broker, kafka } = await start(t, { 'order-events': {} })
-  for (const topic of ['order_events', 'order-events-2'])
-    await t.rejects(consume(t, kafka, topic, { allowAutoTopicCreation: false, retry: { retries: 0 } }))
-  await broker.clock.advance('15s')
-  t.match(await onlyFinding(t, broker), { kind: 'missing-topic', topic: 'order_events', advice: /Use order-events/ })
-  await broker.reset()
-  t.same(await kindsOf(broker), [], 'a reset forgets it')
-})
+t.test(
+  'the health checks warn about a request for a missing topic if the name looks like a misspelling of an existing topic, and not otherwise',
+  async (t) => {
+    const { broker, kafka } = await start(t, { 'order-events': {} })
+    for (const topic of ['order_events', 'order-events-2'])
+      await t.rejects(consume(t, kafka, topic, { allowAutoTopicCreation: false, retry: { retries: 0 } }))
+    await broker.clock.advance('15s')
+    t.match(await onlyFinding(t, broker), { kind: 'missing-topic', topic: 'order_events', advice: /Use order-events/ })
+    await broker.reset()
+    t.same(await kindsOf(broker), [], 'a reset forgets it')
+  },
+)
 
 t.test('a subscription to a topic that does not exist is reported until the topic is created', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })

@@ -45,7 +45,7 @@ function nodeWith(t: Test, dump: Dump, dataDir: string) {
 }
 
 t.test(
-  'the record offsets, group offsets and schema ids of a dump are restored at the start of the broker, and again at a reset',
+  'a broker restores the record offsets, group offsets and schema ids from a dump when it starts, and again when broker.reset() is called',
   async (t) => {
     const more = {
       groups: [groupAt('billing', 'orders', 9)],

@@ -126,7 +126,7 @@ t.test('a share group', async (t) => {
   )
 
   await t.test(
-    'ignores "odradek consume --read-committed", and the command warns that the group config share.isolation.level applies instead',
+    'is not affected by the --read-committed option of "odradek consume", which warns that the group config share.isolation.level applies instead',
     async (t) => {
       t.match(
         await odradek('consume', TOPIC, '--group', GROUP, '--read-committed', '-e'),

@@ -95,7 +95,7 @@ t.test(
 )
 
 t.test(
-  'if a log is truncated and new records fill offsets that compaction had emptied, a later loss of those new records is detected',
+  'after a compacted log is truncated and refilled, a record missing from a damaged segment is reported as lost, not mistaken for an old compaction gap',
   async (t) => {
     const w = await filled('abxcdxefxg')
     await compact(w)
@@ -150,7 +150,7 @@ t.test(
 )
 
 t.test(
-  'after a crash, an offset gap that segment-gap-checkpoint does not list counts as lost records, even after a later clean shutdown',
+  'if the file that lists compaction gaps is missing after a crash, the gaps count as data loss, and still do after the next clean restart',
   async (t) => {
     const w = await compactedWithoutList()
     t.equal(w.open({ clean: false, recoveryPoint: 9, compactedTo: 9 }).holeOffset, 2)

@@ -176,7 +176,7 @@ t.test(
 )
 
 t.test(
-  "if a producer's epoch is bumped before the partition has a marker for its open transaction, further transactional batches with the new epoch are accepted",
+  'a producer whose epoch is bumped during an open transaction can append several batches with the new epoch before any transaction marker arrives',
   async () => {
     const w = new World()
     w.append({ baseSequence: 0, isTransactional: true })

@@ -115,7 +115,7 @@ t.test(
 )
 
 t.test(
-  'if a segment is truncated on a full disk while sendfile is sending it, the response ends early and never contains records that are appended later',
+  'if a segment is truncated during sendfile and the disk has no room to copy it first, the response ends early and contains no newer records',
   async (t) => {
     const world = new World()
     const before = world.file(SEGMENT)

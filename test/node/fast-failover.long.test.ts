@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  "a controller-only node does not connect to a broker to detect crashes if it cannot tell which of the broker's listeners is the inter-broker listener",
+  'a controller-only node normally connects to each broker to notice a crash, but skips a broker whose inter-broker listener it cannot identify',
   async (t) => {
     const nodeConfig = (id: number) =>
       id > 3

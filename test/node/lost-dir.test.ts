@@ -119,7 +119,7 @@ for (const [what, hide, restore] of [
 
 for (const kind of ['clean stop', 'crash'] as const) {
   t.test(
-    `a broker that goes down (by a ${kind}) and restarts with a full disk still serves the records on that disk`,
+    `a broker that restarts with a full disk still serves the records on that disk (its previous run ended with a ${kind})`,
     async (t) => {
       const disk = new MemoryDisk({ wallMs: () => Date.now() })
       const { there } = await filled(t, disk)

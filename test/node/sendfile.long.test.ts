@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  'a waiting Fetch that is superseded by a later Fetch in the same fetch session releases the segment file',
+  'a waiting Fetch leaves no segment file reserved for sendfile after a later Fetch in the same fetch session supersedes it',
   withSendfile,
   async (t) => {
     const { wire, connect, files, replicas } = await start(t, 5)

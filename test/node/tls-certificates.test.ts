@@ -138,7 +138,7 @@ t.test('when a client is refused, the message names the certificate at fault, th
 })
 
 t.test(
-  'two trusted CAs with the same subject cause a warning, and the message about a refused client names that subject',
+  'if two trusted CAs have the same subject, the listener warns that they do, and names that subject when the clash makes it refuse a client',
   async (t) => {
     const twins = [ca, certificate('ca', { extensions: ['ca'] })]
     t.match(listenerWith(stores(server, twins)).warnings, [

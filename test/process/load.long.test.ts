@@ -32,7 +32,7 @@ const load = makeDump(
 
 for (const [layout, flags] of Object.entries(LAYOUTS)) {
   t.test(
-    `if the process is killed while it loads a dump of topics into ${layout}, the next start with --load loads the whole dump`,
+    `if the process is killed while --load imports a dump of topics, the next start with --load imports the whole dump (cluster layout: ${layout})`,
     async (t) => {
       const data = path(layout.replaceAll(/\W/g, ''))
       const args = ['start', '-d', data, ...flags]

@@ -157,7 +157,7 @@ t.test('a configuration that cannot be used with --processes is refused, and the
 })
 
 t.test(
-  'when `start --processes` runs several nodes, the startup warnings in the options are copied into the configuration of the first node',
+  '`start --processes` hands warnings from early in the startup, such as an unwritable volume, to the first node for logging',
   async (t) => {
     const options = { file: SETTINGS, dataDir: t.testdir(), warnings: ['the volume is not writable'] }
     t.same(machineNodes(options, 2).first.config.warnings, options.warnings)

@@ -57,7 +57,7 @@ t.test(
 )
 
 t.test(
-  'the check for unsupported feature levels tolerates a damaged metadata log, and ignores bootstrap.checkpoint if a metadata log exists',
+  'the startup check of feature levels in the metadata directory does not throw for a damaged log or for an obsolete bootstrap.checkpoint file',
   async (t) => {
     const log = encodeRecords([known], place)
     for (const [what, files] of Object.entries({

@@ -27,7 +27,7 @@ t.test(
 )
 
 t.test(
-  "after voting in the cluster's first election, a voter with an empty log no longer suspects that it has lost its log, and votes normally",
+  "a voter that starts with an empty log votes normally once it has voted in the cluster's first election, which shows that the cluster is new",
   async (t) => {
     const { node, grants } = emptyVoter()
     t.equal(grants({ id: 2, epoch: 1, last: { epoch: 0, offset: 0 } }), true)
@@ -57,8 +57,8 @@ for (const count of [2, 4]) {
 }
 
 /**
- * Sets up three static voters, one of which is refetching the log after losing its disk. Only `leader` still has all
- * committed records.
+ * Returns a simulated quorum of three static voters. The voter `leader` has all committed records. The voter `behind`
+ * is down and has missed the newest records. The voter `replaced` has lost its disk and is still refetching the log.
  */
 function quorumDuringRefetch() {
   const sim = Simulation.of(7, { count: 3, kraftVersion: 0 })
@@ -86,7 +86,7 @@ function quorumDuringRefetch() {
 
 for (const end of ['crash', 'shutdown'] as const) {
   t.test(
-    `a voter that has fetched only a part of its lost log starts no election after the ${end} of the leader, so no committed record is lost`,
+    `a voter that is still refetching the log after a disk loss starts no election when the leader goes down (cause: ${end})`,
     async (t) => {
       const { sim, leader, behind, replaced } = quorumDuringRefetch()
       leader[end]()

@@ -63,7 +63,7 @@ t.test(
 )
 
 t.test(
-  'unlike a refused connection, a network error, request timeout or unsupported version does not make a follower start an election before its fetch timeout expires',
+  'a follower does not start an early election when a Fetch fails with a network error, a request timeout or an unsupported version',
   async (t) => {
     const { sim } = quorum()
     const [follower] = followersOf(sim) as [TestNode]

@@ -191,7 +191,7 @@ t.test(
 )
 
 t.test(
-  'the value 1234567890123456.78 is not rounded when it is produced from a file of initial records, over HTTP or from the command line',
+  'the number 1234567890123456.78 is not rounded by any of three ways to produce records: a seed file, the HTTP API and the command line',
   async (t) => {
     const total = { name: 'total', type: { type: 'bytes', logicalType: 'decimal', precision: 20, scale: 2 } }
     const text = '{"total":1234567890123456.78}'

@@ -131,7 +131,7 @@ t.test(
 )
 
 t.test(
-  'registering a JSON schema that contains "maximum":1.0 again returns the same id, even if an earlier Odradek release stored it with "maximum":1',
+  "re-registering a JSON schema returns the existing id, even if an earlier Odradek release stored the schema's number 1.0 as 1",
   async (t) => {
     const schema = (number: string, keys = '"b":{},"404":{}') => `{"maximum":${number},"properties":{${keys}}}`
     const add = (subject: string, text: string) => register(subject, text, { schemaType: 'JSON' })

@@ -199,7 +199,7 @@ t.test(
 )
 
 t.test(
-  'a re-elected leader remembers the log end offsets of its followers, but a follower that becomes leader does not know these offsets at first',
+  "a broker that stays leader in a new leader epoch remembers its followers' log end offsets, but forgets them when it loses the leadership",
   async (t) => {
     const { partition, append, follower } = setUp()
     partition.apply(registration())

@@ -83,7 +83,7 @@ interface Sending extends Partial<Omit<AppendRequest, 'entries'>> {
 const OK = { errorCode: ErrorCode.NONE, errorMessage: null }
 
 t.test(
-  'a leader asks the transaction coordinator to add a partition for the first batch of a transaction, and does not ask again for later batches',
+  'a leader asks the coordinator to add its partition to a transaction only once, when the first batch of that transaction arrives',
   async (t) => {
     const w = await TransactionWorld.start()
     const first = w.send(0, { partitions: [0, 1] })
@@ -123,7 +123,7 @@ t.test(
 )
 
 t.test(
-  'transaction coordinator errors are mapped to errors that a producer of that request version can handle',
+  'a leader translates errors from the transaction coordinator into errors that producers can handle in a Produce response',
   async (t) => {
     const { NOT_ENOUGH_REPLICAS } = ErrorCode
     const cases: [answer: ErrorCode, verifies: ErrorCode, adds: ErrorCode][] = [

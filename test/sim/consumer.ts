@@ -204,9 +204,9 @@ export class Consumer {
     const endBefore = Math.max(this.#knownEnd, this.position)
     const [errorCode, offset] = await this.#listOffset(leader, LATEST)
     if (errorCode !== ErrorCode.NONE) return errorCode
-    // With read_committed, the end offset is the last stable offset, which advances when retention deletes records of
-    // an open transaction. Replicas apply retention at different times, so a new leader may report a lower offset, as
-    // in Apache Kafka.
+    // With read_committed, the end offset (the last stable offset) can decrease after a leader change, as in Apache
+    // Kafka. The old leader may already have advanced it by deleting an open transaction's records through retention.
+    // `onReset` is set for topics whose records can be deleted.
     const mayDecrease = this.#isolationLevel === READ_COMMITTED && this.#options.onReset !== undefined
     must(
       offset >= endBefore || mayDecrease,

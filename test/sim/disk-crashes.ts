@@ -81,10 +81,9 @@ const POWER_FAILURES = ['synced', 'journaled', 'partial'] as const
 const mayKill = ({ nodes }: World, node: SimNode): boolean => nodes.every((other) => other === node || !other.unclean)
 
 /**
- * Makes a node crash before one of its next disk operations. In half of the cases the machine loses power, provided that
- * the other nodes have all records at that moment; otherwise the process is killed.
+ * Makes a node crash before one of its next disk operations. The crash is either a process kill or a power failure.
  *
- * @param onCrash is called in the middle of the node's code, and must only set timers or flags
+ * @param onCrash runs synchronously inside the node's call to the disk, so it must only set timers or flags
  */
 export function crashAtDiskOperation(
   world: World,
@@ -99,6 +98,8 @@ export function crashAtDiskOperation(
     if (!hasBegun || left-- > 0) return undefined
     node.crashBefore = undefined
     if (node.hasBrokenDir || !mayKill(world, node)) return undefined
+    // A power failure loses unsynced data, so it is allowed only if the other nodes have all records. If they do not,
+    // only kill the process.
     const crash = powerFailure !== undefined && areOthersFullyReplicated(world, node) ? powerFailure : 'written'
     const event = crash === 'written' ? 'kills at disk operations' : 'power failures at disk operations'
     world.count(event)

@@ -34,9 +34,8 @@ export const CLUSTER_ID = 'c2ltdWxhdG9yLWNsdXN0ZQ'
 type State = 'down' | 'starting' | 'up' | 'stopping'
 
 /**
- * The ways in which a node can crash. In addition to the kinds in `CrashKind`, there is 'partial': a power failure that
- * only some of the unsynced changes survive. 'partial' needs the node option `hasJournal`. Without that option, a
- * 'partial' crash keeps all renames and truncations, and loses all unsynced file content.
+ * The ways in which a node can crash. 'partial' is a power failure that a random part of the unsynced changes survives.
+ * On a node without the option `hasJournal`, 'partial' falls back to the `CrashKind` 'journaled'.
  */
 export type Crash = CrashKind | 'partial'
 
@@ -188,8 +187,8 @@ export class SimNode {
     // have done so if `disk.hook` is injecting I/O errors.
     const newId = this.disk.hook === undefined ? this.idOf(dir) : id
     const needsNew = newId !== id && this.#isNeeded(newId)
-    // Postpone the repair if both the broken log directory and its replacement may hold the only copy of some records.
-    // Other nodes then have time to replicate the records of the replacement.
+    // Restoring the old log directory discards its replacement, which is at the same path. If each of the two holds
+    // records that may exist nowhere else, wait, so that other nodes can replicate the replacement's records.
     if (needsNew && this.#isNeeded(id)) {
       this.#world.time.after(COPYING_MS, () => {
         this.repairDir()
@@ -206,8 +205,8 @@ export class SimNode {
     }
     this.kill('written')
     repair()
-    // If the node had replaced the broken log directory with a new one, the repair has just overwritten the new
-    // directory's records. Mark the node as having possibly lost data.
+    // `repair()` has put the old log directory back. If the node had created a new directory at the same path, the
+    // records in that new directory are now lost.
     if (newId !== undefined && newId !== id) this.unclean = true
     this.#note('can use all log directories again')
   }

@@ -29,8 +29,8 @@ export class Voters {
   readonly #world: World
   readonly #client: ClusterClient
   /**
-   * True in a run that plans a disk loss, until the voter that lost its disk has been removed. No other voter is added
-   * or removed before then, because that could leave the voters with intact disks in the minority.
+   * True while a planned disk loss is still to come, or the voter that lost its disk is still in the quorum. Other
+   * voter changes must wait, because they could leave the voters with intact disks in the minority.
    */
   #awaitsLoss: boolean
 

@@ -220,8 +220,8 @@ export class Workload {
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
-    // Choose an index into `kinds` for the partition's optional second producer. An index past the end means that there
-    // is no second producer. Runs with transactions never have one, because they treat duplicate records as a failure.
+    // Choose the kind of the partition's second producer. An index past the end of `kinds` means none. Runs with
+    // transactions get none: a non-idempotent producer could write duplicates, which those runs treat as a failure.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     // The first producer of a partition is always idempotent.
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]

@@ -59,8 +59,8 @@ class FetchesSoak {
   #checkedBytes = 0
   #truncations = 0
   /**
-   * The kinds of topic for which the broker was seen to hold a deleted segment file open for a slow consumer. A topic's
-   * kind, such as `compacted`, says what the topic tests, and is the part of the topic's name before the first dash.
+   * The name prefixes, such as `compacted`, of the topics in which a slow consumer made the broker keep a deleted
+   * segment file open.
    */
   readonly #heldOpen = new Set<string>()
 

@@ -15,9 +15,8 @@ const NODE_IDS = [1, 2, 3]
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const
 
 /**
- * Says which node hosts each role: the three coordinators and the partition leader. Roles that send requests to each
- * other are on different nodes, so that the benchmark's simulated network delay hits both products alike. Within one
- * node, Apache Kafka would pay that delay and Odradek would not.
+ * The node id of each coordinator and of the partition leader. Those that talk to each other are on different nodes,
+ * for a fair comparison. Within a node, Odradek would bypass the delayed network, while Apache Kafka would not.
  */
 const NODE_OF = { group: 1, transaction: 2, share: 2, leader: 3 } as const
 
@@ -69,10 +68,11 @@ export class Cluster {
   }
 
   /**
-   * Generates `count` new group ids or transactional ids. Each id has its coordinator on the node `NODE_OF[role]`.
+   * Returns `count` new group ids or transactional ids that all have their coordinator on the same node. It tries out
+   * candidate ids with FindCoordinator.
    *
-   * @param suffix what follows the id in a FindCoordinator key. The key of a share coordinator is not just the group
-   * id, but `groupId:topicId:partition`.
+   * @param role the type of coordinator
+   * @param suffix appended to each candidate in FindCoordinator. A share coordinator needs `:topicId:partition`.
    */
   async namesAt(role: keyof typeof KEY_TYPE, count: number, suffix = ''): Promise<string[]> {
     const connection = await this.connect(role)

@@ -33,8 +33,8 @@ export const MODULUS = 2_147_483_647
 export type Wait = (
   hit: Promise<void>,
   /**
-   * Returns two texts for the message about an unfinished wait: how many requests the fault has affected, and a likely
-   * reason why it has not affected more.
+   * Supplies the error text for a test that waits in vain for a fault to affect requests. `state` says how many
+   * requests were affected so far. `cause` is a likely reason why there were no more.
    */
   progress: () => readonly [state: string, cause: string | undefined],
   options: HitOptions,

@@ -94,8 +94,8 @@ export class InjectedFaults implements Faults {
 
   /** Returns whether a fault with this error code was added since the last `clear`, even if that fault has ended. */
   hasInjected(code: number): boolean {
-    // Injecting PRODUCER_FENCED or INVALID_PRODUCER_EPOCH into a transaction API really fences the producer. Its later
-    // requests may then fail with either code, so both codes count as injected.
+    // Return true for both PRODUCER_FENCED and INVALID_PRODUCER_EPOCH if a test has injected either. Such a fault can
+    // really fence the producer, whose later requests may then fail with either code.
     return (FENCING.includes(code) ? FENCING : [code]).some((one) => this.#codes.has(one))
   }
 
@@ -157,8 +157,8 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   const answered = isAllOrNothing(handler, context)
     ? handler.refuse(parts.rest, ErrorCode.OPERATION_NOT_ATTEMPTED, context)
     : await pass(others, run, atOnce(handler, parts.rest), at)
-  // For Produce with acks=0, the injected error closes the connection, so there is no response to merge. The partitions
-  // that the fault does not target have still been written to.
+  // Merge the injected errors with the response for the partitions that the fault does not target. A Produce with
+  // acks=0 gets no response: its other partitions are written to, and then the connection is closed.
   return refused instanceof CloseConnection ? refused : mergeResponses(refused, answered)
 }
 

@@ -20,8 +20,9 @@ import { type AnyMessage, CloseConnection, type Handler, type RequestContext } f
 interface PartialErrors {
   readonly isPartial: (code: ErrorCode, apiVersion: number) => boolean
   /**
-   * Builds a response in which each partition or member has the error `code`. The last argument is the response that
-   * rejects the request as a whole, from which other fields can be copied.
+   * Builds a response in which each partition or member has the error `code`.
+   *
+   * @param refused the API's ordinary error response. JoinGroup reuses it, and only sets the member id.
    */
   readonly refuse: (request: unknown, code: ErrorCode, refused: unknown) => unknown
 }

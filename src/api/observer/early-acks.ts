@@ -30,8 +30,8 @@ const MAX_ENTRIES = 32
 function recordsSent(sent: ProduceRequest['topicData'][number] | undefined, at: number, partition: Partition): number {
   const data =
     sent?.name === partition.topic || sent?.topicId === partition.topicId ? sent.partitionData[at] : undefined
-  // The caller pairs response entries with request entries by array position. That can fail, because the response lists
-  // refused topics first. The record count is then unknown, and 1 is assumed.
+  // `data` may be missing or belong to another partition. It was looked up by the partition's position in the response,
+  // and a response that has refused topics lists those first. Without the batch, assume 1 record.
   if (data?.index !== partition.index) return 1
   return Math.max(new BatchView(data.records!, 0, data.records!.length).recordCount, 1)
 }

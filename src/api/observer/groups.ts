@@ -20,7 +20,10 @@ const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join agai
 
 interface GroupHistory {
   readonly groupId: string
-  /** When the group last became active. A group is reported as stalled only once it has been active for STALL_MS. */
+  /**
+   * When the group's members began sending heartbeats or joining, at first or after a pause of over a minute.
+   * Diagnostics do not report the group as stalled until STALL_MS after this time.
+   */
   activeSinceMs: number
   /** The last time at which a member of the group sent a heartbeat, joined or left. */
   activeMs: number
@@ -28,8 +31,8 @@ interface GroupHistory {
   /** The time at which a member last left the group. The next join resets it to undefined. */
   leftMs?: number | undefined
   /**
-   * The number of joins that came at most a minute after a member had left. A high count indicates a consumer that
-   * keeps crashing and restarting.
+   * How many times a member left the group and any member joined within the next minute. A high count suggests a
+   * consumer that keeps crashing and restarting.
    */
   returns: number
   readonly events: ObservedGroupEvent[]
@@ -148,8 +151,8 @@ export class GroupHistories {
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {
-    // No member was heard from for over a minute, so count the group as active only from now on. The exception is a
-    // consumer that keeps crashing: resetting the time at each slow restart would hide that the group is stalled.
+    // After a long pause, restart the grace period during which the group is not reported as stalled. Do not restart it
+    // for a consumer in a crash loop, whose stall might then never be reported.
     if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
     group.returns = 0
   } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++

@@ -5,15 +5,15 @@ import { BoundedMap } from './bounded.ts'
 type Log = Partition['log']
 
 /**
- * To diagnose skipped records, each partition keeps two maps by client id, `ends` and `gaps`. Each map holds at most
- * this many clients.
+ * To detect consumers that miss records, the broker remembers some offsets per client id for each partition. This is
+ * the maximum number of client ids in each such map.
  */
 const MAX_CLIENTS = 8
 
 class PartitionHistory {
   /**
-   * Maps each client id to the end offset that ListOffsets gave it. If the partition's very first fetch starts at that
-   * offset, the existing records have been skipped unread, which diagnostics report.
+   * The end offsets that ListOffsets has returned, by client id. They reveal whether the partition's first consumer
+   * starts at the end, and so skips all existing records.
    */
   ends: Map<string, number> | undefined = undefined
   isFetched = false

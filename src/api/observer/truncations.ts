@@ -26,8 +26,9 @@ export class Truncations {
     const unreplicated = Math.max(offset, highWatermark)
     for (const { from, to, records, clientId } of acks.inLog(follower, unreplicated))
       note('acks=1', from, to, records, clientId)
-    // Only in a test cluster does the history of acks=1 writes survive a restart (`remembersRestarts`). Elsewhere it is
-    // unknown whether the unreplicated records from before this broker started were acknowledged.
+    // The truncation may also remove unreplicated records that were written before this broker started. A broker
+    // forgets its acks=1 writes when it restarts, except in a test cluster. So it cannot tell whether those records
+    // were acknowledged.
     if (!remembersRestarts) note('unknown', unreplicated, loadedEnd)
   }
 

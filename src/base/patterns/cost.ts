@@ -31,7 +31,8 @@ const TOKEN = new RegExp(
 const TOKEN_IN_CLASS = new RegExp(String.raw`\[:\^?[a-z]+:\]|\[(?=:)|${ESCAPE}|.`, 'suy')
 
 /**
- * A parenthesized group that has been opened but not yet closed, with the cost of the part that has been read so far.
+ * A group in a regular expression, whose `(` has been scanned but whose `)` has not. `cost` is the estimated number of
+ * RE2 instructions for its content so far.
  */
 interface OpenGroup {
   cost: number

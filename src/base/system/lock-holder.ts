@@ -69,12 +69,12 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   // Odradek 0.1.0 name no namespace, and are assumed to come from this one.
   if (isHere && (holder.pids ?? self.pids) === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
-    // The pid is alive, and its start time equals the one in the lock file. Unless that time is unknown (empty), this
-    // proves that no other program has reused the pid.
+    // A matching start time proves that the pid still belongs to the lock's holder. If the start time is unknown
+    // (empty), the live pid is trusted only for Odradek 0.1.0 (no `id`), which gives no other sign of life.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
-  // The pid is inconclusive, so return 'unknown'. The caller then watches whether the holder keeps touching the lock
-  // file. Odradek 0.1.0, which writes no `id`, never touches the file, and so is assumed to be gone.
+  // The pid cannot tell whether the holder is running. On 'unknown', the caller watches whether the holder keeps
+  // touching the lock file. Odradek 0.1.0 (no `id`) never touches the file, so it counts as 'gone'.
   return holder.id === undefined ? 'gone' : 'unknown'
 }
 

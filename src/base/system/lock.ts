@@ -25,8 +25,8 @@ const REFRESH_MS = 2000
 export const HOLDER_GONE_AFTER_MS = 10_000
 
 /**
- * A lock held from another machine counts as abandoned at once if the lock file's modification time is older than this.
- * The limit is generous because the clocks of the two machines may differ.
+ * Normally, a lock file held from another machine is watched for updates before it counts as abandoned. A file last
+ * modified longer ago than this needs no watching. The limit is generous because the machines' clocks may differ.
  */
 const MAX_CLOCK_DIFFERENCE_MS = 5 * 60_000
 
@@ -204,7 +204,8 @@ function link(from: string, to: string): boolean {
  * Returns the `Lock` for a lock file that this process has just taken. Until the lock is released, a timer keeps
  * refreshing the file's modification time, which shows other processes that this process is alive.
  *
- * @param fd the open file with the kernel lock
+ * @param fd the descriptor through which this process holds the operating system's lock on the file. Undefined if such
+ *   locks are not available.
  */
 function hold(file: string, text: string, fd: number | undefined): Lock {
   let isHeld = true

@@ -61,14 +61,12 @@ export async function sendRange(
   }
 }
 
-/**
- * Sends a part of a file with sendfile(2), and returns the number of bytes sent. The thread pool costs extra CPU time,
- * so the call is synchronous if two conditions hold. First, the bytes must be in the page cache. Second, either no
- * other client is active or the range has `isUrgent` set.
- */
+/** Sends a part of a file with sendfile(2), and returns the number of bytes sent. */
 async function sendDirectly(fd: number | undefined, { file, isUrgent }: FileRange, position: number, length: number) {
   const { underlying } = file
   if (fd === undefined || !(underlying instanceof SystemFile) || !hasSendfile()) return 0
+  // sendfile normally runs on the thread pool. A synchronous call saves CPU time, but blocks the event loop. So use it
+  // only for bytes in the page cache, and only if they are urgent or no other client is active.
   const isQuick = (isUrgent || !isShared()) && underlying.isCached(position, length)
   const sent = await underlying.whileOpen(async (fileFd) => {
     const quickly = isQuick ? sendfileSync(fd, fileFd, position, length) : -1

@@ -19,8 +19,8 @@ let keepAlive: MessagePort | undefined
 let referenced = 0
 
 /**
- * A real timer for use when a test runner, such as node:test or Vitest, has faked node:timers before this package was
- * imported. It is built on a socket's idle timeout or `scheduler.yield`, which the fakes do not affect.
+ * A timer that runs in real time even if a test runner, such as Vitest, faked node:timers before this package was
+ * imported.
  */
 class SubstituteTimer {
   #socket: Socket | undefined
@@ -30,6 +30,7 @@ class SubstituteTimer {
   /** Schedules `task` to run after `delayMs`. If `delayMs` is undefined, the task is scheduled as by setImmediate. */
   constructor(task: () => void, delayMs?: number, repeats = false) {
     const arm = () => {
+      // Fake timers do not affect a socket's idle timeout, so an unconnected socket can stand in for setTimeout.
       this.#socket = new Socket().setTimeout(Math.max(delayMs || 0, 1), run)
     }
     const run = () => {
@@ -39,6 +40,7 @@ class SubstituteTimer {
       task()
     }
     this.ref()
+    // `scheduler.yield` stands in for setImmediate, because fake timers do not affect it.
     if (delayMs === undefined) void scheduler.yield().then(run)
     else arm()
   }

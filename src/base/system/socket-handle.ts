@@ -9,9 +9,8 @@ interface HandleHolder {
 }
 
 /**
- * The self-test `provesHandleAccess` gives up after an interval timer has fired this many times. A single timeout would
- * also count the time in which the event loop is blocked, for example by a test runner that loads files. The self-test
- * could then fail wrongly, and the process would never use sendfile.
+ * The timeout of the self-test `provesHandleAccess`, in ticks of an interval timer. Unlike a plain timeout, this
+ * tolerates a blocked event loop, because a long block counts as only one tick.
  */
 const PROOF_TICKS = 20
 const TICK_MS = 50
@@ -41,7 +40,10 @@ export function descriptorOf(socket: net.Socket): number | undefined {
   return fd < 0 ? undefined : fd
 }
 
-/** Tries `withOnread` and `descriptorOf` on a loopback connection, and returns whether both work in this runtime. */
+/**
+ * Tries `withOnread` and `descriptorOf` on a loopback connection, and returns whether both work in this runtime. If
+ * they do not, the process never uses sendfile.
+ */
 export async function provesHandleAccess(): Promise<boolean> {
   const server = net.createServer({ pauseOnConnect: true })
   const sockets: net.Socket[] = []

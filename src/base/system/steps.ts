@@ -1,13 +1,13 @@
 /**
- * This file decides how large file reads and socket writes are split into smaller steps. Copying 1 MiB takes up to a
- * millisecond, several times as long as handling a small request. So large copies are split while other clients are
- * active.
+ * Large file reads and socket writes are split into smaller steps while other clients are active. This file chooses the
+ * step size. Copying 1 MiB at once would block the event loop for up to a millisecond, as long as several small
+ * requests take.
  */
 
 export const MIN_STEP_BYTES = 64 * 1024
 /**
- * Sets the size of one step of a large read or write: this many bytes for each millisecond since the previous step.
- * Copying this many bytes takes less than a millisecond, so most of the time is left for other work.
+ * The target rate for a large read or write that is split into pieces. Copying memory is faster than this rate, which
+ * leaves time for other work between the pieces.
  */
 const BYTES_PER_MS = 512 * 1024
 /**
@@ -36,16 +36,17 @@ export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
  * @param isBulk true if the last response on this connection was large
  */
 export function noteReceived(connection: number, isBulk: boolean): void {
-  // Data from a different connection than last time means that several clients are active. Large responses are then
-  // written in steps, so that small ones can go in between. That gains nothing if both clients receive large responses.
+  // When the sending connection changes, record that several clients are active, so that large responses get split and
+  // small ones can pass in between. Skip this if both connections receive large responses, where splitting gains
+  // nothing.
   if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
   lastConnection = connection
   wasBulk = isBulk
 }
 
 /**
- * Returns how many bytes the next step of a large read or write may copy, even if only one client is active. The limit
- * grows with `waitedMs`, the time since the previous step, so that a busy event loop does not reduce throughput.
+ * Returns the size limit for the next piece of a large read or write. The limit grows with `waitedMs`, the time since
+ * the previous piece, so that a busy event loop does not reduce throughput.
  */
 export const stepBytesAlways = (waitedMs: number): number =>
   Math.max(MIN_STEP_BYTES, Math.floor(waitedMs * BYTES_PER_MS))

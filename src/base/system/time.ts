@@ -75,9 +75,9 @@ export function loopTurn(): Promise<void> {
 }
 
 /**
- * Waits until all pending promise callbacks have run, without handling any I/O event or timer. This works only when
- * called from a promise callback, such as after an `await`. Elsewhere, Node runs `process.nextTick` callbacks before
- * promise callbacks.
+ * Waits until all pending promise callbacks have run, without handling any I/O event or timer. Call it only from a
+ * promise callback, such as after an `await`. It relies on `process.nextTick`, which would otherwise fire before those
+ * callbacks.
  */
 export function reactionsDone(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve))

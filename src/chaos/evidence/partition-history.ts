@@ -135,11 +135,12 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the offset from which a consumer without a committed offset is expected to read. The default is 0. If
-   * ListOffsets recently returned the consumer's `position`, as with auto.offset.reset=latest, the result is
-   * `position`.
+   * Returns the offset at which a consumer without a committed offset should have started reading, given that it was
+   * first seen at offset `position`.
    */
   startFor(position: number): number {
+    // An offset that a recent ListOffsets response contained is a legitimate start, as with auto.offset.reset=latest.
+    // Otherwise the consumer is expected to read from the beginning.
     return this.#listedOffsets.includes(position) ? position : 0
   }
 

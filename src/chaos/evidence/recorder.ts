@@ -253,10 +253,7 @@ export class Recorder implements Recording {
     })
   }
 
-  /**
-   * Copies the leader epochs of each tracked partition from the log of its current leader. Once the injected failures
-   * are over, also notes the log end offset that the application has to reach.
-   */
+  /** Updates the recorded history of each tracked partition with the leader epochs in its current leader's log. */
   #followLeaders(): void {
     const history = this.#history
     // Start tracking the partitions of the topics that the final checks need, even if no client has used them yet.
@@ -270,6 +267,8 @@ export class Recorder implements Recording {
       const leader = history.leaderOf(partition)
       if (leader === undefined) continue
       partition.follow(leader)
+      // Once the injected failures are over, note the log end offset. The final checks expect the application to
+      // consume up to that offset.
       if (history.healedMs !== undefined) partition.healedEnd ??= leader.log.logEndOffset
     }
   }

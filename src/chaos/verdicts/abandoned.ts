@@ -58,8 +58,8 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
     // of the failed one. Values are not compared, because the new record may have a different value.
     if ((firstStored.get(keyInTopic(history, send, record)) ?? -1) > send && records.hasKey(record)) return 'replaced'
     const sentMs = sends.sentMs.get(send)
-    // A request that the application sent just before it was killed can reach the broker just after the kill. The
-    // search therefore includes kills up to one second before the request arrived.
+    // Find the first time that the application was killed after sending this request. `sentMs` is when the request
+    // reached the broker, which can be just after the kill, so allow one second of slack.
     const killedMs = killsMs.find((atMs) => atMs >= sentMs - 1000)
     if (killedMs === undefined && exit?.code === 0 && exit.atMs >= sentMs && !history.isFull) return 'given up'
     const endMs = Math.min(killedMs ?? Number.POSITIVE_INFINITY, observedUntilMs(history))

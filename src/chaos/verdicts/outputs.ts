@@ -159,8 +159,9 @@ export class Outputs {
     const committedTo = Math.min(...groups.map(({ committed }) => committed.get(partition)?.offset ?? 0))
     // True if one of the partition's consumers is in a group, and so can be expected to commit offsets.
     const mayCommit = [...partition.readers.keys()].some(({ groupIds }) => groupIds.size > 0)
-    // The offset up to which the application has processed the partition. Normally the committed offsets show this. If
-    // nothing is committed, but a consumer is in a group and may still commit, no record counts as processed.
+    // The offset up to which the application has processed the partition. Use the committed offsets if there are any.
+    // Otherwise use 0 while a commit may still come or failures are still being injected. Failing that, use the end of
+    // the delivered records.
     const finishedTo = groups.length > 0 ? committedTo : mayCommit || history.healedMs === undefined ? 0 : readTo
     return { from: Math.min(finishedTo, end), to: end }
   }

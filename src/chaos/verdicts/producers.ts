@@ -42,8 +42,8 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
  * attempt can count as lost, because the producer retried the others.
  */
 function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
-  // A record is not lost if it reached the log before the producer retried it. A doubtful retry does not count, because
-  // it may be a separate record with the same content.
+  // If an earlier attempt stored the record, losing its retry loses nothing. This holds only if the later attempt is
+  // certainly a retry, and not possibly a new record with the same content (`isDoubtful`).
   const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)
   return isStored ? attempts : attempts.slice(0, -1)
 }

@@ -150,15 +150,15 @@ class RetryFinder {
 
     const originals = attempts.filter(({ previous }) => previous === undefined)
     const originalsByStamp = groupBy(originals, stampOf)
-    // A record with the same content and timestamp as an earlier record is probably a retry. Mark it as doubtful if the
-    // producer is known to send separate records that look alike, spread over several batches.
+    // A record with the same content and timestamp as an earlier record is probably a retry. But if the producer has
+    // also sent such identical records as new ones in different batches, this one may be new too (`isDoubtful`).
     for (const retry of byStamp) {
       const alike = originalsByStamp.get(stampOf(retry))
       const isUnique = alike === undefined ? originals.length === 1 : alike[0]!.send === alike.at(-1)!.send
       retry.isDoubtful = !isUnique || this.#isKilledBefore(retry)
     }
-    // A record that matches an earlier record only in content may be a retry, or a new record from the application.
-    // Mark it as doubtful if anything suggests a new record.
+    // These records have the key and value of an earlier record, but were not matched by sequence number or timestamp.
+    // Each may be a new record instead of a retry, and is marked `isDoubtful` if one of the conditions below holds.
     for (const retry of byContent) {
       const previous = retry.previous!
       retry.isInferred = true
@@ -174,8 +174,8 @@ class RetryFinder {
   }
 
   /**
-   * Takes write attempts with the same content, and returns those that are retries. Links each retry, through
-   * `previous` and `next`, to the oldest matching attempt before it.
+   * Takes write attempts with the same content, and returns those that are retries. Each retry is paired with the
+   * oldest matching attempt that has no retry yet. The pairs form chains through `previous` and `next`.
    *
    * @param signOf returns the value by which attempts are matched, such as the sequence number or the timestamp. It
    *   returns undefined to skip an attempt.

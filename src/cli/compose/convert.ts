@@ -120,13 +120,14 @@ export class Conversion {
   }
 
   /**
-   * Makes the brokers take over the work of their cluster's schema registry and web UI services, since Odradek has both
-   * built in. Registries are handled before web UIs, so that a web UI cannot take the port on which clients expect a
-   * registry.
+   * Replaces the schema registry and web UI services of a Docker Compose file with the registry and web console that
+   * are built into Odradek's brokers.
    */
   #takeOver(clusters: readonly (readonly Service[])[]): void {
     const serving = clusters.filter((brokers) => brokers.length > 0)
     const takeOvers = new Map(serving.map((brokers) => [brokers, new TakeOver(brokers)]))
+    // Both move into the broker's container, where they may want the same port. Registries choose first, because
+    // clients are configured with the registry's port.
     for (const part of ['registry', 'ui'] satisfies Part[]) {
       for (const service of this.#having(part)) {
         const named = serving.filter(

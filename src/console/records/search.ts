@@ -26,8 +26,8 @@ const FILTERED_MS = 250
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * When the console page polls for new records, it sends the last end offset that it saw in each partition. This
- * constant limits how many extra offsets a request may contain, for partitions that are not being searched.
+ * A poll for new records sends back the end offsets from an earlier response, which may have covered more partitions
+ * than the poll does. This is the maximum number of such surplus offsets.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
@@ -184,8 +184,9 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
     // log, the topic has been recreated, and `last` is ignored.
     const last = seen.get(partition.partition) ?? 0
     seen.set(partition.partition, end)
-    // `start` is the log start offset or, in a search by time, the first offset at or after that time. It is -1 if no
-    // record is that new, which leaves nothing to search.
+    // The search begins at the highest of three offsets: `start`, the offset that the user asked for, and the end of
+    // the previous poll. `start` is -1 if a search by time found no record recent enough, which leaves nothing to
+    // search.
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })

@@ -204,8 +204,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {
     if (value !== null) {
       this.#stored.set(groupId, value)
-      // A classic group replaces any consumer group with the same group id. After a broker downgrade, an older release
-      // may have left the consumer group's regular expression records behind, and replaying them recreates that group.
+      // Drop any leftover consumer group with this id. An older Kafka release can delete a consumer group without
+      // deleting its regex subscription records. Replaying those records brings the consumer group back.
       if (this.consumer(groupId)) this.#modern.delete(groupId)
       return
     }

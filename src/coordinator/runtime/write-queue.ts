@@ -171,8 +171,8 @@ export class WriteQueue {
   #startTimeout(batch: Batch): Timer {
     return this.#options.timers.after(this.#options.writeTimeoutMs, () => {
       if (!this.#queued.includes(batch)) settleAll(batch, ErrorCode.REQUEST_TIMED_OUT)
-      // The batch is still queued although the queue is not blocked, for example because of a clock jump or a very long
-      // `lingerMs`. The next flush will append the batch, so restart the timeout instead of failing the write.
+      // The timeout fired before the batch was flushed, for example because of a clock jump or a very long `lingerMs`.
+      // Nothing prevents the next flush from appending the batch, so restart the timeout.
       else if (this.#canAppend) batch.timeout = this.#startTimeout(batch)
       else this.#revert(this.#takeQueued(), ErrorCode.REQUEST_TIMED_OUT)
     })

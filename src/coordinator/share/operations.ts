@@ -120,7 +120,8 @@ function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress)
   const most = 2 * (count + change.stateBatches.length)
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))
-  // If even the upper bound is within the limit, there is no need to merge the batches for an exact count.
+  // The write cannot exceed the limit on state batches even in the worst case, so skip merging and counting the
+  // batches.
   if (most <= limit) return undefined
   const startOffset = Math.max(change.startOffset, value.startOffset)
   if (applyBatches(value.stateBatches, change.stateBatches, startOffset).length <= Math.max(limit, count))

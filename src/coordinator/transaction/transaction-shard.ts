@@ -71,9 +71,8 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * Returns whether this partition of `__transaction_state` accepts requests, as an error code. A new leader first
-   * writes a no-op record to commit the log that it has loaded. If that write fails, the partition is unavailable until
-   * the retry.
+   * Returns NONE if this partition of `__transaction_state` accepts requests. A new leader begins by writing a no-op
+   * record. If that write fails, this returns COORDINATOR_NOT_AVAILABLE until the write is retried.
    */
   get availability(): ErrorCode {
     // Requests are accepted while the leader's initial no-op record is in flight. Their responses wait for its commit.

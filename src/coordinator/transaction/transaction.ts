@@ -14,10 +14,9 @@ export interface Transaction {
   readonly producerId: number
   readonly producerEpoch: number
   /**
-   * The producer epoch before the last bump. A request with this epoch is a retry after a lost response. The value is
-   * -1 if no such retry is possible. Only the log records of the Empty state, which InitProducerId writes, store this
-   * field (KAFKA-20357). When a record of another state is loaded, `lastEpochOf` derives the value from `producerEpoch`
-   * if it can.
+   * The producer epoch before the last bump. An InitProducerId or EndTxn request with this epoch is a retry after a
+   * lost response. The value is -1 if no such retry is possible. It is written to the log only when `state` is 'Empty'
+   * (KAFKA-20357).
    */
   readonly lastProducerEpoch: number
   /**

@@ -5,8 +5,8 @@ import type { Survey } from '../survey.ts'
 import { count } from '../words.ts'
 
 /**
- * The minimum number of deleted, unread offsets that the check reports. A single such offset may be just the marker
- * that ends a transaction, since some clients never commit an offset past that marker.
+ * Warn only if at least this many offsets were deleted before a group read them. A single offset may be just a
+ * transaction marker: some clients never commit past the marker that follows their last record.
  */
 const MIN_OFFSETS = 2
 

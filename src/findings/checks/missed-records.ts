@@ -28,8 +28,8 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
   )
   const skips = [...survey.partitionHistory].flatMap(([key, { topic, skip }]) => {
     const span = survey.spans.get(key)
-    // A consumer has skipped records by starting at the end of the log, but only its client id is known. Consumers
-    // start there when they have no committed offset, so look for a group in which this client found none.
+    // Find the group of the consumer that skipped to the end of the log. Only its client id is known. Look for a group
+    // in which that client asked for a committed offset and got none.
     const [group, other] = newGroups.get(`${topic} ${skip?.clientId}`) ?? []
     // If the client id matches several groups, the consumer's group is unknown, so report nothing.
     return skip && span && group && !other && skip.offset > span.start ? { ...skip, span, groupId: group.groupId } : []

@@ -101,9 +101,9 @@ export class Compaction {
     reader.ensureUnchanged()
     const keysEnd = await this.#readKeys(reader, keys, from, to)
     await this.#copy(reader, { keys, keysEnd, end: to })
-    // Sync the directory before marking this range as compacted. Otherwise a power failure could bring back the old
-    // segments but keep the mark. Compaction never collects the keys of a marked range again, so a tombstone there
-    // would no longer remove its key's old value. Once the tombstone expired, the deleted value would reappear.
+    // Sync the directory before marking this range as compacted. Otherwise a power failure could restore the old
+    // segments but keep the mark. Later compactions would trust the mark, and could drop a tombstone while keeping the
+    // value that it deleted.
     await this.#flusher.flushNames()
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd

@@ -102,9 +102,8 @@ export class BrokerLifecycle {
    */
   #isAnswered = false
   /**
-   * Whether the broker may be unfenced. While this flag is false, heartbeats ask the controller to fence the broker.
-   * The flag becomes true once the broker has applied the metadata log. The flag becomes false again during a shutdown
-   * in which no other broker can take over the partitions.
+   * Whether the broker is ready to be unfenced. While this flag is false, heartbeats ask the controller to fence the
+   * broker. At startup, the flag stays false until the broker has applied the metadata log.
    */
   #isReady = false
   #onCaughtUp: (() => void) | undefined
@@ -177,6 +176,7 @@ export class BrokerLifecycle {
     })
     const timeout = this.#options.system.timers.after(timeoutMs, () => this.#onMayStop?.())
     this.#endUnlessAnswered()
+    // If no other broker can take over the partitions, there is no handover to wait for, so ask to be fenced now.
     if (atOnce) this.#isReady = false
     void this.#report()
     await mayStop

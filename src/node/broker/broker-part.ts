@@ -314,8 +314,8 @@ export class BrokerPart {
     const image = this.#placed(log)
     const home = image?.directories[image.replicas.indexOf(live.values['node.id'])]
     if (home === undefined || dirId === undefined) return false
-    // Metadata from before KIP-858 assigns no directory to a replica (MIGRATING). Accept any directory in that case,
-    // unless a directory is offline: it could hold another copy of the log.
+    // Metadata from before KIP-858 has the placeholder MIGRATING instead of a directory id. The log then belongs
+    // wherever it was found, unless an offline directory could hold another copy.
     const isComplete = logs.dirs.filter(({ isOnline }) => isOnline).length === setup.dataDirs.length
     return home === dirId || (home === DIRECTORY.MIGRATING && isComplete)
   }

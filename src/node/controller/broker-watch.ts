@@ -5,16 +5,16 @@ import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
 
 const CONNECT_MS = 2000
 /**
- * The initial delay before reconnecting to a broker whose connection has closed. A refused reconnect reveals a crash. A
- * dying process may still accept one connection, so the attempts must follow each other quickly.
+ * The initial delay before reconnecting to a broker whose connection has closed. It is short so that a crash, which
+ * shows as a refused connection, is detected quickly even if the dying process accepts one more connection.
  */
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 30_000
 /** After a connection has lasted this long, the reconnect delay starts again at FIRST_RETRY_MS. */
 const STABLE_MS = 1000
 /**
- * For this long after a broker first refuses a connection, every refusal is reported as a crash. The active controller
- * may have crashed too, so the reports must continue until its successor is elected.
+ * When a broker starts refusing this controller's connections, keep calling `onRefused` for this long. Only the active
+ * controller can fence the broker, and this controller may first have to win an election.
  */
 const REFUSAL_COUNTS_MS = 2000
 
@@ -127,8 +127,8 @@ class WatchedBroker {
 
   #refused(askedMs: number): void {
     this.#refusedSinceMs ??= askedMs
-    // If a broker is still unfenced REFUSAL_COUNTS_MS after it first refused a connection, assume that it is alive but
-    // unreachable. Clearing `#wasReached` stops the crash reports until a connection succeeds again.
+    // A crashed broker should have been fenced by now, which would have ended these connection attempts. So assume that
+    // the broker is alive but unreachable, and ignore refusals until a connection succeeds.
     if (askedMs - this.#refusedSinceMs > REFUSAL_COUNTS_MS) this.#wasReached = false
     else this.#options.onRefused(this.broker, askedMs)
   }

@@ -17,11 +17,12 @@ export function confirmEpoch(
   ask: (follower: number) => Promise<EpochAnswer>,
 ): Promise<void> {
   const followers = replicas.filter((id) => id !== leader)
-  // The followers that have not yet confirmed that they know no newer leader epoch than this node does.
+  // The followers that might know a newer leader epoch than this node. Each is removed when it answers 'notNewer'.
   const unconfirmed = new Set(followers)
   const isEnough = () =>
-    // A newer leader cannot have acknowledged a write if too few unconfirmed followers remain to reach `minIsr`. Nor
-    // can a newer leader exist if no unconfirmed follower is in the ISR or is an eligible leader replica (ELR).
+    // The followers in `unconfirmed` might have a newer leader. To acknowledge a write, that leader needs `minIsr` of
+    // them. To be elected, it must come from the ISR or the eligible leader replicas (ELR). Stop asking once either is
+    // impossible.
     unconfirmed.size < Math.min(minIsr, replicas.length) || ![...isr, ...elr].some((id) => unconfirmed.has(id))
   if (isEnough()) return Promise.resolve()
   return new Promise((resolve, reject) => {

@@ -19,7 +19,9 @@ export interface ProcessTree {
 }
 
 /**
- * Returns the tree of a child process. Except on Windows, the child must lead a process group of its own.
+ * Returns a handle for checking and killing a child process together with its descendants. Except on Windows, the child
+ * must be the leader of its own process group.
+ *
  * @param hasExited returns whether the child has exited, after which its pid may belong to another process
  */
 export const processTree = (pid: number, hasExited: () => boolean): ProcessTree =>

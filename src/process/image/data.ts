@@ -67,8 +67,8 @@ function isOfZooKeeper(dir: string, files: ContainerFiles): boolean {
   try {
     return decodeMetaProperties(files.read(metaFile(dir))).version === 0
   } catch {
-    // Without a readable meta.properties, nothing shows that the data is from a ZooKeeper cluster. A missing file is
-    // normal in a new directory. A damaged file is reported later, when the node opens the directory.
+    // A missing or damaged meta.properties is not an error here. A new directory has no such file yet, and damage is
+    // reported later, when the node opens the directory.
     return false
   }
 }

@@ -2,9 +2,8 @@ import type { IndexCounting, SchemaSource } from '../formats/schema.ts'
 
 export interface StoredSchema extends SchemaSource {
   /**
-   * Whether producers count the types generated for `map` fields when they identify a Protobuf message type by its
-   * position. The registry infers this from the clients that register or look up the schema. Undefined if the answer is
-   * unknown, differs between clients, or makes no difference.
+   * How this schema's producers number nested Protobuf message types. A record names its type by these numbers.
+   * Undefined if the numbering is unknown, differs between clients, or makes no difference.
    */
   readonly messageIndexes?: IndexCounting | undefined
 }

@@ -68,9 +68,9 @@ export interface FetchContext {
   /** The partitions to fetch. Earlier partitions take priority when the response's size limit is reached. */
   readonly partitions: readonly SessionPartition[]
   /**
-   * Builds the response, and releases the memory of any records that it leaves out. `results` has one result for each
-   * entry of `partitions`. The entries that the client is authorized to read come first, in their original order,
-   * followed by the refused entries.
+   * Builds the response, and releases the memory of any records that it leaves out. The caller passes one result for
+   * each element of `this.partitions`: first the partitions that the client may read, in their original order, then the
+   * unauthorized ones.
    */
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result>
   /**

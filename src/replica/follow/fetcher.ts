@@ -354,11 +354,11 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // Guess whether the leader may want this follower to fetch the whole log again. A compacted log may have missed
-    // tombstones, and a log that starts above 0 may have lost its first segments.
+    // An Odradek leader repairs a follower by making it fetch the whole log again (ADR 14). The response does not say
+    // that it is a repair, so guess. A repair is plausible if the log is compacted (missed tombstones) or starts above
+    // 0 (lost segments).
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
-    // An Odradek leader can repair a follower by making it truncate to offset 0 and fetch the whole log again (ADR 14).
-    // Such a repair must not be reported as a log divergence.
+    // A repair that truncates the log to offset 0 must not be reported as a log divergence.
     if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
       this.#context.onDivergence?.(partition, truncation.to)
     try {

@@ -17,9 +17,8 @@ export const MIN_CONSUMER_BYTES = 256 * 1024
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
- * The size that a Fetch v0 to v2 response may have even when memory is short. It is generous because in these versions
- * the broker cuts off a message that does not fit. The client would then wrongly report that its fetch size is too
- * small.
+ * When memory is short, the size limit of a Fetch v0 to v2 response is never lowered below this value. These versions
+ * cut off a message at the limit. So a low limit would make clients wrongly report that their fetch size is too small.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 

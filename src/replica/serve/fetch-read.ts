@@ -367,8 +367,8 @@ class ReadPass {
     empty: FetchPartitionResult,
   ): FetchPartitionResult | undefined {
     if (!this.#mayMissDeletions(partition, asked)) return undefined
-    // Checking for removed tombstones needs the batches in memory. They are still file ranges only if the check became
-    // necessary after the read began. In that case send nothing, and let the follower fetch again.
+    // The check below looks for offset gaps in the batches, so it needs them in memory. If the check became necessary
+    // only during the read, the batches may not have been loaded. Then send nothing, and let the follower fetch again.
     if (records.some(isFileRange)) return empty
     return missesDeletions(asked, buffersOf(records))
       ? { ...empty, divergingEpoch: divergenceAtStart(asked) }

@@ -84,8 +84,8 @@ export class LargeAppends {
   /**
    * Tries to validate a batch synchronously, and throws if the batch is invalid.
    *
-   * @throws UnfinishedCheck if validating now would block the event loop for too long. Pass that object to `finish`,
-   * which validates the batch later.
+   * @throws UnfinishedCheck if validating now would block the event loop for too long. Catch this exception and pass
+   * it to `finish`, which validates the batch later.
    */
   checkNow(start: () => Check, request: RequestWork): CheckedRecords {
     if (this.#isTurnOver()) throw new UnfinishedCheck(start, false)

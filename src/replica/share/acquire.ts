@@ -75,8 +75,8 @@ class Acquisition {
   readonly #lockedUntilMs: number
   #count = 0
   /**
-   * Records that were first sent to a consumer together are also redelivered together. This is the offset range of the
-   * group that the most recently acquired records belong to.
+   * The offset range in which the most recently acquired records had their first delivery. The records of such a range
+   * are redelivered together.
    */
   #delivery: OffsetRange | undefined
 

@@ -165,8 +165,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // The read above was limited to the bytes still missing for min_bytes, and returns only whole batches. If it left
-      // records unread, the next batch is larger than what is still missing, so min_bytes is reached.
+      // min_bytes counts the bytes that are available, read or not. If the read stopped early, the next batch was
+      // larger than the bytes still missing, so enough bytes are available.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false

@@ -229,9 +229,9 @@ export class SharePartition {
   }
 
   /**
-   * Delivery state is kept as ranges of consecutive offsets, and the number of ranges is limited per share partition
-   * and per broker. Returns whether there is room for more ranges; `added` says how many. If room is short, adjacent
-   * ranges of acknowledged or archived records are merged first.
+   * Returns whether the delivery state has room for `added` more offset ranges. The number of ranges is limited per
+   * share partition and per broker. If room is short, adjacent ranges of acknowledged or archived records are merged
+   * first.
    */
   #makeRoom(records: InFlightRecords, added: number): boolean {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES

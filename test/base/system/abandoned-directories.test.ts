@@ -142,7 +142,7 @@ t.test(
 )
 
 t.test(
-  'a broker that locks its data directory inside a temporary directory does not make that directory permanent if its creator is still running',
+  'a temporary directory that a running process owns stays marked as temporary, even if a broker uses a subdirectory for its data',
   async (t) => {
     const dir = abandoned(t.testdir())
     const owner = takeLock(markerOf(dir))

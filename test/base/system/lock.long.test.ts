@@ -128,7 +128,7 @@ for (const [name, kernelLock] of [
     )
 
     t.test(
-      'awaitLockState() waits until a lock holder on another machine proves that it is alive by refreshing the lock file, and the lock stays unavailable',
+      'awaitLockState() returns when a lock holder on another machine refreshes the lock file; taking the lock then fails with ELOCKED',
       async (t) => {
         const file = path.join(t.testdir(), '.lock')
         const waits: string[] = []

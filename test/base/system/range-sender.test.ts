@@ -131,7 +131,7 @@ t.test(
 )
 
 t.test(
-  'file ranges marked isUrgent, as in responses to followers, are sent from the page cache without pausing for other clients',
+  'urgent file data, such as records for a follower, is sent from the page cache with no delay between chunks, even while other clients are active',
   async (t) => {
     if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
     const fresh = join(t.testdir(), 'fresh')

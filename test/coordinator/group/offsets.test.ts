@@ -238,7 +238,7 @@ t.test('a partition without a committed offset has offset -1 in all versions', a
 })
 
 t.test(
-  'OffsetFetch returns the previous offset until the high watermark passes the record of the new offset, or waits for the new offset if requireStable is set',
+  'while an offset commit is not yet replicated, a plain OffsetFetch returns the previous offset, and an OffsetFetch with requireStable waits',
   async (t) => {
     const g = await Harness.start()
     await codesOf(g, 6, { groupId: 'g', topics: orders(commitOf(0, 1)) })
@@ -394,7 +394,7 @@ t.test(
 )
 
 t.test(
-  "OffsetDelete treats all topics as subscribed if a member's subscription has a negative topic count",
+  "if a member's subscription bytes are malformed (a negative array length), OffsetDelete assumes that the group subscribes to every topic",
   async (t) => {
     const g = await Harness.start()
     g.join(3, { protocols: [{ name: 'range', metadata: Buffer.from('0000ffffffff', 'hex') }] })

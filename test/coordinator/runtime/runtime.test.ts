@@ -433,7 +433,7 @@ t.test('a transaction marker is written and applied in order with the writes bef
 })
 
 t.test(
-  "if the log refuses the producer of a transactional batch, for example as fenced, the coordinator's state and other writes are unaffected",
+  "a transactional write that the log rejects with a fencing error leaves the coordinator's state unchanged, and an earlier pending write still succeeds",
   async (t) => {
     const { log, time, runtime, write, events } = setUp()
     await runtime.onElection(0, 1)

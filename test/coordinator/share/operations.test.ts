@@ -43,7 +43,7 @@ t.test(
 )
 
 t.test(
-  'a write that spans many stored offset ranges adds one range per gap between them, and is refused if that makes too many ranges',
+  "writing a single offset range to a share partition's state is refused if the stored ranges would split it into too many pieces",
   async (t) => {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
     const available = { ...accepted(0, 2 * ofPartition), deliveryState: 0 }

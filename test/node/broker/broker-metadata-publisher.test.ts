@@ -112,7 +112,7 @@ t.test('closing the publisher drops metadata changes that have not been applied 
 })
 
 t.test(
-  'closing the publisher applies the pending partition deletions, but not the other pending metadata changes, which the broker applies when it next starts',
+  "closing the broker's metadata publisher finishes the pending partition deletions, but skips the pending partition creations",
   (t) => {
     const { publisher, events, turn, soon } = createPublisher()
     const created = creation(300)

@@ -33,7 +33,7 @@ function broker() {
 }
 
 t.test(
-  "if a replica's move to another log directory is cancelled at once, the broker reports the original directory to the controller once and does not retry",
+  "if a replica's move to another log directory is cancelled immediately, the broker sends the controller just one assignment, which names the original directory",
   async (t) => {
     const { time, sent, assign } = broker()
     assign(TARGET)

@@ -23,18 +23,21 @@ t.test(
   },
 )
 
-t.test('each merged setting records the source that it came from', async (t) => {
-  const merged = mergeSources({
-    flags: { a: '1' },
-    environment: { KAFKA_A: '2', KAFKA_B: '2' },
-    file: { b: '3', c: '3' },
-  })
-  t.strictSame(Object.fromEntries(merged), {
-    a: { value: '1', source: 'flag' },
-    b: { value: '2', source: 'environment' },
-    c: { value: '3', source: 'file' },
-  })
-})
+t.test(
+  'when command-line flags, environment variables and a config file are merged, each setting records which of the three supplied its value',
+  async (t) => {
+    const merged = mergeSources({
+      flags: { a: '1' },
+      environment: { KAFKA_A: '2', KAFKA_B: '2' },
+      file: { b: '3', c: '3' },
+    })
+    t.strictSame(Object.fromEntries(merged), {
+      a: { value: '1', source: 'flag' },
+      b: { value: '2', source: 'environment' },
+      c: { value: '3', source: 'file' },
+    })
+  },
+)
 
 t.test('environment variables map to keys as in the apache/kafka and bitnami images', async (t) => {
   const keys: [string, string | undefined][] = [

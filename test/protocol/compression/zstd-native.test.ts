@@ -101,7 +101,7 @@ t.test(
 )
 
 t.test(
-  'the `strict` option does not change the result of zstdPieces() for a slightly damaged frame that the WebAssembly decoder rejects',
+  'whether zstdPieces() decodes a frame with a damaged Huffman stream may depend on the Node version, but not on strict or lenient mode',
   options,
   async (t) => {
     t.throws(() => joined(wasmPieces(ODD_ZSTD_FRAME, true)), /cannot decompress zstd/)

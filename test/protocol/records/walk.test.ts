@@ -119,7 +119,7 @@ t.test(
 )
 
 t.test(
-  'filtering a batch keeps its header fields, and keeps timestamps above 2^53 exact, even if the filter sets a delete horizon',
+  'filtering a batch and setting its delete horizon preserves the offset range, leader epoch, producer id and exact record timestamps above 2^53',
   async (t) => {
     const records = [0, 1, 2].map((timestamp) => ({ timestamp, key: null, value: null }))
     const source = buildBatch({ baseOffset: 5, leaderEpoch: 3, producerId: 9, baseSequence: 4, records })

@@ -123,7 +123,7 @@ t.test('values are encoded as the Avro specification says', async (t) => {
 })
 
 t.test(
-  'a decoded union value is encoded with the same branch, even if it looks like a value of another branch',
+  'a union value is encoded with the correct branch and decodes back unchanged, even if it looks like a value of another branch',
   async (t) => {
     const map = (values: unknown) => ({ type: 'map', values })
     const date = { type: 'int', logicalType: 'date' }

@@ -226,7 +226,7 @@ t.test('in a full cache, any new session can evict a session that was idle for m
 })
 
 t.test(
-  "in a full cache, a follower can evict a consumer's session at once, while another consumer must wait two minutes and fetch more partitions than that session",
+  'in a full cache, a new follower session evicts a consumer session at once; a new consumer session evicts only a smaller one older than two minutes',
   async (t) => {
     const { cache, time } = cacheOf(8)
     const ids = Array.from({ length: 8 }, (_, i) => open(cache, [partition('a', i)]))

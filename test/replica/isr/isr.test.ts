@@ -150,17 +150,20 @@ t.test(
 )
 
 // This test covers scenario F28 of the list in test/scenarios/README.md.
-t.test('after NEW_LEADER_ELECTED an ISR change is pending until the new leader is known', async (t) => {
-  const c = await clusterWithTopic()
-  c.pause(3)
-  c.nextErrors.push({ partition: ErrorCode.NEW_LEADER_ELECTED })
-  await c.settled(c.append(['a'], { acks: 1 }))
-  await c.run(46_000)
-  const partition = c.node(1).partition()
-  t.same([c.alterRequests.length, partition.leaderState?.proposal?.kind], [1, 'shrink'])
-  c.change({ leader: 2 })
-  t.same([partition.isLeader, partition.leaderState?.proposal], [false, undefined])
-})
+t.test(
+  'if AlterPartition returns NEW_LEADER_ELECTED, the old leader keeps its ISR change pending until its metadata names the new leader',
+  async (t) => {
+    const c = await clusterWithTopic()
+    c.pause(3)
+    c.nextErrors.push({ partition: ErrorCode.NEW_LEADER_ELECTED })
+    await c.settled(c.append(['a'], { acks: 1 }))
+    await c.run(46_000)
+    const partition = c.node(1).partition()
+    t.same([c.alterRequests.length, partition.leaderState?.proposal?.kind], [1, 'shrink'])
+    c.change({ leader: 2 })
+    t.same([partition.isLeader, partition.leaderState?.proposal], [false, undefined])
+  },
+)
 
 t.test(
   'after INELIGIBLE_REPLICA the leader falls back to the committed ISR, and later proposes the ISR change again',

@@ -184,20 +184,23 @@ t.test('a truncation of the current log is also applied to the future log', asyn
     }
     log.write()
   }
-  await t.test('the current log is truncated and then appended to before copying continues', async (t) => {
-    w.partition('t').truncateTo(60)
-    for (let i = 60; i < 70; i++) {
-      const records = batch([`other ${i}`.padEnd(100)], { baseOffset: i, leaderEpoch: 1 })
-      log.appendAsFollower(records, { leaderEpoch: 1 })
-    }
-    appendAs(70, 110, 1)
-    w.replicas.changed(w.partition('t'))
-    await w.time.settle()
-    t.same(future.epochs.entries, log.epochs.entries)
-    t.equal(future.logEndOffset, 110)
-  })
   await t.test(
-    'the future log matches the current log after the last records of a leader epoch are replaced by other records with the same epoch',
+    'the future log gets the right end offset and leader epochs, even if new records arrive right after the truncation',
+    async (t) => {
+      w.partition('t').truncateTo(60)
+      for (let i = 60; i < 70; i++) {
+        const records = batch([`other ${i}`.padEnd(100)], { baseOffset: i, leaderEpoch: 1 })
+        log.appendAsFollower(records, { leaderEpoch: 1 })
+      }
+      appendAs(70, 110, 1)
+      w.replicas.changed(w.partition('t'))
+      await w.time.settle()
+      t.same(future.epochs.entries, log.epochs.entries)
+      t.equal(future.logEndOffset, 110)
+    },
+  )
+  await t.test(
+    'both logs end up identical, even if the records appended after the truncation have the same leader epoch as the removed records',
     async (t) => {
       w.partition('t').truncateTo(105)
       for (let i = 105; i < 112; i++) {
@@ -498,7 +501,7 @@ t.test(
 )
 
 t.test(
-  'if a follower has lost a segment, moving its replica to another log directory waits until the source log is truncated to where that segment began',
+  'a move to another log directory does not finish while a lost segment leaves a hole in the source log, but finishes once truncation removes the hole',
   async (t) => {
     const w = await world(SMALL)
     await fill(w, 100)

@@ -10,7 +10,7 @@ import { BROKER_ID, batchOf, size, World } from '../world.ts'
 const MIB = 1024 * 1024
 
 t.test(
-  'the free memory for fetches excludes bytes held by disk reads and by responses that clients have not read',
+  "disk reads in progress and unsent responses both count against the broker's memory limit for Fetch responses",
   async (t) => {
     let unsent = 10
     const memory = new FetchMemory(() => unsent, 100)
@@ -53,32 +53,35 @@ t.test(
   },
 )
 
-t.test('without free memory, consumers get a shortened response and followers get a full response', async (t) => {
-  const w = await World.start()
-  w.createTopic('replicated', { partitions: 2, replicas: [BROKER_ID, 2] })
-  w.createTopic('alone', { partitions: 2 })
-  for (const topic of ['replicated', 'alone']) {
-    for (const partition of [0, 1]) {
-      for (let i = 0; i < 3; i++) await w.produce(batchOf(100_000), { topic, partition })
+t.test(
+  "when the broker's memory limit for Fetch responses is reached, a consumer's response is shortened, but a follower's is not, because followers have a larger guaranteed size",
+  async (t) => {
+    const w = await World.start()
+    w.createTopic('replicated', { partitions: 2, replicas: [BROKER_ID, 2] })
+    w.createTopic('alone', { partitions: 2 })
+    for (const topic of ['replicated', 'alone']) {
+      for (const partition of [0, 1]) {
+        for (let i = 0; i < 3; i++) await w.produce(batchOf(100_000), { topic, partition })
+      }
     }
-  }
-  const sizes = async (replicaId: number) => {
-    const topic = replicaId < 0 ? 'alone' : 'replicated'
-    const partitions = [0, 1].map((partition) => ({ topic, partition }))
-    return (await w.fetch(partitions, { replicaId })).map(({ records }) => size(records))
-  }
-  const { fetchMemory } = w.replicas
-  for (const from of ['memory', 'disk']) {
-    if (from === 'disk') w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
-    fetchMemory.take(MAX_FETCHED_BYTES)
-    t.same(await sizes(2), [300_000, 300_000], `a follower, from ${from}`)
-    const consumed = await sizes(-1)
-    t.equal(consumed[0]! + consumed[1]!, MIN_CONSUMER_BYTES, `a consumer, from ${from}`)
-    fetchMemory.release(MAX_FETCHED_BYTES)
-    t.same(await sizes(-1), [300_000, 300_000], `a consumer with free memory, from ${from}`)
-    t.equal(fetchMemory.free, MAX_FETCHED_BYTES, 'all memory is released')
-  }
-})
+    const sizes = async (replicaId: number) => {
+      const topic = replicaId < 0 ? 'alone' : 'replicated'
+      const partitions = [0, 1].map((partition) => ({ topic, partition }))
+      return (await w.fetch(partitions, { replicaId })).map(({ records }) => size(records))
+    }
+    const { fetchMemory } = w.replicas
+    for (const from of ['memory', 'disk']) {
+      if (from === 'disk') w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+      fetchMemory.take(MAX_FETCHED_BYTES)
+      t.same(await sizes(2), [300_000, 300_000], `a follower, from ${from}`)
+      const consumed = await sizes(-1)
+      t.equal(consumed[0]! + consumed[1]!, MIN_CONSUMER_BYTES, `a consumer, from ${from}`)
+      fetchMemory.release(MAX_FETCHED_BYTES)
+      t.same(await sizes(-1), [300_000, 300_000], `a consumer with free memory, from ${from}`)
+      t.equal(fetchMemory.free, MAX_FETCHED_BYTES, 'all memory is released')
+    }
+  },
+)
 
 t.test(
   "a Fetch v2 response is not cut short when the broker's memory for fetches runs out, because old clients would report a partial message as too large",

@@ -48,7 +48,7 @@ t.test(
 )
 
 t.test(
-  'each partition of a fetch may use only the part of max_bytes that earlier partitions have not used, even if that limit cuts off its last batch',
+  'the partitions of a fetch share max_bytes in request order, and the partition that reaches the limit may end with a partial batch',
   async (t) => {
     const w = await world({ partitions: 3 })
     for (const partition of [0, 1, 2]) for (let i = 0; i < 3; i++) await w.produce(batchOf(1000), { partition })
@@ -229,7 +229,7 @@ t.test(
 )
 
 t.test(
-  'a client whose log has diverged gets the end offset of the last epoch that it shares with the leader',
+  "a fetch whose last fetched epoch and offset diverge from the leader's log gets the last common epoch and that epoch's end offset",
   async (t) => {
     const w = await world()
     await w.produce(batch(['a', 'b']))

@@ -58,7 +58,7 @@ t.test('a delayed operation expires after its timeout', async (t) => {
 })
 
 t.test(
-  'a delayed operation that is added while another one completes is not tried until the purgatory next checks its key',
+  'if a delayed operation is added under a key while the purgatory is checking that key, the operation can complete only in a later check',
   async (t) => {
     const time = new ManualTime()
     const purgatory = new Purgatory<string>(time)

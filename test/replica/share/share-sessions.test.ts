@@ -11,7 +11,7 @@ function setUp() {
 }
 
 t.test(
-  'clients can request many nonexistent partitions in share sessions, but the broker remembers only a limited total of those partitions between requests',
+  'the broker accepts requests for nonexistent partitions, but limits how many such partitions it remembers across all share sessions',
   async (t) => {
     const { sessions, open } = setUp()
     const asked = partitionsOf(1000)

@@ -57,9 +57,8 @@ export class CompactedLog {
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
     const stable = stableWithout([])
-    // Collect the transaction markers above the high watermark. A replica that has loaded a producer snapshot may
-    // already treat their transactions as ended, because a snapshot does not record whether a marker is replicated.
-    // Apache Kafka does the same.
+    // A transaction normally stays open until its marker is below the high watermark. But a replica that has loaded a
+    // producer snapshot may count later markers too, as in Apache Kafka. Collect those markers to allow for this.
     const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
       // Accept a range of last stable offsets. The lower bound assumes that only markers below the high watermark end a

@@ -84,8 +84,8 @@ export class PartitionChecker implements Checker {
     this.#world.trace.note(node.host, `leads ${topic}-${index} in epoch ${leaderEpoch}`, { isr, end: log.logEndOffset })
     this.#leaders.claim(`${topicId}-${index}`, leaderEpoch, node.id, node.host)
     const key = `${node.host} ${topicId}-${index}`
-    // Skip the check if this node has already led the partition in this epoch or a later one. After a restart, a node
-    // may briefly act on an old leader epoch, but it serves no clients during that time.
+    // Check the leader's log only in an epoch that is new for this node. A restarted node may briefly act as leader of
+    // an old epoch while it replays metadata, but it serves no clients then.
     if (leaderEpoch <= (this.#led.get(key) ?? -1)) return
     this.#led.set(key, leaderEpoch)
     const end = committed.endBefore(leaderEpoch)

@@ -7,10 +7,9 @@ import { compactedReplicaOf, type FaultScript } from './script-context.ts'
 const OFFSETS_MISSED = 10
 
 /**
- * Tests that a follower does not join the ISR with a half-deleted log. A follower of a compacted partition is down for
- * a while, and so may miss tombstones that compaction then removes. When the follower returns, the leader therefore
- * tells it to delete its log and fetch everything again (ADR 14). The script crashes the follower in the middle of that
- * deletion. Then it moves the leadership to another node, which may see no reason to make the follower start over.
+ * Tests that a follower does not join the ISR with a half-deleted log. A follower that has missed tombstones of a
+ * compacted partition must delete its log and refetch it (ADR 14). This script crashes the follower during that
+ * deletion.
  */
 export const interruptedCopy: FaultScript = function* (context) {
   const { world, random } = context
@@ -36,9 +35,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const onCrash = () => {
     hasCrashed = true
   }
-  // Force a leader election by pausing the leader. Do not restart it: it would forget which tombstones compaction has
-  // removed. When it leads again, it would then make the crashed follower refetch everything, which would hide a
-  // half-deleted log.
+  // Force a leader election by pausing the leader. Unlike a restart, a pause lets that node remember which tombstones
+  // compaction has removed. The last step of this script depends on that.
   leader.pause()
   crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
   absent.boot()
@@ -47,6 +45,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   yield () => hasCrashed || isInSync(absent)
   if (!hasCrashed) return
   yield () => isInSync(leader)
+  // Give the leadership back to the first leader. It knows which tombstones were really removed, so it may let the
+  // crashed follower keep its log. Another full refetch would hide a half-deleted log.
   restarted.stop(STOP_LIMIT_MS)
   yield () => compactedReplicaOf(leader)?.isLeader === true
   absent.boot()

@@ -26,8 +26,7 @@ export class Deliveries {
    * Checks a record that a member has just acquired. The record must not exceed the delivery limit, and must not have
    * been accepted or rejected before.
    *
-   * @param askedMs the time at which the member sent its request. It is undefined if the request went to a broker that
-   *   may no longer lead the partition, since such a broker knows nothing of later acknowledgements.
+   * @param askedMs when the member sent its ShareFetch request, or undefined if the broker may no longer be the leader
    */
   acquired(delivery: Delivery, askedMs: number | undefined): void {
     const state = this.#stateOf(delivery)
@@ -36,6 +35,8 @@ export class Deliveries {
     must(count <= DELIVERY_LIMIT, 'a record is delivered too often', () => `${name} exceeds ${DELIVERY_LIMIT}`)
     state.highestCount = Math.max(state.highestCount, count)
     const { committed } = state
+    // A broker must respect an acknowledgement only if it was confirmed before the request was sent. A former leader
+    // is exempt, because it does not know the acknowledgements that the new leader has received.
     if (committed === undefined || askedMs === undefined || askedMs < committed.atMs) return
     const earlier = () => `${name} was acknowledged as ${JSON.stringify(committed)}`
     must(committed.type === ACKNOWLEDGEMENT.RELEASE, 'a finished record returns', earlier)
@@ -59,8 +60,8 @@ export class Deliveries {
   checkFinished(partition: number, offset: number): void {
     const { mayBeFinished, highestCount } = this.#stateOf({ partition, offset })
     must(
-      // A record can reach DELIVERY_LIMIT unnoticed, because the responses with its last deliveries may be lost. To
-      // leave a margin for such losses, require only half of the limit.
+      // Members may see fewer deliveries than the broker counts, because responses can be lost. So assume that a record
+      // has reached DELIVERY_LIMIT once members have seen a delivery count of half that limit.
       mayBeFinished || highestCount >= DELIVERY_LIMIT / 2,
       'a share group skips a record',
       () =>

@@ -50,8 +50,8 @@ export class SimulatedGroup {
     const owned = this.#members.map(({ active }) => active)
     const isComplete = new Set(owned.flat()).size === items
     const busy = owned.filter(({ length }) => length > 0).length
-    // The work counts as spread if enough members are busy. In a share group, all members must be busy. Other groups
-    // may have idle members: with two topics of two partitions each, the range assignor uses only two members.
+    // In a share group, every member must have an assignment. Other groups need only as many members with an assignment
+    // as an average topic has partitions, because the range assignor may leave the remaining members idle.
     const isSpread =
       busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]

@@ -224,9 +224,9 @@ export class TransactionalClient {
   }
 
   /**
-   * Throws for an error code that ends the transaction. A fencing error is expected if another producer may have taken
-   * over the transactional id, or if the transaction may have timed out. An expected error is thrown as an
-   * AbortableError. Any other error is thrown as a Violation, which fails the simulation.
+   * Throws for an error code that ends the transaction. Only fencing errors are tolerated, and only if the producer may
+   * have been replaced or the transaction may have timed out. They throw an AbortableError. Anything else fails the
+   * simulation.
    */
   #fail(what: string, code: number): never {
     this.#check(this.#mayBeFenced() && FENCED.has(code), what, code)

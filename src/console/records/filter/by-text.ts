@@ -15,7 +15,7 @@ const MAX_TEXT_LENGTH = 200
 const WINDOW_BYTES = 256 * 1024
 /**
  * Consecutive search chunks overlap by this many bytes, so that a match on a chunk boundary is still found. The factor
- * 16 is a generous upper bound for the UTF-8 bytes per character.
+ * 16 leaves room for characters whose upper case is several UTF-8 characters long.
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
 /**

@@ -59,11 +59,11 @@ export function textOf({ bytes, decoded }: Content): string {
 }
 
 /**
- * Converts a record's key, value or header value to a form that a filter can test. Data with a schema is returned as
- * already decoded.
+ * Converts a record's key, value or header value to a form that a filter can test. If the data was already decoded with
+ * a schema, returns that decoded value.
  *
  * @param hasFields whether the filter looks up a field. If true, data without a schema is parsed as JSON. If false,
- *   such data is returned as one string or integer.
+ *   such data is returned as a string, or as an integer if it is binary and 4 or 8 bytes long.
  * @throws ValueError if the data is too large, or if decoding or parsing fails
  */
 export function jsonOf({ bytes, decoded, problem }: Content, hasFields: boolean): Json {

@@ -112,8 +112,8 @@ export const hasSubscription = (request: ConsumerGroupHeartbeatRequest): boolean
   request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null
 
 /**
- * Returns the GroupChange that collects the records which this heartbeat writes. If the member is joining, a missing
- * group is created, and a classic group is converted to a consumer group.
+ * Finds or creates the consumer group for a heartbeat, and starts a change to that group. Returns a Refusal if the
+ * group is missing or has the wrong type. Only a joining member can create a group.
  */
 function openGroup(shard: GroupShard, { groupId, memberEpoch }: HeartbeatCommand): GroupChange | Refusal {
   const { env } = shard
@@ -124,6 +124,7 @@ function openGroup(shard: GroupShard, { groupId, memberEpoch }: HeartbeatCommand
     return notFound('consumer', groupId, other, 'Consumer group')
   }
   const classic = shard.classic(groupId)
+  // The member is joining. Convert an existing classic group to a consumer group, or else create a new group.
   if (classic && classic.members.size > 0) return upgrade(env, classic)
   return new GroupChange(env, unstoredGroup(env, groupId), other?.tombstones())
 }

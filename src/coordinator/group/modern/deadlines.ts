@@ -52,8 +52,8 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
-        // The member was not removed at its deadline, because it had left or had responded in time. The write that
-        // recorded this can still fail and be rolled back. In that case, check the deadline again.
+        // An error code means that uncommitted writes may have been rolled back. They may include the member's leave or
+        // its timely response, so check the member's deadline again.
         if (code !== ErrorCode.NONE && !shard.env.timers.has(name)) shard.env.timers.schedule(name, RETRY_MS, expire)
         return undefined
       },

@@ -35,8 +35,8 @@ export class TopicLists {
   #names: Set<string> | undefined
 
   /**
-   * Counts one member more (1) or fewer (-1) as subscribing to exactly this list of topics. Returns true if the list
-   * has gained its first member or lost its last.
+   * Increments or decrements the number of members that subscribe to exactly this list of topics. Returns true if the
+   * list has gained its first subscriber or lost its last.
    */
   count(names: TopicList, change: 1 | -1): boolean {
     const entry = this.#entryOf(names)

@@ -186,8 +186,8 @@ function joinOrCreateGroup(
   }
   const group = new ClassicGroup(groupId, shard.env.nowMs())
   shard.addClassic(group)
-  // Here `other` has the type 'classic' only if the group id has committed offsets and nothing else. Such a group
-  // already exists in `__consumer_offsets`, so the member can join without first writing a group metadata record.
+  // A new group normally needs a record in `__consumer_offsets` before a member can join. Skip that write if the group
+  // id already has committed offsets, which count as an empty classic group.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The JoinGroup response is held back until the record that creates the group has been committed.
   let early: JoinAnswer | undefined

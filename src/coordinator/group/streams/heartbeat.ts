@@ -106,8 +106,8 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),
     ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
-    // This epoch tells a member whether its list of interactive query endpoints is current. Report 0 if this heartbeat
-    // creates the group: the group will be rebuilt from its log records, which do not contain this epoch.
+    // The version number of the group's list of interactive query endpoints. If this heartbeat creates the group,
+    // `group` is only a temporary object. The stored group will start at version 0, so report 0.
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
     partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
   }
@@ -136,8 +136,8 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [memberId], `left: member ${memberId}`), response }
   const change = new StreamsChange(shard.env, group)
-  // A static member is leaving temporarily, and will rejoin at member epoch 0 with the same tasks. An offset commit
-  // must not have an older epoch than the task's assignment (KIP-1251). So mark the tasks as assigned at epoch 0.
+  // This static member keeps its tasks, and will rejoin at member epoch 0. Reset the tasks' assignment epochs to 0 too.
+  // Otherwise its offset commits after rejoining could be rejected as older than the assignment (KIP-1251).
   const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_TASKS })
   return { records: change.records, response }

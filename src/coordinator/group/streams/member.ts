@@ -66,8 +66,8 @@ export const samePairs = (one: readonly KeyValue[], other: readonly KeyValue[]):
 export type MemberMetadata = StreamsGroupMemberMetadataValue
 
 /**
- * The tasks that a member currently has, by role and subtopology id. In the stored record, only the active tasks have
- * assignment epochs.
+ * A member's current active, standby and warm-up tasks, each grouped by subtopology id. Every task carries the epoch at
+ * which it was assigned, but that epoch is persisted only for active tasks.
  */
 export interface CurrentAssignment extends Progress {
   readonly assigned: ByRole<OwnedPartitions>

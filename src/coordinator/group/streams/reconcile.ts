@@ -43,8 +43,8 @@ export function reconcile(change: StreamsChange, memberId: string, report: Repor
 }
 
 /**
- * Returns the member's assignment after one more step towards its target. A task that only changes its role, say from
- * active to standby, stays assigned in the old or the new role at every step. This preserves the task's local state.
+ * Returns the member's assignment after one more step towards its target. When a task only changes role, say from
+ * active to standby, the member keeps the task throughout, and so keeps its local state.
  */
 function towardsTarget(change: StreamsChange, member: Member, report: Report): CurrentAssignment {
   const { assigned: had, epoch: previousEpoch, state } = member.current

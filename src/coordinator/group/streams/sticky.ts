@@ -169,9 +169,9 @@ class Placement {
   #spare: number
 
   /**
-   * Computes how many tasks each member may get.
+   * Computes how many tasks each member may get, counting its active and standby tasks together.
    *
-   * @param total the number of tasks of all members together. For the standby role, include the active tasks.
+   * @param total the number of tasks to distribute, plus the number of tasks that are already assigned
    */
   constructor(role: Role, workers: readonly Worker[], total: number) {
     this.#role = role

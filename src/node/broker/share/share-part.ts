@@ -88,8 +88,9 @@ export class SharePart {
   }
 
   /**
-   * Updates the share group components for changed brokers and topics. Call it after the replicas of this broker have
-   * applied the same metadata change.
+   * Cleans up after a metadata change: closes connections to dead brokers, forgets share partitions that are no longer
+   * served, and deletes the share state of deleted topics. Call it after this broker's replicas have applied the
+   * change.
    */
   apply({ cluster, topics }: MetadataDelta): void {
     if (cluster.brokers.size > 0) this.#client.brokersChanged()

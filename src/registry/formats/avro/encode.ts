@@ -178,10 +178,9 @@ class Encoder {
   #union(union: UnionType, value: Json, isDefault: boolean): Misfit | undefined {
     this.#budget.spend(union.branches.length >> 2)
     const plain = union.branches.map((type, index) => ({ type, index, value, isNamed: false }))
-    // Branches with rank 1 are tried last. When a field's default value is encoded, float branches keep their place.
+    // A JSON string such as "2026-01-31" or "NaN" can fit several branches of the union. Prefer a plain string branch,
+    // by giving the date, time and float branches rank 1, which is tried last.
     const rank = (type: AvroType) => Number(isTime(type) || (isFloat(type) && !isDefault))
-    // A JSON string such as "2026-01-31" or "NaN" can fit several branches of the union. Prefer to encode it as a plain
-    // string, by trying the date, time and float branches last.
     if (typeof value === 'string') plain.sort((a, b) => rank(a.type) - rank(b.type))
     const [only, ...others] = isObject(value) && !isDefault ? Object.entries(value) : []
     this.#budget.spend(others.length)

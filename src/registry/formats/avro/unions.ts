@@ -50,8 +50,8 @@ export function needsName(union: UnionType, branch: AvroType, value: Json): bool
 }
 
 /**
- * Returns whether a JSON value is a wrapper such as `{"long": 5}`, whose only key names a branch of the union. It
- * counts as a wrapper only if the inner value alone could be mistaken for a value of another branch.
+ * Returns whether a JSON value has the form `{"branch": value}` and needs that branch name to be unambiguous. For
+ * example, `{"long": 5}` needs the name in the union `["int", "long"]`, but not in `["null", "long"]`.
  */
 export function isWrapped(union: UnionType, value: Json): boolean {
   if (!isObject(value)) return false

@@ -64,8 +64,8 @@ export class Sameness {
       return this.#sameKeys(a, b) && [...a].every(([name, node]) => this.holds(node, b.get(name)))
     if (Array.isArray(a) && Array.isArray(b))
       return a.length === b.length && a.every((item, at) => this.#equal(item, b[at]))
-    // `a` and `b` may be plain objects other than a `Node`. The casts are still safe, because `holds` just compares two
-    // objects key by key.
+    // `holds` is typed for subschemas (`Node`), but it only tests two objects for equality, key by key. So it also
+    // works for any other plain objects that get here.
     return this.holds(a as Node, b as Node)
   }
 }

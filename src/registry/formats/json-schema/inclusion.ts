@@ -118,8 +118,8 @@ class Inclusion {
     return (
       overlaps.length === 0 ||
       writer.excluded.some((excluded) => this.problems(excluded, [node]).length === 0) ||
-      // The two schemas also have no value in common if a `not` or `oneOf` in the writer's schema rejects every overlap
-      // between them.
+      // `overlaps` describes the values that might match both schemas. Check whether a `not` or `oneOf` in the writer's
+      // schema rules out all of those values.
       overlaps.every(isExcluded)
     )
   }
@@ -127,8 +127,8 @@ class Inclusion {
   #branches(branches: readonly Node[], writer: Case, keyword: 'anyOf' | 'oneOf'): Problems {
     let nearest: Problems | undefined
     const isDeep = (problems: Problems | undefined) => problems?.every(({ path }) => path !== '') === true
-    // A shortcut: the writer's data is known to match every subschema in `writer.parts`. If the reader's `anyOf` or
-    // `oneOf` has one of those subschemas as a branch, only that branch needs to be tried.
+    // A shortcut: if the writer's schema itself requires one of the reader's branches, all written values match that
+    // branch, so look no further. For `oneOf`, the loop still checks that no second branch matches.
     const kept = branches.find((branch) => this.#isAmong(branch, writer.parts))
     for (const branch of kept === undefined ? branches : [kept]) {
       this.#budget.spend()
@@ -227,8 +227,8 @@ class Inclusion {
     const patterns = reader.patternProperties ?? new Map<string, Node>()
     const rest = reader.additionalProperties ?? reader.unevaluatedProperties ?? ANYTHING
     const accepts = (node: Node, pattern?: string) => {
-      // The data was written with a schema whose parts all apply at once, as in `allOf`. For each part, collect the
-      // subschemas that an unlisted property may fall under, such as `additionalProperties` and `patternProperties`.
+      // The writer's schema consists of parts that all apply, as in `allOf`. So the reader is compatible if any one
+      // part allows only property values that the reader accepts. Collect each part's subschemas for those values.
       const choices = writer.parts.map((part) => {
         if (pattern !== undefined && part.patternProperties?.has(pattern)) return [part.patternProperties.get(pattern)!]
         const possible = [...(part.patternProperties ?? [])].filter(

@@ -9,8 +9,8 @@ import type { Node } from './node.ts'
 export function jsonSample(root: Node): Json {
   const budget = sampleBudget()
   /**
-   * Returns `node` and the subschemas that the example must match along with it: every element of `allOf`, and the
-   * first element of `anyOf` and of `oneOf`.
+   * Returns the schemas from which to build an example value for `node`: `node` itself, every element of `allOf`, and
+   * the first element of `anyOf` and of `oneOf`.
    */
   const applying = (node: Node): Node[] => {
     const nodes = new Set([node])

@@ -70,16 +70,16 @@ export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]):
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {
     if (nestedMessages.length === proto.nestedType.length) return nestedMessages[index] ? [nestedMessages[index]] : []
     const positions = proto.nestedType.flatMap((each, position) => (isMapEntry(each) ? [] : [position]))
-    // A nested message's position depends on how many of the types generated for `map` fields are counted before it.
-    // Accept any count from none to all, because the Go serializer may order the types differently from the schema
-    // text.
+    // `index` is a nested message's position among its siblings. Serializers differ in how many of the hidden types of
+    // `map` fields they count as earlier siblings. Accept any number from none to all, since the Go serializer may
+    // reorder the types.
     return nestedMessages.filter((_, withoutEntries) => withoutEntries <= index && index <= positions[withoutEntries]!)
   }
   let candidates = file.messages[first!] ? [file.messages[first!]!] : []
   for (const index of rest) {
     candidates = candidates.flatMap((parent) => childrenAt(parent, index))
-    // Limit the number of candidate types by dropping those in the middle. Most serializers count either all or none of
-    // the types generated for `map` fields, so the right candidate is usually the first or the last.
+    // Limit the number of message types to try on the payload. Keep both ends of the list, because they hold the types
+    // that the most common serializers would mean by the payload's message indexes.
     candidates.splice(MAX_CANDIDATES / 2, Math.max(0, candidates.length - MAX_CANDIDATES))
   }
   return candidates

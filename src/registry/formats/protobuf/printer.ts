@@ -74,11 +74,12 @@ class Messages {
   }
 
   /**
-   * Returns the message types that must be printed before `fields` to keep the original type order, and marks them as
-   * printed. Without `fields`, returns all remaining types.
+   * Returns the message types to print before `fields`, and marks them as printed. Without `fields`, returns all
+   * remaining types.
    */
   take(fields?: readonly FieldDescriptorProto[]): DescriptorProto[] {
-    // A map or group field implicitly declares a type. All types that precede that type must be printed first.
+    // A map or group field implicitly declares a type at the place where the field is printed. To keep the schema's
+    // original order of types, print the types that were declared earlier before that field.
     const first = fields?.find((field) => this.declaredBy(field) !== undefined)
     const end = fields === undefined ? this.#all.length : (this.#indexes.get(first?.typeName ?? '') ?? 0)
     const taken = this.#all.slice(this.#next, end)

@@ -31,11 +31,10 @@ export function checkPayload(file: DescFile, registry: Registry, payload: Buffer
 }
 
 /**
- * Returns the message type and the message bytes of a Protobuf payload. The message indexes at the start of a payload
- * can refer to several types, because serializers number nested types differently. The type that best fits the bytes is
- * chosen.
+ * Splits a Protobuf payload into its message type and its message bytes.
  *
- * @throws ValueError if the bytes fit no message type, or if they fit several and `counting` does not select one
+ * @throws ValueError if the bytes are valid for none of the types that the payload's message indexes can refer to, or
+ *   if the type remains ambiguous
  */
 export function messageOfPayload(file: DescFile, registry: Registry, payload: Buffer, { counting }: PayloadOptions) {
   const { indexes, bytes, fitting } = checkPayload(file, registry, payload)
@@ -43,7 +42,8 @@ export function messageOfPayload(file: DescFile, registry: Registry, payload: Bu
   const types = (exact.length > 0 ? exact : fitting).map(({ type }) => type)
   const isCounted = (type: DescMessage) =>
     counting !== undefined && String(indexesOf(type, counting)) === String(indexes)
-  // If several types fit equally well, choose the one that has these indexes in the producer's numbering (`counting`).
+  // The bytes may be valid for several message types. Then choose the type that the payload's message indexes refer to
+  // under `counting`, the producer's way of numbering nested types.
   const type = types.length === 1 ? types[0] : types.find(isCounted)
   if (type !== undefined) return { type, bytes }
   throw new ValueError(
