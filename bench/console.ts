@@ -69,10 +69,9 @@ type Works = Readonly<Record<string, (endMs: number) => Promise<unknown>>>
 type Latencies = Map<string, number[]>
 
 /**
- * Measures the web console of a broker that has a million JSON records, a million Avro records, 2,000 more topics and
- * 2,000 groups. It reports how long the data of each page takes to arrive, how many records per second a search scans
- * when nothing matches, and a producer's p99 latency during page loads and searches. If `settings.commit` is set, it
- * measures only the searches, and compares this build with that commit.
+ * Measures the web console on a broker with much data: page load times, search speed, and the console's effect on a
+ * producer's p99 latency. If `settings.commit` is set, it measures only searches, and compares this build with that
+ * commit.
  */
 export function consoleBench(settings: Settings): Promise<object> {
   if (settings.commit !== null) return againstCommit(settings, settings.commit)
@@ -201,8 +200,7 @@ async function keepOpen(routes: readonly string[], load: (route: string) => Prom
 
 /**
  * Measures a producer's latency while the web console is in use, and adds the results to `latencies`. Each function in
- * `works` uses the console in one way, for example by searching. The functions run in turn, each for at least `seconds`
- * seconds, and this sequence is repeated `rounds` times.
+ * `works` puts one kind of load on the console, such as searches, and is measured separately.
  */
 async function besideProducer(
   address: string,

@@ -21,8 +21,8 @@ const NOT_COMPACTING = ['-c', 'log.cleaner.enable=false']
 const STABLE_MS = 3000
 
 /**
- * Measures the size of a broker's logs and the broker's start time, before and after the offsets topic is compacted.
- * Each offset in that topic has been committed many times.
+ * Fills `__consumer_offsets` with repeated commits for the same groups and partitions. Then measures the broker's log
+ * size and start time, before and after that topic is compacted.
  */
 export async function groupOffsets(): Promise<object> {
   const dataDir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))

@@ -53,8 +53,7 @@ async function produce(broker: Target, settings: Settings, partitions: number, b
 }
 
 /**
- * Measures Produce requests that carry compressed JSON records. The amount of data that a round sends is counted in
- * compressed bytes.
+ * Measures Produce requests that carry compressed JSON records. The amount of data sent is counted in compressed bytes.
  */
 function produceJson(broker: Target, settings: Settings, codec: Codec): Promise<Row> {
   const values = valuesOf('JSON').slice(0, 100)

@@ -90,10 +90,9 @@ async function ourTarget({ bootstrap, pid }: Settings, dir: string): Promise<Tar
 }
 
 /**
- * Keeps slow first-time memory access out of a measurement. In a virtual machine, the first write to a memory page is
- * slow, because the host must first allocate the page. This function writes a file of `bytes` bytes, which makes the
- * host allocate pages for the page cache. Deleting the file then frees those pages for the broker's files. Call this
- * just before measuring, because the host may reclaim free pages within seconds.
+ * Prepares `bytes` bytes of memory for the page cache, by writing and deleting a file. In a virtual machine, the first
+ * write to a memory page is slow, and would distort a measurement. Call this just before measuring, because the host
+ * may reclaim free pages within seconds.
  */
 export function touchPageCache(bytes: number): void {
   const path = join(tmpdir(), `odradek-bench-pages-${process.pid}`)

@@ -2,10 +2,8 @@ import { compileWasm, instantiateWasm } from './compression/webassembly.ts'
 import { CRC32C_FOLDING } from './crc32c-folding.ts'
 
 /**
- * The degree of x^5275 + x^4508 + x^2751 + 1, the shortest multiple of the CRC-32C polynomial that has four terms.
- * XORing a multiple of that polynomial into data leaves the data's CRC unchanged.
- *
- * The eighth power, x^(8*5275) + x^(8*4508) + x^(8*2751) + 1, is a multiple too. Its terms lie whole bytes apart, so
+ * The degree of P = x^5275 + x^4508 + x^2751 + 1, the shortest four-term multiple of the CRC-32C polynomial. P^8 is
+ * also a multiple, and equals P with each exponent multiplied by 8. The terms of P^8 thus lie whole bytes apart, so
  * `Crc32cFolder` can XOR bytes instead of bits.
  */
 const DEGREE = 5275
@@ -62,20 +60,19 @@ export class Crc32cFolder {
       // Merge the checksum of the preceding data into the input. Continuing a CRC is equivalent to XORing the inverted
       // checksum into the next four bytes.
       if (at === 0) memory.writeInt32LE(memory.readInt32LE(CHUNK_AT) ^ ~sofar, CHUNK_AT)
-      // Eliminate each byte of this chunk by XORing its value into the bytes 767, 2524 and 5275 positions later. The
-      // CRC stays the same, because these distances match the terms of the polynomial described at `DEGREE`.
+      // XOR each byte with three earlier bytes, at distances of 767, 2524 and 5275. These distances come from the
+      // polynomial described at `DEGREE`.
       this.#fold(CHUNK_AT, CHUNK_AT + length, HISTORY_AT)
       memory.copyWithin(HISTORY_AT, HISTORY_AT + length, CHUNK_AT + length)
     }
-    // Clear the last chunk from the memory. The final `#fold` call reads this area too, and would otherwise XOR stale
-    // bytes into the result.
+    // The `#fold` call below also reads DEGREE bytes at CHUNK_AT. Zero those bytes, so that they do not affect the
+    // result.
     memory.fill(0, CHUNK_AT, CHUNK_AT + DEGREE)
-    // Build the result in two steps. Copy the last DEGREE bytes of the input, and then apply the XORs that are still
-    // pending for those bytes.
+    // The result is the last DEGREE bytes of the input, XORed with bytes from the end of the last chunk.
     bytes.copy(memory, RESULT_AT, cleared)
     this.#fold(RESULT_AT, RESULT_AT + DEGREE, HISTORY_AT)
-    // The result omits the leading bytes, which the XORs have turned into zeros. Leading zeros do not affect a CRC
-    // whose state is 0. The caller gets that state by passing 0xffffffff, because CRC-32C inverts its initial value.
+    // The XORs have turned all earlier input into zeros. Leading zeros can be omitted, because they do not change a CRC
+    // that starts from 0. To start from 0, the caller passes the initial checksum 0xffffffff, which CRC-32C inverts.
     return memory.subarray(RESULT_AT, RESULT_AT + DEGREE)
   }
 }

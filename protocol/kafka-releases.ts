@@ -137,8 +137,8 @@ const CHANGES: Readonly<Record<KafkaRelease, Changes>> = {
         'org.apache.kafka.coordinator.group.assignor.RangeAssignor',
       ],
       'group.consumer.migration.policy': 'disabled',
-      // Kafka 3.8 and 3.9 declare a default of 10 ms, but ignore this setting for classic groups and write at once.
-      // Odradek imitates that with -1, since any value of 0 or less turns the delay off.
+      // Kafka 3.8 and 3.9 declare a default of 10 ms, but append the records of classic groups without any delay. In
+      // Odradek, -1 means no delay.
       'group.coordinator.append.linger.ms': -1,
       'group.coordinator.rebalance.protocols': ['classic'],
       'group.coordinator.threads': 1,

@@ -67,13 +67,13 @@ export const LOGIN_ERROR = {
 
 /**
  * A series of failed requests from one client, all with the same API, error, topic, group and transactional id. The
- * series normally ends when such a request succeeds.
+ * broker forgets the series when a retry succeeds.
  */
 export interface Refusal {
   readonly api: string
   /**
-   * The name of the error. A series of fencing errors continues despite successful requests, because those may come
-   * from another producer with the same client id.
+   * The name of the error. The broker remembers a fencing error even if a later request succeeds, because that request
+   * may come from another producer with the same client id.
    */
   readonly error: string
   readonly topic?: string | undefined
@@ -270,9 +270,8 @@ export interface OffsetTrend {
   readonly topic: string
   readonly partition: number
   /**
-   * One entry for each periodic sample in which the offset had changed, oldest first. `sample * TREND_STEP_MS` is the
-   * Unix time of the sample in milliseconds. `offset` is null if the partition or the group's commit had disappeared
-   * from this broker.
+   * The changes of the high watermark or committed offset, oldest first. `sample` is the Unix time in units of
+   * TREND_STEP_MS. `offset` is null if the partition or the committed offset had disappeared from this broker.
    */
   readonly changes: readonly (readonly [sample: number, offset: number | null])[]
 }
@@ -280,8 +279,7 @@ export interface OffsetTrend {
 /** The high watermarks and committed offsets of the past five minutes, which the broker samples every five seconds. */
 export interface Trends {
   /**
-   * The numbers of the oldest and the newest sample, or null if the broker has no samples. A sample's number is its
-   * wall-clock time divided by TREND_STEP_MS.
+   * The Unix times of the oldest and the newest sample, in units of TREND_STEP_MS. Null if the broker has no samples.
    */
   readonly samples: { readonly first: number; readonly last: number } | null
   readonly offsets: readonly OffsetTrend[]

@@ -23,7 +23,7 @@ const lazyPackages: Record<string, () => object> = Object.assign(
 
 t.test('scripts/lazy-packages.js lists each devDependency that the source loads at run time', async (t) => {
   // The search below would find these names in the source, but they need no entry in scripts/lazy-packages.js:
-  // - "lz4" and "kafkajs" are only the names of a codec and of a client there. The packages are not loaded.
+  // - "lz4" and "kafkajs" occur only as a codec name and a client name. The packages are not loaded.
   // - cross-spawn is part of the main bundle.
   // - fs-native-extensions has no JavaScript that the program uses. The build ships its native binaries separately.
   const notLazy = ['lz4', 'kafkajs', 'cross-spawn', 'fs-native-extensions']

@@ -7,8 +7,8 @@ const read = (path: string) => readFileSync(path, 'utf8')
 interface AllowedImports {
   imports: string[]
   /**
-   * The folders from which code may import only types. If the code needs an object from such a folder at run time, the
-   * code declares an interface, and src/node passes in an object that implements the interface.
+   * The folders from which only types may be imported. Code that needs an object from such a folder at run time
+   * declares an interface, and src/node passes in an implementation.
    */
   types: string[]
 }
@@ -185,9 +185,9 @@ const DECISIONS = readdirSync('docs/adr').map((name) => `ADR ${Number.parseInt(n
 const NO_REFERENCES = ['V8', 'S3']
 
 /**
- * Returns the broken references in a file. A reference such as `ADR 14` must name a decision record in docs/adr. Any
- * word that consists of a capital letter and a number is taken as a reference to a test scenario, and that scenario
- * must exist. Outside test/scenarios, the word `scenario` must come before the id, as in `scenario F1`.
+ * Returns the broken references in a file. `ADR 14`, for example, is broken unless docs/adr has that decision record. A
+ * capital letter followed by a number must be the id of a test scenario. Outside test/scenarios, an id also counts as
+ * broken unless it follows the word `scenario`, as in `scenario F1`.
  */
 function unknownReferences(path: string, source: string): string[] {
   const citesScenario = (id: string, before: string) =>

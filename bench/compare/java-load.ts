@@ -11,7 +11,7 @@ export interface JavaResult {
   readonly p99: number
 }
 
-/** Runs Apache Kafka's Java clients in one JVM. The JVM is reused for all measurements, so its code stays compiled. */
+/** Runs Apache Kafka's Java clients. All measurements use the same JVM, so that it has to warm up only once. */
 export class JavaLoad {
   readonly #program: Program
   #answers = 0

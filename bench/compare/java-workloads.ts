@@ -72,9 +72,8 @@ export const manySmallRequests: Workload = {
 }
 
 /**
- * A workload that warms up the sendfile code of both brokers by reading old records with thousands of Fetch requests.
- * The responses are just large enough for Odradek to use sendfile. With smaller responses, only Apache Kafka would use
- * sendfile.
+ * A workload that warms up the sendfile code of Odradek and Apache Kafka with thousands of Fetch requests. Odradek does
+ * not use sendfile for small responses, so the fetch size is set just high enough for sendfile.
  */
 export const manyOldFetches: Workload = {
   ...javaConsume(1, 0.25),

@@ -17,8 +17,8 @@ export async function rebalanceMs(address: string, groupId: string, count: numbe
   const members = (await Connection.openMany(address, count)).map((connection) => new Member(connection, groupId))
   const [first, ...others] = members
   await until(TIMEOUT_MS, 'the group had no coordinator', () => first!.askForId(), Boolean)
-  // A new group's first rebalance does not wait for all members, so it must not be measured. Let one member complete it
-  // alone. The argument is a round number that the measured rounds do not use.
+  // A new group's first rebalance does not wait for all members, so let one member complete it before the measurement.
+  // Pass REBALANCES as `round`, because the loop below never uses that value.
   await first!.rebalance(REBALANCES)
   for (const member of others) await member.askForId()
   const times: number[] = []

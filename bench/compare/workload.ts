@@ -46,10 +46,8 @@ export interface Workload {
   /** The fraction of `--megabytes` that the workload writes or reads in one round. */
   readonly share: number
   /**
-   * Prepares a broker for the workload, for example by writing the records that the rounds will read. It is called once
-   * for each broker. If a workload defines `prepare`, all rounds use the same topic. Otherwise each round gets a new
-   * topic, which is deleted after the round. The deletion saves the kernel from flushing the topic's records to the
-   * disk.
+   * Runs once for each broker before the benchmark's rounds, for example to write records that the workload reads. If a
+   * workload defines `prepare`, all rounds use the same topic. Otherwise each round gets a new topic.
    */
   prepare?(run: Run): Promise<unknown>
   measure(run: Run): Promise<Figures>
@@ -83,6 +81,7 @@ class Rounds {
     const topic = this.#topic ?? (await this.#createTopic())
     const run = { ...this.#run, topic, group: `group-${names++}` }
     const round = await withJitShare(run.contender, () => this.#workload.measure(run))
+    // Delete a single-use topic now, so that the kernel does not flush the topic's records during a later round.
     await (this.#workload.prepare === undefined ? this.deleteTopic() : settle(run.contender))
     return round
   }

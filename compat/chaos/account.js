@@ -22,17 +22,16 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // 'gave up' means that the application did not retry a failed write. `odradek chaos` is `certain` to notice this if
-    // a broker refused the write. For an unanswered write that is only `possible`, because it may never have reached a
-    // broker.
+    // 'gave up' means that the application did not retry a failed write. The report must list the writes that a broker
+    // refused. It may omit unanswered writes, because they may never have reached a broker.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // 'skipped' means that no broker sent the record to the consumer. Any record that the application never saw may
-    // have been skipped. It certainly was if it was written while the restarted application had no partitions assigned
-    // yet.
+    // 'skipped' means that no broker sent the record to the consumer. The report may list any record that the
+    // application never received. It must list such a record if the record was written between a restart of the
+    // application and the next partition assignment.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
-    // The sample application writes one invoice for each record in the topic `orders`, so a duplicate invoice suggests
-    // that a record was processed twice. That is not `certain` if `orders` itself holds the record twice.
+    // The sample application writes one invoice per order, so a duplicate invoice suggests that an order was processed
+    // twice. The report may omit an order that is itself duplicated in the topic `orders`.
     twice: { certain: without(billedAgain, extraCopies(ordered)), possible: billedAgain },
   }
 }

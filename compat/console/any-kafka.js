@@ -102,8 +102,8 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
 
   scenario('transactions: an open one is shown and aborted, and its record is marked', async () => {
     await (await shop.pay('payments-1', 'settled')).commit()
-    // The broker writes the transaction marker after responding to the commit. The test therefore waits until a
-    // partition has the end offset 2, which counts the payment and the marker.
+    // The broker writes the transaction marker after responding to the commit. So wait until a partition has the end
+    // offset 2: one record plus the marker.
     const ends = async () => (await shop.admin.fetchTopicOffsets('payments')).map(({ high }) => high)
     await eventually('the marker is written', async () => (await ends()).includes('2'))
     await shop.pay('payments-2', 'forgotten')

@@ -162,8 +162,8 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await open('topic', { name: 'failed-parcels', headers: 'kafka_dlt-original-offset' })
     for (const offset of [3, 0, 2]) await field(`Select offset ${offset} of partition 0`).check()
     await examine('dead-letters')
-    // Of the three selected records, the first is replayed successfully, and the request for the second is made to fail
-    // once. When the user retries, the console must not write the first record again.
+    // The console replays three records, with one request each. Make the second request fail. When the user retries,
+    // the console must not write the first record again.
     let requests = 0
     await page.route('**/replay', (route) => (++requests === 2 ? route.abort() : route.continue()))
     await button('Replay 3 selected').click()

@@ -87,8 +87,8 @@ async function saveViews(views, suffix = '') {
 await Promise.all([saveViews(DIALOGS), sleep(PLOT_MS)])
 await saveViews(VIEWS)
 clearInterval(writer)
-// Saves the pages again after killing one node, and then after killing a second node. The flag --skip-one-down leaves
-// out the first of these two sets of screenshots.
+// Takes screenshots with one node killed, and then with two nodes killed. The flag --skip-one-down skips the first set
+// of screenshots.
 for (const [id, suffix] of [
   [1, '-one-down'],
   [2, '-two-down'],

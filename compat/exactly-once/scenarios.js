@@ -20,8 +20,7 @@ const PARTITIONS = 3
 /** The upper limit of the random pause between the commit of a transaction and the next kill of a process. */
 const PAUSE_MS = 200
 /**
- * On average, one round in this many kills all processes at once. The other rounds kill a single process, and the
- * processes take turns.
+ * Usually the test kills one process at a time. With a probability of 1 / ALL_TOGETHER, it kills all processes at once.
  */
 const ALL_TOGETHER = 8
 /** The time limit for the client to transform the remaining input records after the last kill. */

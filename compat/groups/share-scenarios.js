@@ -141,15 +141,15 @@ class Queue {
     const resumeAt = Date.now() + HOLD_MS
     // Returns whether each share group has received the record again.
     const hasReturned = () => {
-      // The test's consumers do not poll while they leave a record unacknowledged, so they may not see its redelivery.
-      // After HOLD_MS, tell them to accept the record and poll again.
+      // A consumer in this test stops polling while it holds a record, so it cannot receive a redelivery. After
+      // HOLD_MS, tell the consumers to accept the held record and poll again.
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
       return this.groups.every((workers) => later(workers).length > 0)
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // The record was delivered three times before `change()` ran, so its next delivery count should be 4. A count of 3
-    // is also allowed, because a new partition leader may not know of the unacknowledged third delivery.
+    // The record was delivered three times, so its next delivery count should be 4. A count of 3 is also allowed: the
+    // third delivery was not acknowledged, so a new partition leader may not know of it.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)
@@ -237,8 +237,8 @@ shareScenario('a share group moves to Apache Kafka and back with its state', MIX
     // written.
     await queue.holdDuring(() => move(to, OFFSETS, STATE, 'jobs'))
     assert.deepEqual(await queue.describe(), before)
-    // Test a partition leader on Odradek with a share coordinator on Apache Kafka, or the other way round. To separate
-    // the two, move only the share coordinator back to its previous node.
+    // Move only the share coordinator, to test a partition leader on Odradek with a share coordinator on Apache Kafka,
+    // or the other way round.
     await move(from, STATE)
     await queue.reject()
   }

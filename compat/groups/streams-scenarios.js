@@ -50,8 +50,8 @@ class Application {
   }
 
   /**
-   * Starts an instance of the word count application. If a transaction lasts longer than `transactionTimeoutMs`, its
-   * stream thread leaves the group and rejoins.
+   * Starts an instance of the word count application. The instance leaves the group and rejoins if a transaction lasts
+   * longer than `transactionTimeoutMs`.
    */
   startInstance(transactionTimeoutMs = 10_000) {
     const number = this.instances.length + 1
@@ -93,8 +93,8 @@ class Application {
       const peer = await this.cluster.peer((await this.cluster.partition(OFFSETS)).leader)
       const request = { groupIds: ['counter'], includeAuthorizedOperations: false }
       group = (await peer.send(API_KEY.STREAMS_GROUP_DESCRIBE, request)).groups[0]
-      // Also wait for the repartition topic's partition count. After a change of coordinator, Apache Kafka omits that
-      // count until a group member has sent a heartbeat to the new coordinator.
+      // The group's description must include the partition count of the repartition topic. In Apache Kafka, a new
+      // coordinator omits that count until it has received a heartbeat from a group member.
       const internal = group.topology?.subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
       return internal?.[0].partitions > 0 && group.groupState === 'Stable' && group.members.length === instances.length
     }

@@ -65,8 +65,8 @@ const KEY_END = '\x1f'
 const MESSAGE_END = '\x1e'
 
 /**
- * Writes `messages` for the suite compat/cross. Each message has the form that `readAll` returns: { key, value, headers
- * }, with the data given as strings or null.
+ * Produces `messages` to `topic`. A message has a `key` and a `value`, each a string or null. It may also have
+ * `headers`, an object that maps names to strings.
  */
 export async function writeAll({ bootstrap, topic, messages, codec }) {
   // One kcat process gives all its messages the same headers. Consecutive messages with equal headers are therefore

@@ -14,8 +14,8 @@ const STOP_DEADLINE_MS = 5_000
 const LOG_LINES_KEPT = 40
 
 /**
- * Starts a broker, and returns an object to address, restart and stop it. If BOOTSTRAP_SERVERS names a running broker,
- * the object stands for that broker instead, and its `external` field is true.
+ * Starts a broker, and returns an object with its address and the methods `restart` and `stop`. If BOOTSTRAP_SERVERS
+ * names a running broker, that broker is used instead, and the object's `external` field is true.
  *
  * @param options.config broker properties.
  * @param options.scramUsers SCRAM credentials, in the format of `storage format --add-scram`.
@@ -124,8 +124,8 @@ async function ownBroker(config, scramUsers) {
   let findings = ''
 
   async function end(signal) {
-    // Before a clean shutdown, run `odradek doctor` on the broker. `stop()` throws if it found problems. SIGKILL
-    // simulates a sudden crash, so no check may delay that signal.
+    // Run `odradek doctor` before a clean shutdown, but not before a simulated crash (SIGKILL). If the doctor reports
+    // problems, `stop()` throws.
     if (isOpen && signal === 'SIGTERM') findings += await diagnose(running.bootstrap)
     running.child.kill(signal)
     let timer

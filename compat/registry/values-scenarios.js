@@ -19,8 +19,8 @@ const CASES = [
     schema: readFileSync('schemas/payment.avsc', 'utf8'),
     value: { total: '1234567890123456.78', notes: { a: 'b' }, payer: { name: 'Jörg' } },
   },
-  // The Protobuf schemas of values.py and values.cjs differ in the option `java_package`. Without that difference, the
-  // registry would give both schemas the same id.
+  // values.py adds the option `java_package` to its Protobuf schema. The registry therefore stores that schema
+  // separately, instead of reusing the otherwise equal schema of values.cjs.
   {
     type: 'PROTOBUF',
     message: 'shop.Basket',

@@ -5,10 +5,7 @@ const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes'
 const KINDS = ['primitive', 'primitive', 'known', 'enum', 'fixed', 'array', 'map', 'union', 'union', 'record', 'record']
 const KINDS_BY_DEPTH = [[...KINDS, ...Array(30).fill('record')], KINDS, KINDS]
 
-/**
- * Generates a random schema from `seed`. With `isChanged`, returns a slightly different variant of the schema that the
- * same seed gives otherwise.
- */
+/** Generates a random schema from `seed`. If `isChanged` is true, returns a slightly altered version of that schema. */
 function schemaOf(seed, isChanged) {
   const declared = new Set()
   // Picks a random item for one place in the schema. Each place has its own seed, so a different pick at one place does

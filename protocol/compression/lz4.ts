@@ -22,7 +22,7 @@ const FLAGS = 0x60
 /** Declares in the frame header that a block has at most 64 KiB. */
 const BLOCK_DESCRIPTOR = 0x40
 const STORED_BLOCK = 0x80000000
-/** A block decompresses to at most 255 times its size, as each byte of a match length stands for up to 255 bytes. */
+/** An LZ4 block decompresses to at most 255 times its compressed size. */
 const MAX_EXPANSION = 255
 /** A safety margin in bytes, added to the estimated maximum size of a decompressed block. */
 const EXPANSION_SLACK = 64
@@ -103,8 +103,8 @@ function checkBlockEnd(block: Buffer, maxBytes: number): void {
   if (lastMatch === undefined) return
   if (size - lastMatch.end < LAST_LITERALS)
     throw undecodable('lz4', `a block has fewer than ${LAST_LITERALS} literals after its last match`)
-  // The LZ4 format forbids a match that starts in a block's last 12 bytes. liblz4 enforces this as if every block had
-  // the maximum size. Do the same, to accept the same blocks as clients that use liblz4.
+  // The LZ4 format forbids a match that starts in a block's last 12 bytes. For compatibility with the library liblz4,
+  // measure from the maximum block size instead of the block's actual size.
   if (maxBytes - lastMatch.start < LAST_MATCH_DISTANCE)
     throw undecodable('lz4', `a match begins in the last ${LAST_MATCH_DISTANCE} bytes of a full block`)
 }

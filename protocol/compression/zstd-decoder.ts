@@ -93,8 +93,8 @@ class Decoder {
   }
 
   /**
-   * The output limit to pass to `next` in strict mode. At the start of a frame the limit may be small, which makes
-   * libzstd validate the frame's window size, as in the Java client. See `outputBytesAt`.
+   * The output limit to pass to `next` in strict mode. The limit is chosen so that this decoder refuses the same frames
+   * as the Java client (see `outputBytesAt`).
    */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)
@@ -132,8 +132,8 @@ class Decoder {
 export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
   let skipped = canDecodeNatively(data) ? yield* nativePieces(data, strict) : 0
   if (skipped === undefined) return
-  // Node's native decoder was unusable or has failed. Some Node versions refuse data that others accept, so start again
-  // with the WebAssembly decoder. Leave out the bytes that the native decoder has already yielded.
+  // Node's native decoder could not be used or has failed, which can happen even with valid data. Decode from the
+  // beginning with the WebAssembly decoder, and skip any bytes that were already yielded.
   for (const piece of wasmPieces(data, strict)) {
     yield piece.subarray(skipped)
     skipped = Math.max(0, skipped - piece.length)

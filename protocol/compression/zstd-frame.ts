@@ -34,12 +34,11 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Returns the size of the output buffer with which to start decompressing a frame in strict mode. The size matters
- * because libzstd refuses an invalid window size only if the frame's output does not fit in the buffer.
+ * Chooses the size of the output buffer so that this decoder refuses the same frames as the Java client. The buffer
+ * matters because libzstd validates a frame's window size only if the output does not fit in the buffer.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
-  // If the frame declares a window size, use the same small buffer as the Java client. libzstd then validates the
-  // window size in the same cases as it does for that client.
+  // A single-segment frame declares no window size, so a large output buffer is safe.
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES
 
 /** Returns whether the headers in `data` describe one frame that ends exactly where `data` ends. */
@@ -47,8 +46,8 @@ export function isOneFrame(data: Buffer): boolean {
   if (data.length <= DESCRIPTOR_AT || data.readUInt32LE(0) !== FRAME_MAGIC) return false
   const descriptor = data[DESCRIPTOR_AT]!
   const sizeBytes = CONTENT_SIZE_BYTES[descriptor >>> 6]!
-  // The frame header has a one-byte window size unless the single-segment flag is set. If the flag is set, the content
-  // size field takes at least one byte.
+  // A single-segment frame always has a content size field, of at least one byte. Any other frame has one byte for the
+  // window size, and its content size field is optional.
   const sizesBytes = (descriptor & FLAG_SINGLE_SEGMENT) === 0 ? 1 + sizeBytes : Math.max(1, sizeBytes)
   let at = DESCRIPTOR_AT + 1 + DICTIONARY_ID_BYTES[descriptor & 3]! + sizesBytes
   while (at + BLOCK_HEADER_BYTES <= data.length) {

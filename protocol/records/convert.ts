@@ -40,7 +40,7 @@ export interface DownConvertOptions {
  * need magic 1. Control batches and record headers are dropped. Data that is already in the target format or an older
  * one is not changed. The conversion stops at a zstd batch, which these clients cannot read.
  *
- * @param entries buffers of complete entries; a truncated last one is skipped
+ * @param entries buffers of stored batches. A truncated batch at the end of a buffer is skipped.
  * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the first batch to be converted is compressed with zstd
  * @throws ProtocolError MESSAGE_TOO_LARGE if a batch is too large to convert
  * @throws any error that occurs while the records of a batch are decompressed or decoded

@@ -2,14 +2,11 @@ import type { Steps } from '../steps.ts'
 import { invalidRecord } from './failures.ts'
 import { Cursor } from './varint.ts'
 
-/**
- * The most decompressed bytes that the generator methods of `PieceInput` read between two yields. If the codec returns
- * a larger buffer, that buffer is read in several steps, with a yield before each step.
- */
+/** The maximum number of decompressed bytes that `PieceInput` reads before it pauses to let other work run. */
 const MAX_STEP_BYTES = 256 * 1024
 /**
- * The generator methods of `PieceInput` yield a byte count, which tells the caller how much decompression work was
- * done. Smaller counts are rounded up to this minimum, because even a tiny buffer costs a call of the codec.
+ * The minimum byte count that `PieceInput` yields to report its decompression work. Even a tiny buffer counts as this
+ * many bytes, because every call of the codec takes time.
  */
 const MIN_STEP_BYTES = 512
 const EMPTY: Buffer = Buffer.alloc(0)
@@ -32,10 +29,7 @@ export class PieceInput {
   readonly #pieces: Iterator<Buffer>
   /** The most recent buffer of decompressed bytes that the codec has returned. */
   #piece = EMPTY
-  /**
-   * A large buffer of decompressed bytes is read in portions, with a pause for other work before each portion. This is
-   * the position in that buffer at which the current portion ends.
-   */
+  /** The position in `#piece` at which `PieceInput` will pause to let other work run. */
   #stepEnd = 0
   /**
    * The number of bytes of the current decompressed buffer that have been handed to `cursor`, either in place or as a

@@ -36,8 +36,8 @@ export class RecordView {
   /** Size of the value and the headers together, in the encoding of a v2 record. */
   restBytes = 0
   /**
-   * The callback of `walkRecords` can set this field to get a copy of the record's value and headers, written after the
-   * callback returns. This does not work with the option `verify`, which consumes those bytes itself.
+   * If the callback of `walkRecords` sets this field, the record's value and headers are copied to the sink after the
+   * callback returns. This does not work with the option `verify`.
    */
   sink: ByteSink | undefined = undefined
 

@@ -140,8 +140,8 @@ class MessageWalk implements ByteSink {
   }
 
   /**
-   * Reads the remaining `bytes` bytes of the current legacy message, starting at its value. If verification is on,
-   * compares the checksum computed over the message with `crc`, the checksum stored in the message's header.
+   * Reads the rest of the current legacy message, starting at its value. If verification is on, checks the message
+   * against `crc`, the checksum from its header.
    */
   *#readRest(crc: number, bytes: number): Steps<void> {
     const { sink, valueLength, offset } = this.#record

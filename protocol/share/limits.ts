@@ -12,8 +12,8 @@ export const SESSION_LIMITS = {
    */
   unknownOfSession: 1000,
   /**
-   * Once a broker's other share sessions hold this many partitions in total, known or unknown, a session may keep only
-   * partitions that are in the broker's metadata.
+   * A share session may keep partitions that the broker does not know only if the broker's other sessions together hold
+   * fewer partitions than this.
    */
   unknownOfBroker: 50_000,
 } as const

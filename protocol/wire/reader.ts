@@ -50,8 +50,8 @@ export class Reader {
    */
   limits: ElementLimits | undefined
   /**
-   * The value of `elements` when decoding of the current piece, such as one topic, began. The reader checks `elements -
-   * pieceStart` against `limits.pieceElements`. With Infinity, that check always passes.
+   * A large request is decoded piece by piece, for example one topic at a time. This field counts the array elements
+   * that precede the current piece. Setting it to Infinity turns off the limit on elements per piece.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0

@@ -4,7 +4,8 @@
  * Behavior:
  * - Requires DELETE on the cluster or on each topic. Without DESCRIBE the response does not reveal whether a topic
  *   exists.
- * - The controller deletes each topic separately, and responds when its own node has removed the replicas.
+ * - The controller deletes each topic separately. If the controller's node is also a broker, the response waits until
+ *   that broker has removed its replicas of the deleted topics.
  *
  * Version notes:
  * - From v3 on, the error for disabled topic deletion is TOPIC_DELETION_DISABLED instead of INVALID_REQUEST.

@@ -2,8 +2,8 @@
  * SaslAuthenticate: v0-2
  *
  * Behavior:
- * - Clients authenticate before any handler runs. This handler therefore gets a request only on a listener without
- *   SASL, or from a client that is already authenticated. It returns ILLEGAL_SASL_STATE.
+ * - This handler returns ILLEGAL_SASL_STATE. It is reached only on a listener without SASL, or if the client is already
+ *   authenticated. The requests of a valid login are answered before they reach any handler.
  *
  * Version notes:
  * - v1 adds the session lifetime (KIP-368). v2 uses the flexible encoding.

@@ -60,8 +60,7 @@ function check(components: readonly Component[]): void {
 }
 
 function matches(entity: QuotaEntity, components: readonly Component[], strict: boolean): boolean {
-  // A strict filter must name all of the entity's types, such as both user and client-id. An empty strict filter
-  // therefore matches nothing.
+  // With `strict`, the filter needs one component for each part of the entity, such as its user and its client id.
   if (strict && entity.size !== components.length) return false
   return components.every(({ entityType, matchType, match }) => {
     const name = entity.get(entityType)

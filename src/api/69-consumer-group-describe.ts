@@ -4,8 +4,8 @@
  * Behavior:
  * - Returns the epochs and members of consumer groups (KIP-848), with their current and target assignments.
  * - Returns GROUP_ID_NOT_FOUND for a group of another type; clients then use DescribeGroups.
- * - Requires DESCRIBE on the group and on all topics that are assigned in it.
- * - Returns UNSUPPORTED_VERSION if this group protocol is disabled.
+ * - Requires DESCRIBE on the group and on all topics in its members' assignments.
+ * - Returns UNSUPPORTED_VERSION if the `consumer` group protocol is disabled.
  *
  * Version notes:
  * - v1 says which protocol each member uses (KIP-1099).

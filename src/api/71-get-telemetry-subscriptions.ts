@@ -4,9 +4,8 @@
  * Behavior:
  * - Tells a client which metrics to report and how often (KIP-714). If several client metrics subscriptions match the
  *   client, the shortest of their intervals applies. A client without an instance id is assigned an id.
- * - A second request within the interval gets THROTTLING_QUOTA_EXCEEDED, unless the subscriptions have changed or the
- *   client's last PushTelemetry request failed with an error that requires the client to send GetTelemetrySubscriptions
- *   again.
+ * - A second request within the interval gets THROTTLING_QUOTA_EXCEEDED. This limit does not apply after the
+ *   subscriptions change, or after PushTelemetry has returned UNKNOWN_SUBSCRIPTION_ID or UNSUPPORTED_COMPRESSION_TYPE.
  * - ApiVersions lists this API and PushTelemetry only while a subscription exists.
  */
 import {

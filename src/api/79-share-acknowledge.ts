@@ -6,7 +6,7 @@
  *   when the share coordinator has stored the new delivery states. The acknowledgements of a partition apply together
  *   or not at all.
  * - Returns INVALID_RECORD_STATE for a record that the member has not acquired, or whose lock has ended.
- * - Epoch -1 closes the session, and releases the other records that the member has acquired.
+ * - A share session epoch of -1 closes the session, and releases any records that the member has not acknowledged.
  * - Requires READ on the group and on each topic.
  *
  * Version notes:

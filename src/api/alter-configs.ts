@@ -45,10 +45,8 @@ interface Response {
 type Outcome = Pick<Result, 'errorCode' | 'errorMessage'>
 
 /**
- * Splits a config change into the resources that this broker answers itself and the resources that it forwards to the
- * controller. The broker applies changes to its own log levels. The broker also rejects invalid resources. For example,
- * a resource is invalid if it appears twice in the request, lists a key twice, has a key without a value, belongs to
- * another broker, or sets a value that needs a restart.
+ * Decides which resources of a config request are forwarded to the controller. This broker handles the rest itself: it
+ * applies changes to its log levels, and rejects invalid resources, such as one that appears twice in the request.
  */
 export function checkedByBroker<R extends Resource>(
   services: Services,
@@ -129,8 +127,8 @@ function problemOfTls(services: Services, context: RequestContext, resource: Res
   const { resourceType, resourceName, configs } = resource
   if (resourceType !== RESOURCE.BROKER || resourceName === '') return undefined
   if (!replacesAll && !configs.some(({ name }) => name.includes('ssl.'))) return undefined
-  // Validating new TLS settings reads the key store files that they name. An unauthorized client must not trigger such
-  // reads, so skip the validation. The controller refuses that client's request later.
+  // Skip the validation if the client is not authorized, because such a client must not make the broker read key store
+  // files. The controller refuses the request later.
   if (refusalOfConfigs(services, context, 'ALTER_CONFIGS')(resource) !== NONE) return undefined
   const kept = new Map(replacesAll ? [] : services.image().configs.of(resourceType, resourceName))
   for (const { name, configOperation } of configs) if (configOperation === OPERATION.DELETE) kept.delete(name)

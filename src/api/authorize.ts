@@ -21,10 +21,7 @@ const REFUSED = {
 } as const
 type Guarded = keyof typeof REFUSED
 
-/**
- * A permission check that allows every resource name. Code that filters the items of a request can compare a check with
- * this constant, and skip the filtering.
- */
+/** A permission check that allows every resource name. */
 export const EVERYTHING: Right = () => true
 
 /**

@@ -35,8 +35,8 @@ export async function createMissingTopics(
     return outcome
   }
   const missing = names.filter((name) => !services.image().topics.byName.has(name) && maySee(name))
-  // The topics are created in parallel. If no controller is available, the request then waits for one timeout in total,
-  // instead of one timeout per topic.
+  // Create the topics in parallel. Otherwise, if no controller is available, the client would wait for one timeout per
+  // topic.
   return new Map(await Promise.all(missing.map(async (name) => [name, await outcomeOf(name)] as const)))
 }
 

@@ -14,7 +14,7 @@ const HIDDEN_TOPICS = 'The group has described topic(s) that the client is not a
 /**
  * Answers a request to describe consumer, share or streams groups. A group gets an error unless the client may describe
  * the group and all its topics.
- * @param topicsOf returns the topics that the description of a group names
+ * @param topicsOf returns the topics that appear in a group's description
  * @param hiddenTopics the error message for a group with a topic that the client may not describe
  */
 export function describeModernGroups<Group extends { readonly errorCode: number }>(

@@ -40,8 +40,8 @@ export const DIVISIONS: Readonly<Record<string, Division>> = {
  */
 const MAX_UNDIVIDED = 8
 /**
- * The minimum size of an encoded response entry that is reused when a request asks for the same item again. Smaller
- * entries are cheaper to compute again.
+ * Answers of at least this size are cached, in case a request names the same item twice. Smaller answers are cheaper to
+ * recompute.
  */
 const MIN_REUSED_BYTES = 1024
 /** When a response is encoded incrementally, its small buffers are concatenated into chunks of this size. */
@@ -75,8 +75,8 @@ export function inParts(respond: Respond, services: Services): Respond {
     const asked = dividedArray(handler, request)
     if (!asked?.length) return respond(decoded)
     const division = DIVISIONS[handler.request.name]!
-    // A large request is split into smaller requests. It is large if it names many items, such as topics, or has many
-    // array elements in total, such as one topic's partitions.
+    // A request is small if it names few items, such as topics, and all its arrays together have few elements. Small
+    // requests are not split.
     const isSmall =
       asked.length <= Math.max(division[2], MAX_UNDIVIDED) && incoming.body.elements <= REQUEST_LIMITS.pieceElements
     // Large requests are not split while a test has injected faults. Fault injection must edit the response as an
@@ -85,8 +85,7 @@ export function inParts(respond: Respond, services: Services): Respond {
     const build = (answer: Respond) => new DividedResponse(services, decoded, division, building).build(answer, asked)
     return build(respond).catch((error) => {
       if (!(error instanceof ProtocolError)) throw error
-      // An error response also has an entry for each element of the request, so it too is built and encoded
-      // incrementally.
+      // The error response is built in parts, because it has an entry for every item of the large request.
       return build((part) => handler.refuse(part.request, error.code, part.context))
     })
   }

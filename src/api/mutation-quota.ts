@@ -4,16 +4,16 @@ import type { RequestContext } from './handler.ts'
 const MAX_PARTITIONS = 10_000
 
 /**
- * Returns how many of a topic's new partitions are charged to the quota. None are charged if they exceed the limit for
- * one request, because the controller will refuse that topic.
+ * Returns how many of a topic's new partitions are charged to the quota. The result is 0 if `partitions` exceeds
+ * MAX_PARTITIONS, because the controller will refuse that topic.
  */
 export const chargeForCreating = (partitions: number): number => (partitions > MAX_PARTITIONS ? 0 : partitions)
 
 /**
- * Charges the partitions that a request creates or deletes to the quota of its client (KIP-599). Returns the topics
- * that go on to the controller, and the topics that get THROTTLING_QUOTA_EXCEEDED.
+ * Charges the client's quota for each partition that a request creates or deletes (KIP-599). Returns the topics that go
+ * on to the controller, and the topics that get THROTTLING_QUOTA_EXCEEDED.
  * @param strictSince the first API version that supports this error; with older versions the client is only delayed
- * @param partitionsOf returns the number of partitions to charge, or 0 or less if the controller will refuse the topic
+ * @param partitionsOf returns the number of partitions to charge (at most 0 if the controller will refuse the topic)
  */
 export function withinMutationQuota<Topic>(
   topics: readonly Topic[],

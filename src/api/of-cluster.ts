@@ -7,8 +7,8 @@ import type { DecodedRequest } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * The APIs for which a sender that calls itself `odradek-node` in ApiVersions counts as a cluster node, and so escapes
- * quotas. A client could fake that name, but gains little: these APIs neither carry records nor change topics.
+ * For these APIs, a sender can be exempt from quotas if its software name in ApiVersions is `odradek-node`. A client
+ * could fake that name, but gains little: these APIs neither carry records nor change topics.
  */
 const ALSO_OF_NODES: readonly number[] = [
   API_KEY.API_VERSIONS,

@@ -72,8 +72,8 @@ export interface Services {
     ConfigOf<typeof transactionConfig>
   readonly configs: EffectiveConfig
   /**
-   * Reads the TLS stores that the given dynamic configs name. Returns why they cannot be used, or undefined if they
-   * can.
+   * Checks the keystores and truststores in a proposed set of dynamic configs. Returns an error message, or undefined
+   * if the configs can be applied.
    */
   problemOfTls?(dynamic: ReadonlyMap<string, string>): string | undefined
   readonly clock: System['clock']

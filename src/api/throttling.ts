@@ -41,8 +41,8 @@ async function charged(respond: Respond, decoded: DecodedRequest, usage: Request
   if (header.apiKey === API_KEY.PRODUCE) usage.produced(frame.length)
   const responding = respond(decoded)
   usage.waits()
-  // Reading from the connection is paused now, without waiting for the response. Otherwise further pipelined Produce
-  // requests would start in the meantime.
+  // If the client is already over its quota, stop reading from the connection at once. Otherwise more pipelined Produce
+  // requests would start before this request is answered.
   if (usage.throttleMs > 0) connection.mute?.(usage.throttleMs)
   const response = await responding
   if (response === null || response instanceof CloseConnection) return response

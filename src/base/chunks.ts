@@ -3,8 +3,8 @@ import { assert } from './assert.ts'
 import type { DiskFile } from './disk.ts'
 
 /**
- * A range of a file that is part of a response, and that is not read until the socket sends it. Its bytes do not change
- * until `release` is called.
+ * A range of a file, to be sent as part of a response. The bytes are not read until the socket sends them, and do not
+ * change until `release` is called.
  */
 export interface FileRange extends ExternalBytes {
   /** The file, which stays open until `release`, even if it is renamed or deleted. */
@@ -16,8 +16,8 @@ export interface FileRange extends ExternalBytes {
    */
   isUrgent?: boolean
   /**
-   * Tells the log that sending this file range has failed with a read error. The log then serves the client's next
-   * request from buffers instead of a file range.
+   * Call this if a read error occurs while this range is being sent. Later fetches then read the file into buffers
+   * instead of using sendfile(2).
    */
   onUnreadable(): void
   /** Signals that this range no longer needs the file to stay open. Further calls have no effect. */

@@ -50,16 +50,15 @@ interface KeyOptions<T> {
    */
   internal?: boolean
   /**
-   * If true, DescribeConfigs shows the key only when the key has been set. Apache Kafka treats keys that are unknown to
-   * Kafka in the same way.
+   * If true, DescribeConfigs shows the key only when the key has been set. Apache Kafka does the same for keys that it
+   * does not know.
    */
   unlisted?: boolean
   /** If true, the key is validated but has no effect in Odradek. A non-default value causes a warning at start. */
   inert?: boolean
   /**
-   * If true, the key can be changed only in the configuration file and the change needs a restart, although Apache
-   * Kafka can change the key at runtime. TLS keys are an exception: they can still be changed at runtime for one
-   * listener, with the prefix `listener.name.<listener>.`.
+   * If true, changing the key needs a restart in Odradek, unlike in Apache Kafka. As an exception, TLS settings with
+   * the prefix `listener.name.<listener>.` can be changed at runtime.
    */
   needsRestart?: boolean
   /**
@@ -231,8 +230,8 @@ export function short<const D extends number | null>(options: NumberOptions<D>) 
 }
 
 /**
- * Defines a config key for a 64-bit integer. Its value is a `number`, so it is rounded above 2^53, but Long.MAX_VALUE
- * and Long.MIN_VALUE are parsed and printed exactly.
+ * Defines a config key for a 64-bit integer. The value is a `number`, so values beyond 2^53 lose precision.
+ * Long.MAX_VALUE and Long.MIN_VALUE are still printed exactly.
  */
 export function long<const D extends number | null>(options: NumberOptions<D>) {
   return numberKey('long', options, -LONG_MAX, LONG_MAX)

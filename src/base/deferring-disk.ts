@@ -5,7 +5,7 @@ import type { Clock, Timers } from './time.ts'
 /** The longest time for which a new directory exists only in memory before it is created on the disk. */
 export const DEFER_MS = 2000
 /**
- * The files of a new directory can stay in memory until a write goes beyond this many bytes of a file. A record batch
+ * A new directory can stay in memory only while all writes fall within the first 60 bytes of its files. A record batch
  * header alone has 61 bytes, so records always go to the disk.
  */
 const MAX_DEFERRED_BYTES = 60
@@ -14,8 +14,9 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether the new directory `dir` and its files may be kept in memory at first. After DEFER_MS, it is called
-   * again for the same directory: true then writes the directory to the disk, and false discards it.
+   * Returns whether the new directory `dir` and its files may be kept in memory for up to DEFER_MS. This method is
+   * called again when that time is over. The directory is then written to the disk if the result is true, and discarded
+   * otherwise.
    */
   mayDefer(dir: string): boolean
 }

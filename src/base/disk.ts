@@ -56,7 +56,10 @@ export interface DiskFile {
   size(): number
   /** Writes the buffers one after the other, starting at `position`. It either writes all bytes or throws. */
   write(position: number, buffers: readonly Uint8Array[]): void
-  /** Reads up to `into.length` bytes. Returns the number of bytes read, which is lower only at the end of the file. */
+  /**
+   * Fills the buffer `into` from the file, stopping early only at the end of the file. Returns the number of bytes
+   * read.
+   */
   read(position: number, into: Uint8Array): number
   readAsync(position: number, into: Uint8Array): Promise<number>
   /** Returns whether these bytes are known to be in the page cache, so that `read` does not wait for the disk. */
@@ -104,7 +107,7 @@ export function isBusy(error: unknown): error is DiskError {
   return error instanceof DiskError && (error.code === 'EPERM' || error.code === 'EBUSY')
 }
 
-/** Returns whether an error means that the disk is full. On a full disk, operations such as reads still work. */
+/** Returns whether an error means that the disk is full or that a disk quota is used up. */
 export function isDiskFull(error: unknown): boolean {
   return error instanceof DiskError && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
 }

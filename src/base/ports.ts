@@ -4,8 +4,8 @@ import type { Random } from './random.ts'
 import type { Clock, Timers } from './time.ts'
 
 /**
- * Bundles the interfaces through which the broker reaches the outside world, such as the disk, the network and the
- * clock. It is passed as a parameter, so that a simulator can replace them.
+ * The broker's interfaces to the outside world, such as the disk, the network and the clock. A simulator can supply its
+ * own implementations.
  */
 export interface System {
   clock: Clock

@@ -68,7 +68,7 @@ function parseRecords(text: string, place: string, hint = '', convert = withText
     // The error is ignored. The slower parser below fails on the same text, and reports the line and column.
   }
   const fail = (problem: string) => new RecordJsonError(`${place} ${problem}${hint}`)
-  // This slower parser keeps the original text of each number. `convert` uses that text to turn keys, values and header
+  // `parseExactJson` keeps the original text of each number. `convert` uses that text to turn keys, values and header
   // values into strings. Numbers elsewhere, such as a timestamp, become ordinary numbers.
   return withNumbers(convert(parseExactJson(text, { maxDepth: MAX_DEPTH, fail })), Number)
 }

@@ -126,8 +126,7 @@ export function fromRecordJson(json: unknown): NewRecord {
 
 /**
  * Returns whether the user seems to have given a bare payload, such as `{"id":1}`, instead of a record, such as
- * `{"value":{"id":1}}`. An object with a mere typo, such as `{"valu":1}`, is not taken for a payload, so that its
- * error message can suggest the right field name.
+ * `{"value":{"id":1}}`. An object with a misspelled record field, such as `{"valu":1}`, counts as a record.
  */
 function isPlainDocument(json: Fields): boolean {
   if (json.value !== undefined) return false

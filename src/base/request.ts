@@ -82,8 +82,8 @@ export interface Authenticator {
   /** True if the next frame is a SASL token without a request header. */
   readonly takesToken: boolean
   /**
-   * The reason for a failed login that has not been logged yet. The broker logs it when the connection closes. With
-   * OAUTHBEARER, for example, a client may disconnect instead of acknowledging the failure.
+   * With OAUTHBEARER, the client must acknowledge a failed authentication. Until it does, this field holds the reason
+   * for the failure. The broker logs the reason if the connection closes first.
    */
   readonly refusal?: string | undefined
   token(token: Buffer, connection: ClientConnection): Reply | Promise<Reply>

@@ -50,8 +50,8 @@ export function hold(part: Uint8Array): void {
 }
 
 /**
- * Drops one reference to the pooled buffer (slab) that contains these bytes. The reference comes from `hold`, or from
- * taking the buffer out of the pool.
+ * Decrements the reference count of the pooled buffer (slab) that contains these bytes. Call this once for each call of
+ * `hold`, and once for each buffer taken from the pool.
  */
 export function release(part: Uint8Array): void {
   const slab = slabs.get(part.buffer)
@@ -93,12 +93,10 @@ function releaseSlab(slab: Slab): void {
   if (slab.holders === 0) slab.pool.add(slab)
 }
 
-/**
- * The free pooled buffers (slabs) of one size. `fewest` is the lowest length that `free` has had since the last call of
- * `trim`. That many buffers were never needed in that time, so the next `trim` drops them.
- */
+/** The unused pooled buffers (slabs) of one size. */
 interface SizeClass {
   readonly free: Slab[]
+  /** The number of buffers that have stayed unused since the last call of `trim`. The next call drops that many. */
   fewest: number
 }
 

@@ -19,8 +19,8 @@ export class Slices {
   readonly #timers: Timers
   readonly #sliceMs: number
   /**
-   * Multiplies the time that the task may run before it yields to the event loop. Raise it to give urgent work more CPU
-   * time. Above 1, `rest()` skips the short sleep that it normally takes when the event loop is busy.
+   * The factor by which each time slice is lengthened. Raise it to give urgent work more CPU time. If the factor is
+   * above 1, `rest()` yields to the event loop without sleeping.
    */
   urgency = 1
   #startMs: number

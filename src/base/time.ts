@@ -6,8 +6,8 @@ export interface Clock {
   wallMs(): number
   monotonicMs(): number
   /**
-   * Returns the age of a record with this timestamp. Only a clock that tests can set forward needs this method. Such a
-   * clock adds to the age only the jumps made after the record was created.
+   * Returns the age of a record with this timestamp. This method is needed only for a test clock that can jump forward.
+   * Jumps made before the record was created do not add to its age.
    */
   ageMs?(timestampMs: number): number
 }

@@ -6,7 +6,7 @@ interface Window {
 
 /**
  * Sums values over several recent time windows, like Kafka's SampledStat. A window starts when its first value is
- * recorded. It is dropped once the age of its last value reaches `count` times `windowMs`.
+ * recorded, and expires `count * windowMs` ms after its last value.
  */
 export class WindowedRate {
   readonly #windowMs: number
@@ -25,8 +25,7 @@ export class WindowedRate {
       last.lastMs = nowMs
       return
     }
-    // Keep one more window than configured. The newest window has only just begun, so part of the extra, oldest window
-    // still lies in the measured period.
+    // Keep one more window than `count`, because the newest window has only just begun and covers almost no time.
     if (this.#windows.push({ startMs: nowMs, lastMs: nowMs, sum: value }) > this.#count + 1) this.#windows.shift()
   }
 
@@ -46,9 +45,9 @@ export class WindowedRate {
   }
 
   /**
-   * Returns the time by which to divide `sum()` to get a rate. This is the time since the oldest sample window began.
-   * Soon after the start, that time is so short that a few values would give a very high rate. So, as in Kafka's Rate
-   * class, it is padded with whole windows: with 11 windows of 1 s, for example, the result is at least 10 s.
+   * Returns the time by which to divide `sum()` to get a rate: the time since the oldest window began. As in Kafka's
+   * Rate class, `windowMs` is added until the result is at least `(count - 1) * windowMs`. Otherwise the first few
+   * values would give a very high rate.
    */
   paddedSpanMs(nowMs: number): number {
     const elapsedMs = this.#elapsedMs(nowMs)

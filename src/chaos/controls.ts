@@ -1,7 +1,7 @@
 import type { Judgement } from './verdicts/verdict.ts'
 
-// This file declares the types with which users' tests control a chaos run, which injects failures into a cluster. They
-// are published with the package, so the file must not import other parts of the broker.
+// This file declares the types with which users' tests control a chaos run, which injects failures into a cluster.
+// These types are published with the package, so the file must not import the broker's internals.
 
 export interface ChaosOptions {
   /**
@@ -19,8 +19,8 @@ export interface ChaosOptions {
    */
   readonly expect?: readonly string[] | undefined
   /**
-   * If true, processing a record twice is reported as a problem. It is detected when a key occurs more often in an
-   * output topic than in the input topic, or when the test calls `processed()` twice for one record.
+   * If true, processing a record twice is reported as a problem. A record counts as processed twice if its key occurs
+   * more often in an output topic than in the input topic, or if the test passes the record to `processed()` twice.
    */
   readonly exactlyOnce?: boolean | undefined
   /**

@@ -132,8 +132,8 @@ async function lagFollowers(context: FailureContext): Promise<string | undefined
 }
 
 /**
- * Moves the coordinator of a group or transactional id to another broker. It does so by changing the leader of the
- * internal topic's partition that holds the coordinator's state.
+ * Moves the coordinator of a group or transactional id to another broker, by changing the leader of a partition of
+ * `__consumer_offsets` or `__transaction_state`.
  */
 async function moveCoordinator({ cluster, recorder, begin, choose, holdMs }: FailureContext): Promise<undefined> {
   const chosen = choose([

@@ -90,10 +90,10 @@ export class ChaosRun {
   }
 
   /**
-   * Checks the recorded traffic for faults of the application, and returns the report. `notes` are added to the notes
-   * of the report.
+   * Checks the recorded traffic for bugs in the application, and returns the report. `notes` are added to the notes of
+   * the report.
    *
-   * @throws ChaosError if no fault was found and an input topic in `expect` does not exist, which suggests a typo
+   * @throws ChaosError if no bug was found and `settings.expect` names an input topic that does not exist
    */
   async report(notes: readonly string[] = []): Promise<ChaosReport> {
     await this.#cluster.replicated()
@@ -124,8 +124,7 @@ export class ChaosRun {
       if (leftMs <= 0 || this.#isCancelled) break
       if (!hasRested) await this.#cluster.pause(planned.quietMs)
       if (this.#isCancelled) break
-      // `#cause` returns false if it had nothing to disrupt, such as no consumer group. The pause just taken then also
-      // serves as the pause before the next failure.
+      // If the planned failure has nothing to disrupt, it is skipped, and the next failure follows without a pause.
       hasRested = !(await this.#cause(planned))
       if (!hasRested) leftMs -= planned.costMs
     }

@@ -44,8 +44,8 @@ export interface PlannedFailure {
 }
 
 /**
- * Yields an endless sequence of planned failures. After the first few, they come in rounds, and each round has every
- * kind of failure once.
+ * Yields an endless sequence of planned failures. The failures come in rounds, and each round has every kind of failure
+ * once.
  *
  * @param killsApplication whether the schedule includes kills of the application
  */

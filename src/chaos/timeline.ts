@@ -11,7 +11,7 @@ const MAX_LOST_RANGES = 100
  * Returns the timeline of a chaos run, which the web console draws.
  *
  * @param judgement the run's final result, or undefined while the run is still going on
- * @param losses the problems found so far, from which the timeline takes the lost records
+ * @param losses the problems found so far. Only those of the kind `lost` are used.
  */
 export function timelineOf(
   history: History,

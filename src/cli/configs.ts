@@ -11,8 +11,8 @@ const ENTITIES = { topic: RESOURCE.TOPIC, broker: RESOURCE.BROKER, group: RESOUR
 type Entity = keyof typeof ENTITIES
 const SOURCE_NAMES = new Map<number, string>(Object.entries(CONFIG_SOURCE).map(([name, code]) => [code, name]))
 /**
- * For each entity type, the config source that DescribeConfigs reports for its dynamic configs. Without --all, `odradek
- * configs describe` shows only the dynamic configs.
+ * The `source` value that marks a config as dynamic in a DescribeConfigs response, for each entity type. Without --all,
+ * `odradek configs describe` shows only the dynamic configs.
  */
 const DYNAMIC_SOURCE = {
   topic: CONFIG_SOURCE.DYNAMIC_TOPIC_CONFIG,

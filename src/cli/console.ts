@@ -93,7 +93,8 @@ async function serve(args: ConsoleArguments): Promise<void> {
 function registryAt(args: RegistryArguments): (() => Registry) | undefined {
   if (args.schemaRegistry === undefined && !process.env.ODRADEK_SCHEMA_REGISTRY_URL) return undefined
   const open = () => remoteRegistry(registryClient(args))
-  // Creates a schema registry client now and discards it, so that an invalid URL or file is reported at startup.
+  // Creates a schema registry client now and discards it, so that an invalid URL or an unreadable CA certificate file
+  // is reported at startup.
   open()
   return open
 }

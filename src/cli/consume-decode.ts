@@ -11,8 +11,8 @@ const MAX_WARNINGS = 10
 
 /**
  * Converts a record's key and value to JSON if they have a schema id, either in their first bytes or in a record
- * header. If the record's value cannot be decoded, it is left unchanged. The first MAX_WARNINGS such values each print
- * a warning.
+ * header. A value that cannot be decoded is left unchanged and causes a warning. At most MAX_WARNINGS warnings are
+ * printed.
  */
 export class RecordDecoder {
   readonly #client: RegistryClient

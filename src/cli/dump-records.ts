@@ -42,10 +42,7 @@ export const fieldsLine = (fields: object): string =>
     .map(([name, value]) => `${name}: ${value}`)
     .join(' ')
 
-/**
- * Decodes a record of an internal topic. Returns null or undefined if the record's type is unknown, or if the key or
- * value that holds the type is null.
- */
+/** Decodes a record of an internal topic. Returns null or undefined if the record's type is missing or unknown. */
 type Decode = (record: DecodedRecord) => object | null | undefined
 
 const DECODERS: readonly { readonly directory: RegExp; readonly decode: Decode }[] = [

@@ -48,8 +48,8 @@ export class TextLines implements LineParser {
   readonly #skipsBlankLines: boolean
   #lineNumber = 0
   /**
-   * The number of the last input line that has been dealt with. Any empty lines after it are held back until a
-   * non-empty line follows, so that trailing empty lines do not become records.
+   * The number of the last input line that became a record or was skipped. Empty lines after that line become records
+   * only when a non-empty line follows.
    */
   #lastRecord = 0
   #withoutKey = 0

@@ -21,9 +21,8 @@ import { messageOf, withClient } from './with-client.ts'
  */
 const HELD_TEXT_BYTES = 16 * BATCH_BYTES
 /**
- * With --json or --value-subject, up to this many bytes of records are read and validated before the first is sent. An
- * invalid line within these bytes then leaves the topic unchanged. If input arrives slowly, records are sent sooner
- * (see LINGER_MS).
+ * With --json or --value-subject, records are buffered up to this many bytes, so that invalid input is found before
+ * anything is sent. If input arrives slowly, records are sent sooner (see LINGER_MS).
  */
 const HELD_JSON_BYTES = 64 * 1024 * 1024
 /**
@@ -184,7 +183,7 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
   const topics = new Map<string, TopicMetadata>()
   const lookUp = async (name: string): Promise<TopicMetadata> => {
     // Refuse a protected internal topic before requesting its metadata, because the metadata request could create the
-    // topic. The early refusal also ends the command before it writes the records that are buffered for other topics.
+    // topic.
     guardInternalTopics('produce', [name], options)
     const [topic] = await client.topics([name], { create: true })
     if (!topic) throw new CommandError(`Topic ${name} does not exist.`)

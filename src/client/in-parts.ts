@@ -6,8 +6,8 @@ import type { Client } from './client.ts'
  */
 const PART_SIZE = { besideBroker: 50, elsewhere: 2000 }
 /**
- * A client inside a broker's process sends the parts of a large request one at a time, through a single queue for all
- * brokers. Each part holds up the queue for at most this long, so that an unresponsive broker cannot block the others.
+ * A client inside a broker's process splits a large request into parts. Each part waits for the previous one to finish,
+ * but at most this long, so that an unresponsive broker cannot block requests to other brokers.
  */
 const MAX_TURN_MS = 20
 

@@ -9,9 +9,9 @@ const MISSING = /There is no topic (\S+)\.(?= \()/g
 const MAX_SUGGESTIONS = 10
 
 /**
- * If the error is about a missing topic, adds the most similar name of an existing topic to its message. Any other
- * error is returned unchanged. The suggestion needs the list of all topics, so call this function only for an error
- * that a user will read.
+ * Extends an error about a missing topic with a suggestion: the existing topic with the most similar name. Any other
+ * error is returned unchanged. This function fetches the list of all topics, so call it only for an error that a user
+ * will read.
  */
 export async function withNearestTopic(client: Client, error: unknown): Promise<unknown> {
   if (!(error instanceof ClientError) || error.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return error

@@ -12,8 +12,8 @@ const FETCH_VERSION = 11
 export interface ReadBatch {
   readonly batch: BatchView
   /**
-   * The state of the batch's transaction. Every batch at or after the partition's first open transaction is `unstable`,
-   * even one that is not transactional. Before that point, a batch that is not transactional has the value null.
+   * The state of the batch's transaction, or null if the batch is not transactional. However, every batch at or after
+   * the partition's last stable offset is `unstable`, whether it is transactional or not.
    */
   readonly transaction: 'committed' | 'aborted' | 'unstable' | null
 }

@@ -19,10 +19,9 @@ export class Access {
   readonly guard: Guard
   readonly #hasUsers: boolean
   /**
-   * Remembers the logins that were authorized to use the test controls (the endpoints that stop and start nodes, for
-   * example). When all brokers are down, no broker can authorize a login, but a remembered login can still start a
-   * node. Each login maps to a hash of the user's permissions, and the entry becomes invalid when those permissions
-   * change.
+   * Remembers which users may stop and start nodes, so that they can start a node even when no broker is running to
+   * authorize them. Maps a hash of a user's credentials to a hash of the user's permissions. An entry is valid only
+   * while those permissions are unchanged.
    */
   readonly #operators = new Map<string, string>()
   readonly #images: () => NodeImages

@@ -5,8 +5,8 @@
 const CONTROL = /[\x00-\x08\x0e-\x1a\x1c-\x1f]/
 
 /**
- * Returns whether the text contains control characters other than white space and escape. The console shows such text
- * as binary data, even though it is valid UTF-8.
+ * Returns whether the text contains control characters other than white space and ESC. The console shows such text as
+ * binary data, even though it is valid UTF-8.
  */
 export const hasControls = (text: string): boolean => CONTROL.test(text)
 

@@ -46,8 +46,8 @@ async function withoutCoordinator(client: Client, kind: Kind): Promise<string[]>
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     if (error.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return []
-    // The user lacks permission to describe the internal topic, so the leaders of the topic's partitions are unknown.
-    // Warn about every fenced broker instead, since any fenced broker may have been a coordinator.
+    // Without permission to describe `__consumer_offsets` or `__transaction_state`, the console cannot tell which
+    // brokers are coordinators. So warn about every fenced broker.
     const fenced = (await clusterInfo(client)).brokers.filter(({ isFenced }) => isFenced)
     return fenced.map(({ id }) => `Some ${kind} may be missing: broker ${id} is down.`)
   }

@@ -26,8 +26,8 @@ const MAX_BATCHES = 8
 /**
  * Returns the record that a consumer group will read next from each partition.
  *
- * @param offsets the group's committed offset in each partition, with the partition that lags most first. Only the
- *   first MAX_PARTITIONS partitions are read.
+ * @param offsets the group's committed offset in each partition, sorted by descending lag. Only the first
+ *   MAX_PARTITIONS partitions are read.
  * @param led the partitions together with their leaders
  */
 export async function nextRecords(

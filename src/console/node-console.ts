@@ -21,8 +21,8 @@ const KEY = 'odradek.console.listener'
 /**
  * Opens the web console for the nodes of this process.
  *
- * @param running returns the nodes of this process that are up. When the console opens, the result must include every
- *   node, because the console reads their addresses only once. Later, nodes may stop and restart at the same address.
+ * @param running returns the nodes of this process that are up. All nodes must be up when the console opens, because
+ *   the console reads their addresses only once. Later, nodes may stop and restart at the same address.
  * @param images returns each node's copy of the cluster metadata. The console uses it to check a user's permissions
  *   while no broker is up to answer. It can be left out if the nodes are never stopped.
  * @throws ConfigError if the console's settings are invalid or unsafe
@@ -97,10 +97,7 @@ function listenerOf(node: Node): string {
   return chosen.name
 }
 
-/**
- * Returns whether a client that presents the broker's certificate has more rights on a listener than a client without a
- * certificate.
- */
+/** Returns whether a client of `listener` gains rights by using the broker's certificate as its client certificate. */
 function givesMoreRights(config: BrokerConfig, { security }: Node, listener: string): boolean {
   const clientAuth = security.tls?.listener(listener)?.server.clientAuth
   return clientAuth === 'required' || (clientAuth === 'requested' && Boolean(config['authorizer.class.name']))

@@ -19,9 +19,8 @@ const OTHERS = ''
  */
 export function passwordGuard(realm: string, password: string, clock: Pick<Clock, 'monotonicMs'>): Guard {
   /**
-   * The wrong logins that each client address has tried, each as a hash of the user name and password. Repeating a
-   * wrong login does not count as a new guess, so a browser tab that keeps sending an old password uses up only one
-   * guess.
+   * Maps a client address to the hashes of its wrong logins (user name and password). A repeated login counts as one
+   * guess, so a browser tab that keeps sending an old password does not lock the user out.
    */
   const guesses = new Map<string, Set<string>>()
   let endMs = Number.NEGATIVE_INFINITY

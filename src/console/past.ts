@@ -7,8 +7,8 @@ export interface PastScope {
   /** The topics whose high watermarks are added up to give the number of records written. */
   readonly topics: ReadonlySet<string>
   /**
-   * The consumer group for which the total committed offsets and the total lag are computed. If it is undefined, the
-   * totals cover all groups.
+   * The consumer group whose committed offsets and lag are summed over its partitions. If undefined, the sums cover all
+   * groups.
    */
   readonly groupId: string | undefined
 }

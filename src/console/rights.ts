@@ -44,9 +44,8 @@ function digestOf(user: string, image: MetadataImage): string {
   clusterAcls.set(acls, onCluster)
   const own = onCluster.filter(({ principal }) => principal === `User:${user}` || principal === 'User:*')
   const credentials = [...scram].filter(([key]) => key.slice(key.indexOf(':') + 1) === user).sort()
-  // The hash of the user's rights also covers whether the cluster resource has any ACL at all. With
-  // allow.everyone.if.no.acl.found, adding the first such ACL takes access away from every user whom that ACL does not
-  // allow.
+  // The hash must change when the cluster resource gets its first ACL, even if the ACL is for another user. From then
+  // on, allow.everyone.if.no.acl.found no longer grants access to the cluster resource.
   const facts = [onCluster.length > 0, own.map(aclKey).sort(), credentials]
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex')
 }

@@ -1,6 +1,6 @@
 /**
- * Ends a message with exactly one punctuation mark, so that messages can follow each other. The name of a Kafka error
- * moves into the sentence: "It failed. (CODE)" becomes "It failed (CODE)."
+ * Adds a full stop to a message that has no final punctuation. If the message ends with a Kafka error name in
+ * parentheses, the full stop goes after the name: "It failed. (CODE)" becomes "It failed (CODE)."
  */
 export function sentence(message: string): string {
   if (message.startsWith('There is no topic ')) return message.replace(/ \([A-Z_]+\)$/, '')

@@ -48,8 +48,8 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
    */
   readonly images?: (() => NodeImages) | undefined
   /**
-   * The worker thread that runs the expensive (`readsAll`) routes if the console shares a process with a broker.
-   * Closing the console ends the thread.
+   * The worker thread that handles expensive HTTP requests if the console shares a process with a broker. Closing the
+   * console ends the thread.
    */
   readonly thread?: RouteThread
 }

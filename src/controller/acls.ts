@@ -171,9 +171,8 @@ function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEnt
 }
 
 /**
- * Narrows down the ACLs that must be compared with a filter, by looking up the filter's resource name, principal and
- * host in an index. Several ACLs may share these three values, for example one for READ and one for WRITE. Returns
- * undefined if the filter leaves one of the three values open, or has the pattern type MATCH.
+ * Uses an index to find the ACLs that have the filter's resource name, principal and host. Returns undefined if one of
+ * these three filter fields is null, or if the filter's pattern type is MATCH.
  */
 function exactCandidates({ security }: MetadataImage, filter: AclFilter): readonly AclEntry[] | undefined {
   const { resourceName, principal, host, patternType } = filter

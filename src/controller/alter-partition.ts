@@ -18,8 +18,8 @@ type Response = typeof AlterPartitionResponse.Input
 type Wanted = AlterPartitionRequest['topics'][number]['partitions'][number]
 
 /**
- * A member of a proposed ISR: a broker's id, and the broker epoch that this broker had when it last fetched from the
- * leader. If that epoch is -1, the controller skips the comparison with the broker's current epoch.
+ * A member of a proposed ISR: a broker id, and the broker epoch from that broker's last Fetch request. The controller
+ * checks that the epoch is still current, unless the epoch is -1.
  */
 type Member = Wanted['newIsrWithEpochs'][number]
 

@@ -70,15 +70,15 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition
   const assigned = directories[replicas.indexOf(broker.id)]!
-  // An outdated copy in `directory` is no danger if the replica can catch up from a leader. Nor is there a danger if
-  // the directory on record (`assigned`) is the same one, or is still online.
+  // A stale copy is harmless if the replica can catch up from a leader. `directory` also counts as safe if it is the
+  // replica's assigned directory, or if the assigned directory is still online.
   if (leader !== NO_LEADER || assigned === directory || isOnlineDirectory(broker, assigned)) return false
   return assigned !== DIRECTORY.LOST && [...isr, ...elr, ...lastKnownElr].includes(broker.id)
 }
 
 /**
- * Returns the log directory of each replica of a partition, after replacing those that an active broker no longer has
- * online. The affected replicas start again with an empty log. Returns undefined if nothing needs replacing.
+ * Returns the log directory of each replica of a partition. If a replica's broker is active but its directory is not
+ * online, the replica gets another directory and starts with an empty log. Returns undefined if no directory changes.
  */
 export function withoutLostDirectories(image: MetadataImage, partition: PartitionImage): string[] | undefined {
   const { replicas, directories } = partition

@@ -9,8 +9,8 @@ interface Session {
   /** The offset up to which the broker has applied the metadata log. */
   metadataOffset: Offset
   /**
-   * The offset of the last metadata record written for the broker's controlled shutdown, or undefined if that has not
-   * begun.
+   * The offset of the last metadata record written for the broker's controlled shutdown, or undefined if the shutdown
+   * has not begun.
    */
   shutdownOffset: Offset | undefined
   /** The connection on which the broker's last heartbeat arrived. */
@@ -33,8 +33,8 @@ export class BrokerSessions {
 
   /**
    * Called when this node becomes the active controller. Starts a session for each unfenced broker, so that the broker
-   * has one session timeout in which to contact this controller. The broker with the id `exceptBroker` gets no session,
-   * because its registered process is known to have ended.
+   * has one session timeout in which to contact this controller. `exceptBroker` is the id of a broker that is known to
+   * have stopped, and gets no session.
    */
   activate(image: MetadataImage, nowMs: number, exceptBroker: number | undefined): void {
     for (const broker of image.cluster.brokers.values()) {

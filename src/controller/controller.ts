@@ -104,11 +104,7 @@ export interface ControllerOptions {
    * are answered from the newest image, which includes uncommitted records.
    */
   readonly committed?: () => MetadataImage
-  /**
-   * True if this node is the only voter. In that case, an existing broker registration with this node's id was made by
-   * an earlier process of this node. The earlier process must have ended, because the current process holds the lock on
-   * the log directory. A sole voter also writes no no-op records, since it has no followers.
-   */
+  /** True if this node is the only voter in the controller quorum. */
   readonly isOnlyVoter?: boolean
   /**
    * Finds out whether the process of a registered broker has ended, even though the broker's session has not expired
@@ -170,6 +166,8 @@ export class Controller {
    */
   async activate(bootstrap: readonly MetadataRecord[], transactionOpen: boolean): Promise<void> {
     const { system, config, nodeId, isOnlyVoter = false } = this.#options
+    // If this node is the only voter, a broker registration with its id was made by an earlier process of this node.
+    // That process must have ended, because the current process holds the lock on the log directory.
     this.#sessions.activate(this.image, system.clock.monotonicMs(), isOnlyVoter ? nodeId : undefined)
     const records = activationRecords(this.image, bootstrap, config['min.insync.replicas'], transactionOpen)
     await this.#decisions.run(() => ({ records, response: undefined }))
@@ -210,6 +208,7 @@ export class Controller {
     const every = (intervalMs: number, run: () => Promise<boolean>) =>
       this.#tasks.everyAsync(intervalMs, () => run().catch(() => false))
     every(checkMs, () => this.#checkSessions(checkMs))
+    // A sole voter has no followers, so it does not write NoOpRecords.
     every(isOnlyVoter ? 0 : config['metadata.max.idle.interval.ms'], noOp)
     every(config['unclean.leader.election.interval.ms'], elections(electUncleanly))
     if (config['delegation.token.secret.key']) {
@@ -323,8 +322,8 @@ export class Controller {
   ): BrokerImage | undefined {
     const former = this.image.cluster.brokers.get(brokerId)
     if (former === undefined || former.incarnationId === incarnationId) return undefined
-    // A restarted broker is registering while its old registration still exists. Brokers lock their log directories. So
-    // if the request lists all the old directories, the old process can no longer write to them.
+    // Brokers lock their log directories. So if the new process has all the directories of the former process, the
+    // former process can no longer write to them.
     const isSame = former.logDirs.length > 0 && former.logDirs.every((id) => logDirs.includes(id))
     return isSame && this.#sessions.isLive(former, nowMs) ? former : undefined
   }

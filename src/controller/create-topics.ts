@@ -70,8 +70,8 @@ function uniqueTopics({ topics }: CreateTopicsRequest): { topic: NewTopic; twice
 }
 
 /**
- * Refuses a name that differs only in case from a topic that the same request creates, if the disk ignores case. Names
- * in one request that differ only in `.` and `_` are accepted, as in Apache Kafka.
+ * If the disk is case-insensitive, one request may not create both `orders` and `Orders`, so this function refuses the
+ * second name. One request may create both `a.b` and `a_b`, as in Apache Kafka.
  *
  * @param created the names that the request has created so far, by their lower-case form
  */

@@ -61,8 +61,8 @@ function distinct(
   named: readonly Named[],
   { access }: DecisionContext,
 ): { topic: Named; problem: Refusal | undefined }[] {
-  // A request that lists one topic both by name and by id gets an error for that topic. The error reveals which id
-  // belongs to the name. So resolve a name only if the client may describe and delete the topic.
+  // Look up a topic's id only if the client may describe and delete the topic. Otherwise the "more than once" error
+  // below would reveal to an unauthorized client that a name and an id belong to the same topic.
   const idOf = (name: string) =>
     access.mayDescribe(name) && access.mayDelete(name) ? image.topics.byName.get(name)?.id : undefined
   const seen = new Map<string, { topic: Named; problem: Refusal | undefined }>()

@@ -30,10 +30,7 @@ export const freshFeatureRecords = (release: KafkaRelease | null = null): Metada
     return featureLevel > 0 ? [record('FeatureLevelRecord', 0, { name, featureLevel })] : []
   })
 
-/**
- * Returns the highest initial level of a feature when imitating an Apache Kafka release. This is the level that a new
- * cluster of that release would have.
- */
+/** Returns the level that a feature has in a new cluster of the given Apache Kafka release. */
 function freshLevelOf(release: KafkaRelease, feature: string): number {
   // A ZooKeeper-based release has no metadata.version. When imitating such a release, allow any metadata.version.
   const isUnlimited = feature === FEATURE.METADATA_VERSION && !featuresOf(release).has(feature)

@@ -173,8 +173,8 @@ class TargetState {
       // all committed records, so they stay eligible.
       this.elr = this.elr.filter((id) => id !== leader)
     }
-    // If a reassignment is moving the partition to the new leader alone, this election can complete it. In that case
-    // all other replicas are removed, so clear the eligible leader replicas too.
+    // This election can complete a reassignment whose only target replica is the new leader. All other replicas are
+    // then removed, so clear the list of eligible leader replicas too.
     if (this.#maybeCompleteReassignment()) this.elr = []
   }
 

@@ -10,8 +10,8 @@ const UNCLEAN_ELECTION = 'unclean.leader.election.enable'
 export const isElrEnabled = (image: MetadataImage): boolean => (image.features.levels.get(FEATURE.ELR_VERSION) ?? 0) > 0
 
 /**
- * Returns a config's override for the topic, or else its cluster-wide default. Returns undefined if neither is set, in
- * which case the node's own configuration applies.
+ * Returns the topic's own value for the config `key`, or else the cluster-wide default. Returns undefined if neither is
+ * set, in which case the node's configuration applies.
  */
 const setInCluster = ({ configs }: MetadataImage, topic: string, key: string): string | undefined =>
   configs.of(RESOURCE.TOPIC, topic).get(key) ?? configs.of(RESOURCE.BROKER, '').get(key)

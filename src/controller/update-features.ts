@@ -195,8 +195,8 @@ function problemOfDependency(
 }
 
 /**
- * Checks that the request's upgrade type permits raising or lowering the level as requested. A request for the level
- * that the feature already has is accepted with any upgrade type, and that level is written to the log again.
+ * Checks that the request's upgrade type matches the direction of the change. Setting a feature to its current level is
+ * allowed with any upgrade type.
  */
 function problemOfDirection(level: number, current: number, type: number): string | undefined {
   if (level < current && type === UPGRADE_TYPE.UPGRADE)

@@ -11,9 +11,9 @@ const GROUP_WRITES = 0o020
 const OTHERS_WRITE = 0o002
 
 /**
- * Tries `unpackInto` on up to three directories, and returns the first directory for which it succeeds. The first is in
- * the user's cache directory, the second is in a per-user cache in the system's temporary directory, and the third is a
- * new directory that is removed at exit.
+ * Calls `unpackInto` on one directory after another until it succeeds, and returns that directory. It tries the user's
+ * cache directory, then a per-user cache in the system's temporary directory, and finally a new directory that is
+ * removed at exit.
  *
  * @param name the name of this build's directory inside a cache
  * @throws if all three directories fail. The message gives the reason for each one, and tells the user what to do.
@@ -71,9 +71,8 @@ function privateDirectory(parent: string, name: string): string {
 }
 
 /**
- * Returns whether a user other than the owner may write to a file. The group's write permission is ignored if the
- * file's gid equals its uid and the owner is not root. Many systems give each user a private group whose gid equals the
- * user's uid.
+ * Returns whether a user other than the owner may write to a file. If the file's gid equals its uid, the group is
+ * assumed to contain only the owner, as on many systems. This assumption is not made for root.
  */
 function othersMayWrite({ mode, uid, gid }: fs.Stats): boolean {
   return (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITES) !== 0 && (gid !== uid || uid === 0))

@@ -1,5 +1,5 @@
-// Extracts the Odradek package that is embedded in the single executable into a directory. If the directory already
-// holds a copy, only its missing or damaged files are written.
+// The single executable contains the Odradek package. This module extracts the package into a directory. If the
+// directory already holds a copy, only missing or damaged files are written.
 import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { crc32, inflateRawSync } from 'node:zlib'
@@ -22,8 +22,8 @@ export interface ProgramIndex {
 }
 
 /**
- * To verify a file, it is read in chunks of this size. Reading whole files at startup would raise the memory use of an
- * idle broker.
+ * Files are verified in chunks of this size. Reading whole files at startup would raise the memory use of an idle
+ * broker.
  */
 const CHUNK_BYTES = 128 * 1024
 

@@ -20,8 +20,8 @@ import { Survey } from './survey.ts'
 
 export interface ExamineOptions extends Pick<StateOptions, 'canAsk'> {
   /**
-   * True if this client connects from the same network as the applications. Only in that case is a broker that it
-   * cannot reach reported as a problem.
+   * True if this client connects from the same network as the applications. Unreachable brokers are reported as a
+   * problem only if this option is true.
    */
   readonly isLikeApplications?: boolean
   /**

@@ -29,8 +29,9 @@ export async function groupsOf(client: Client, coordinator: Connection): Promise
     const { type, state, assignor, members = [] } = described.get(groupId) ?? {}
     const isPlain = type === 'consumer' || (type === 'classic' && assignor !== 'stream')
     if (state !== 'NotReady') return { groupId, isStable: state === 'Stable', isPlain, members }
-    // A streams group stays NotReady while a source topic is missing. The group's repartition topics are created only
-    // once all source topics exist. Keep only the source topics, so that no repartition topic is reported as missing.
+    // A streams group is NotReady while a source topic is missing, and its repartition topics are not created until all
+    // source topics exist. Remove the repartition topics from each member's topic list, so that they are not reported
+    // as missing.
     const isSource = (topic: string) => !(topic.startsWith(`${groupId}-`) && topic.endsWith('-repartition'))
     const waiting = members.map((member) => ({ ...member, topics: member.topics.filter(isSource) }))
     return { groupId, isStable: true, isPlain, members: waiting }

@@ -54,8 +54,8 @@ export const known = <Value>(answer: Value | Error | undefined): Value | undefin
   answer instanceof Error ? undefined : answer
 
 /**
- * Returns the sorted ids of the quorum's voters. They are taken from the quorum leader's answer if there is one, and
- * otherwise from a broker's answer.
+ * Returns the sorted ids of the quorum's voters, as reported by the quorum's leader. If the leader has not answered,
+ * uses the ids that a broker has reported.
  */
 export function votersOf({ brokers, quorum }: Nodes): number[] {
   const ofLeader = known(quorum)?.currentVoters.map(({ replicaId }) => replicaId)
@@ -133,9 +133,9 @@ const lastFetchOf = ({ currentVoters, observers }: QuorumInfo, id: number): numb
 const fetchTimeOf = ({ lastFetchTimestamp }: QuorumInfo['observers'][number]): number => Number(lastFetchTimestamp)
 
 /**
- * Repeats DescribeQuorum until it is clear whether each unreachable broker still fetches the metadata log. A broker
- * that still fetches is alive but has a wrong advertised address. A dead broker is detected in this way even before the
- * controller has fenced it.
+ * Repeats DescribeQuorum until it is clear whether each unreachable broker still fetches the metadata log. If a broker
+ * fetches, it is alive but has a wrong advertised address. If not, it counts as down, even before the controller has
+ * fenced it.
  */
 async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly ProbedBroker[], limit: TimeLimit) {
   const unreachable = brokers.filter(({ failure, isFenced }) => failure && !isFenced).map(({ id }) => id)
@@ -184,9 +184,8 @@ function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly Pro
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
-  // A newly elected quorum leader may not have received a fetch from every voter yet. Until a voter has fetched, it is
-  // unknown whether the voter is running. Voters that are also brokers need no fetch here, because the broker check
-  // above covers them.
+  // A newly elected quorum leader does not know whether a voter is running until that voter has fetched. Voters that
+  // are also brokers are exempt from this check, because `isClear` checks them.
   const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
   return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
 }

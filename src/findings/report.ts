@@ -79,8 +79,8 @@ export function reportOf(all: readonly Finding[], { sentences, failures }: Unche
 }
 
 /**
- * Keeps at most MAX_OF_A_KIND detected problems of one kind, errors before warnings. The final entry that is kept says
- * how many were left out.
+ * Returns at most MAX_OF_A_KIND of the findings, errors before warnings. If any are left out, a note with their count
+ * is added to the last finding in the result.
  */
 function firstOfKind(findings: Finding[]): Finding[] {
   const first = findings

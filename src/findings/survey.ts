@@ -54,7 +54,7 @@ export class Survey {
   readonly clients: ClientEvidence[] = []
   /**
    * What each partition's leader has recently observed, such as fetches of deleted offsets or overdue compaction. The
-   * key is the partitionKey.
+   * map's keys come from `partitionKey()`.
    */
   readonly partitionHistory = new Map<string, PartitionEvidence>()
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []

@@ -73,8 +73,8 @@ function readBytes(incoming: IncomingMessage, maxBytes: number, lease: BodyLease
     const announcedBytes = Number(incoming.headers['content-length'] ?? 0)
     let chunks: Buffer[] | undefined = []
     let bytes = 0
-    // Charge the shared memory budget for the bytes as they arrive. Charging for Content-Length would let a client use
-    // up the budget without sending anything.
+    // Count the bytes against the memory budget only as they arrive. Reserving the whole Content-Length in advance
+    // would let a client use up the budget without sending a body.
     incoming.on('data', (chunk: Buffer) => {
       if (chunks === undefined) return
       bytes += chunk.length

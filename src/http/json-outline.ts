@@ -2,7 +2,7 @@ import { ownLoopTurn } from '../base/system/loop-turns.ts'
 
 /** The scan yields to the event loop after this many bytes. */
 const STEP_BYTES = 1024 * 1024
-/** A long JSON array is parsed in pieces. Each piece ends at the first comma between items after this many bytes. */
+/** A long JSON array is parsed in pieces of whole items. Each piece but the last has at least this many bytes. */
 const PIECE_BYTES = 64 * 1024
 /**
  * The nesting depth inside an array that is a top-level field of the body, such as the array in `{"records": [...]}`.
@@ -25,8 +25,8 @@ export interface LongList {
   /** The start and end positions of the field's name in the JSON text, including the quotes. */
   readonly name: readonly [start: number, end: number]
   /**
-   * The byte positions at which the array is split for parsing: its opening bracket, the commas chosen as split points,
-   * and its closing bracket.
+   * The byte positions at which a long JSON array is split for parsing: its opening bracket, some of the commas between
+   * its items, and its closing bracket.
    */
   readonly cuts: number[]
 }

@@ -41,8 +41,8 @@ export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions
     const request = requestOf(incoming, response, lease)
     // `answer` needs no catch, because the router turns errors into replies.
     const reply = await answer(request)
-    // All request bodies share one memory budget. Give back this request's part only now, even if the client has
-    // disconnected earlier, because the route may use the body until it has finished.
+    // All request bodies share one memory budget. Release this body's share only after the route handler has finished,
+    // because the handler may use the body even after the client has disconnected.
     lease.release()
     // If a streamed reply fails halfway, closing the connection is the only way to tell the client that the reply is
     // incomplete.

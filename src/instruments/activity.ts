@@ -16,9 +16,8 @@ export class ActivityLog {
   readonly #wallMs: () => number
   #events: SeenGroupEvent[] = []
   /**
-   * The keys of the transactions and producers that existed when a test last called `reset()`. The broker keeps these
-   * transactions and producers, so that their clients can continue. But `transactions()` and `producers()` do not list
-   * such a transaction or producer until its client becomes active again.
+   * Identifies the transactions and producers that existed when a test last called `reset()`. They survive the reset,
+   * but `transactions()` and `producers()` hide each of them until its client becomes active again.
    */
   #earlier: ReadonlySet<string> = new Set()
 

@@ -19,9 +19,8 @@ const MARKERS_WITHIN_MS = 1000
 export async function replaceTopics(view: ClusterView, topics: readonly TopicToCreate[]): Promise<void> {
   const before = topics.map(({ name }) => view.findTopic(name)?.id)
   await Promise.all(view.brokers.map(abortTransactions))
-  // Wait until the markers of the aborted transactions are in the logs, since late markers would land in the recreated
-  // topics. The wait has a time limit, because a partition without a leader cannot receive its marker. Such a marker is
-  // dropped when the old topics are deleted.
+  // Wait for the abort markers, because a late marker could land in a new topic of the same name. The wait has a time
+  // limit, since a partition without a leader cannot receive a marker.
   await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
   await withController(view, async (broker) => {
     for (const { registry } of view.nodes()) registry?.expectDeletion()

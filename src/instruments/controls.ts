@@ -133,8 +133,9 @@ export interface StoredMessage extends Message {
 export type MessageTest = (message: StoredMessage) => unknown
 
 /**
- * A record whose key and value were decoded by their schemas. A whole number beyond 2^53 is a bigint, and a fraction
- * that a double would round is a string. A key or value without a schema id is returned as text.
+ * A record whose key and value were decoded by their schemas. To avoid rounding, integers beyond 2^53 are returned as
+ * bigints, and decimals with too many digits for a JavaScript number are returned as strings. A key or value without a
+ * schema id is returned as text.
  */
 export interface DecodedMessage<Value = unknown> extends Omit<StoredMessage, 'key' | 'value'> {
   readonly key: unknown
@@ -258,7 +259,7 @@ export interface TestControls {
   snapshot(name?: string): Promise<void>
   /**
    * Replaces all topics and groups by those of a snapshot. Each record keeps its offset and its timestamp. The broker's
-   * clock is set as far ahead of the real time as it was when the snapshot was taken.
+   * clock is set to the real time, plus any amount by which the clock had been advanced before the snapshot.
    */
   restore(name?: string): Promise<void>
 }

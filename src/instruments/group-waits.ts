@@ -94,8 +94,8 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
     if (partition === undefined) return `${topic}-${index} has no leader`
     const { offset = -1 } = offsets.find((one) => one.topic === topic && one.partition === index) ?? {}
     if (!(await hasRecordsFrom(partition, offset))) {
-      // The group seems to have read everything. Trust that only if the leader's high watermark is up to date. After
-      // all replicas restart, it comes from an old checkpoint and may be too low.
+      // The group seems to have read everything, but the high watermark may be too low. For example, a restarted leader
+      // loads the high watermark from a checkpoint that may be outdated.
       if (partition.knowsLatest) continue
       return `the new leader of ${topic}-${index} does not know its high watermark, since too few replicas are in sync`
     }
@@ -107,8 +107,7 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
 
 /**
  * Returns whether a read_committed consumer at offset `from` still has records to read. Transaction markers and aborted
- * records are ignored. Some clients never commit an offset past them, so their group would otherwise seem to lag
- * forever.
+ * records do not count, because some clients never commit an offset past them.
  */
 async function hasRecordsFrom(partition: Partition, from: number): Promise<boolean> {
   for await (const batch of committedBatches(partition, { from, readBytes: PEEK_BYTES }))

@@ -11,9 +11,9 @@ import { connectionTo } from './local-connection.ts'
 
 const RESET = 'the broker was reset'
 /**
- * The DeleteGroups errors that are ignored when a test calls `reset()` to empty the broker. GROUP_ID_NOT_FOUND occurs
- * because a group without offsets disappears when its last member is removed. NON_EMPTY_GROUP occurs if a running
- * client rejoins before its group is deleted. Such a group still loses its offsets when the topics are deleted.
+ * The DeleteGroups errors that are ignored when a test calls `reset()`, which removes all members, groups and topics:
+ * - GROUP_ID_NOT_FOUND: the group had no offsets, and so disappeared with its last member.
+ * - NON_EMPTY_GROUP: a running client has rejoined. Deleting the topics clears the group's offsets anyway.
  */
 const HARMLESS: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.NON_EMPTY_GROUP]
 
@@ -55,8 +55,8 @@ export async function deleteAllGroups(broker: BrokerPart): Promise<void> {
 }
 
 /**
- * Removes one member from a group, or all members if `memberId` is not given. A streams group always loses all its
- * members.
+ * Removes one member from a group, or all members if `memberId` is not given. In a streams group, removing one member
+ * removes all the others too.
  */
 export async function evictMembers(
   view: ClusterView,

@@ -103,8 +103,8 @@ export class Instruments {
   }
 
   /**
-   * Removes the injected faults and rejects the test's pending waits, with a warning for each unused fault and pending
-   * wait. Call it before the nodes stop.
+   * Removes the injected faults, and rejects pending calls such as `waitForMessages`. Logs a warning for each unused
+   * fault and each pending call. Call this method before the nodes stop.
    */
   close(): void {
     this.observed.recording?.stop()

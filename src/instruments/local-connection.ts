@@ -1,6 +1,5 @@
-// Connects the built-in Kafka client to a broker in the same process, without sockets. The API through which a test
-// controls the broker sends its requests over such connections. Those requests are therefore not affected by logins,
-// injected faults or advertised addresses.
+// Connects the built-in Kafka client to a broker in the same process, without sockets. Odradek's testing API uses these
+// connections, so its requests are not affected by logins, injected faults or advertised addresses.
 import { type Api, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
 import type { Message } from '../../protocol/schema/message.ts'

@@ -31,8 +31,8 @@ const MAX_UNENCODED = 10_000
 const writesByTopic = new WeakMap<ClusterView, OrderedTasks<string>>()
 
 /**
- * Runs the writes to a topic in the order of the calls. A write is long (`isLong`) if it has so many records that it
- * yields to the event loop, so later writes must queue behind it. Any other write starts at once if no write is queued.
+ * Runs the writes to a topic in the order of the calls. Set `isLong` for a write that yields to the event loop between
+ * chunks of records. Later writes then wait until that write has finished.
  */
 function inOrder<T>(view: ClusterView, topic: string, isLong: boolean, write: () => Promise<T>): Promise<T> {
   if (!writesByTopic.has(view)) writesByTopic.set(view, new OrderedTasks())

@@ -49,8 +49,8 @@ function readSeedFile(file: string): PlacedRecord[] {
  * Writes each topic's initial records (its seed). Topics that have ever had a record are skipped, so that a restart on
  * the same data does not write the records again.
  *
- * @param logger gets a warning for each seed that retention will delete
- * @throws ConfigError, before anything is written, for a record that its topic does not accept
+ * @param logger gets a warning if a seed has a record that is older than retention.ms
+ * @throws ConfigError if a record is invalid for its topic. No records are written in that case.
  */
 export async function writeSeeds(
   view: ClusterView,

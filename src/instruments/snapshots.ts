@@ -31,8 +31,8 @@ interface Snapshot {
   readonly groups: ReadonlyMap<string, readonly CommittedOffset[]>
   readonly shareGroups: ReadonlyMap<string, readonly ShareProgress[]>
   /**
-   * How far the test had advanced the broker's clock when the snapshot was taken. Restoring the snapshot puts the clock
-   * equally far ahead of real time, so that the records keep their age.
+   * How far the test had advanced the broker's clock when the snapshot was taken. Restoring the snapshot also restores
+   * this clock shift.
    */
   readonly steps: ClockShift['steps']
 }

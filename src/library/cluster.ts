@@ -90,8 +90,8 @@ export class Cluster {
   #console: OpenConsole | undefined
   #initialData: InitialData
   /**
-   * The nodes that were running when `stop` was called. They are kept so that `flushedLogs` can report their progress
-   * during the shutdown.
+   * The nodes that were running when `stop` was called. They are kept so that `flushedLogs` can count the logs that
+   * they flush while stopping.
    */
   #stoppedNodes: readonly Node[] | undefined
 
@@ -260,8 +260,8 @@ function nodeSetup(
 const addressOf = (first: HostPort, id: number): string => formatShifted(first, id - 1)
 
 /**
- * Returns the advertised listener setting for node `id`. The configured port belongs to node 1, and the other nodes use
- * the following ports. Throws a ConfigError if the setting cannot be used.
+ * Returns the advertised listener setting for node `id`. Node 1 uses the configured port, node 2 uses that port plus 1,
+ * and so on. Throws a ConfigError if the setting cannot be used.
  */
 function advertisedListener(common: BrokerConfig, id: number) {
   if (common['advertised.listeners'] === null) return undefined

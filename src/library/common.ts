@@ -12,8 +12,8 @@ import type {
 /** The options that `startBroker` and `startCluster` both have. */
 export interface CommonOptions {
   /**
-   * The port for clients. In a cluster this is the port of node 1, and the other nodes use the following ports.
-   * Default 0: the operating system chooses a free port for each node.
+   * The port for clients. In a cluster, node 1 uses `port`, node 2 uses `port + 1`, and so on. Default 0: the operating
+   * system chooses a free port for each node.
    */
   port?: number
   /** A directory for data that outlives `stop`. Default: a temporary directory, which `stop` removes. */
@@ -38,9 +38,8 @@ export interface CommonOptions {
   asVersion?: string
   /**
    * Serves the `TestControls` API (fault injection, reset and so on) over HTTP on this loopback port, so that other
-   * processes can use it. The value 0 chooses a free port. In a cluster this is the port of node 1, and the other nodes
-   * use the following ports. A node's port stays open while the node is down. By default the API is not served over
-   * HTTP.
+   * processes can use it. The value 0 chooses a free port. In a cluster, node 1 uses this port, node 2 uses this port
+   * plus 1, and so on. A node's port stays open while the node is down. By default the API is not served over HTTP.
    */
   controls?: number
   /**
@@ -61,8 +60,8 @@ export interface CommonOptions {
    */
   tls?: boolean | TlsOptions
   /**
-   * The level of the log, which goes to standard error. By default only errors are logged, plus warnings about the
-   * configuration and the test itself, such as an injected fault that no request hit.
+   * The level of logging to standard error. The default logs only errors, and warnings about likely mistakes in your
+   * configuration or test, such as an injected fault that was never triggered.
    */
   logLevel?: LogLevel
 }

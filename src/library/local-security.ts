@@ -31,10 +31,7 @@ type Sources = Pick<StartOptions, 'flags' | 'environment' | 'file' | 'host'>
 type Texts = Record<string, string>
 
 export interface LocalSecurity {
-  /**
-   * The start options that enable TLS or SASL. The caller must start the broker with these options, in place of any
-   * options of the same names that the caller already has.
-   */
+  /** The broker start options that enable TLS or SASL. Each of them must replace the user's option of the same name. */
   readonly start: Required<Pick<StartOptions, 'flags'>> & Pick<StartOptions, 'validateToken' | 'scramUsers'>
   /** The value that clients must use for `security.protocol`. */
   readonly protocol: string

@@ -1,8 +1,8 @@
 import type { Disk } from '../base/disk.ts'
 
 /**
- * Combines fsync calls on directories that many logs share. All requests that arrive while a directory is being synced
- * are served together by the next fsync of that directory.
+ * Lets many logs share one fsync of their parent directory. All calls of `sync` that arrive during an fsync of a
+ * directory are served together by the next fsync of that directory.
  */
 export class DirSyncs {
   readonly #disk: Disk

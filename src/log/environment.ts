@@ -11,10 +11,7 @@ import { OpenFiles } from './open-files.ts'
 import { ReadAhead } from './read-ahead.ts'
 import { MAX_TAIL_BYTES, TailMemory } from './tail.ts'
 
-/**
- * The resources that all logs of a node share: access to the disk, clock and timers, as well as memory and file
- * descriptors.
- */
+/** The resources that all logs of a node share, such as the disk, memory and file descriptors. */
 export interface LogEnvironment {
   readonly disk: Disk
   readonly clock: Clock
@@ -39,8 +36,8 @@ export interface LogEnvironment {
 }
 
 /**
- * How many new logs are synced at a time. It is half of Node's default thread pool, so that the other threads stay free
- * for reads and flushes.
+ * The maximum number of new logs that are synced in parallel. This leaves two of the four threads in Node's default
+ * thread pool free for reads and flushes.
  */
 const NEW_LOGS_AT_A_TIME = 2
 

@@ -5,8 +5,8 @@ import type { Segment } from './segment.ts'
 import type { Segments } from './segments.ts'
 
 /**
- * Returns whether the leader epoch cache lacks the epochs of the oldest records. This happens if a power failure
- * destroyed leader-epoch-checkpoint, because log recovery restores only the epochs of unflushed records.
+ * Returns whether the leader epoch cache lacks the epochs of the oldest records. A power failure can destroy the file
+ * leader-epoch-checkpoint, and log recovery then restores only the epochs of unflushed records.
  */
 export function lacksEpochs(
   epochs: LeaderEpochs,

@@ -18,9 +18,8 @@ const NO_EPOCH = -1
 const UNKNOWN: EpochEnd = { epoch: NO_EPOCH, endOffset: -1 }
 
 /**
- * Tracks the start offset of each leader epoch (KIP-101), and stores these offsets in `leader-epoch-checkpoint`. That
- * file needs only the epochs that begin below the recovery point. After a crash, recovery finds the rest in the log's
- * batches.
+ * Tracks the start offset of each leader epoch (KIP-101). The epochs that begin below the recovery point must be saved
+ * in `leader-epoch-checkpoint`. After a crash, later epochs are recovered from the log's batches.
  */
 export class LeaderEpochs {
   readonly #disk: Disk

@@ -164,9 +164,8 @@ class Loader {
     for (const name of names) if (name.endsWith(DELETED_SUFFIX)) this.#remove(name)
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX))
     const firstCleaned = Math.min(...cleaned.map((name) => offsetOfFile(name) ?? 0))
-    // Sort the .log.swap files first, so that they are renamed before their indexes. After a crash, startup deletes all
-    // non-.swap files in the offset range of a remaining .log.swap file. That would include an index that was already
-    // renamed.
+    // Rename the .log.swap files before their indexes. Otherwise a crash could leave 0.log.swap next to the new
+    // 0.index, and the restarted broker would delete 0.index as part of the old segment.
     const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX))
     swaps.sort((one, other) => Number(isSwapLog(other)) - Number(isSwapLog(one)))
     for (const name of swaps) if ((offsetOfFile(name) ?? 0) >= firstCleaned) this.#remove(name)
@@ -198,8 +197,7 @@ class Loader {
       first = Math.min(first, base)
       end = Math.max(end, content.endOffset)
     }
-    // Compaction removes the segments that it replaces in offset order. So if the first of those segments still exists,
-    // they all do.
+    // Compaction removes the old segments in offset order. So if the first old segment still exists, they all do.
     if (damaged !== undefined && this.#names.has(path.basename(segmentFile('', first, LOG_SUFFIX)))) {
       this.#environment.logger.warn('a compacted segment is damaged; keeping the segments that it was to replace', {
         file: fileIn(this.#dir, damaged),
@@ -287,9 +285,8 @@ class Loader {
     const [first] = gaps.holes
     if (first === undefined) return gaps
     const fields = { dir: this.#dir, ...first, gaps: gaps.holes.length }
-    // Do not warn if compaction probably caused the offset gaps between the segments. Odradek lists such gaps in
-    // segment-gap-checkpoint, but Apache Kafka and earlier Odradek releases do not. So if that file is missing,
-    // unlisted gaps are to be expected in the compacted range.
+    // Do not warn about offset gaps that compaction probably caused. Apache Kafka and earlier Odradek releases compact
+    // a log without listing the resulting gaps in the file segment-gap-checkpoint.
     if (!hasList && gaps.holes.every(({ to }) => to <= this.#options.compactedTo))
       logger.info(
         'a compacted log has an unlisted gap between two segments; a follower fetches from there again',

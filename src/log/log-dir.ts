@@ -40,10 +40,7 @@ export class LogDir {
   readonly #written = new Map<Checkpoint, string>()
   /** Offsets in each checkpoint file, by `topic-partition`. */
   readonly #stored = new Map<Checkpoint, ReadonlyMap<string, number>>()
-  /**
-   * The asynchronous checkpoint write in progress. If `writeCheckpointNow` writes the same checkpoint meanwhile, that
-   * method clears this field, which cancels the asynchronous write.
-   */
+  /** The checkpoint that is being written asynchronously. Clearing this field cancels the write. */
   #inFlight: { readonly checkpoint: Checkpoint; readonly offsets: ReadonlyMap<string, number> } | undefined
   #writing: Promise<void> = Promise.resolve()
   /** The checkpoint writes that are queued but have not started, at most one for each checkpoint file. */
@@ -226,8 +223,8 @@ export class LogDir {
   }
 
   /**
-   * Returns the highest offset that a checkpoint file could hold for a partition if the broker crashed now, or 0 if
-   * there is none. During a rewrite, either the old or the new file could survive.
+   * Returns the highest offset that a checkpoint file could hold for a partition if the broker crashed now. While the
+   * file is being replaced, both its old and its new content count. A missing entry counts as 0.
    */
   highestStored(checkpoint: Checkpoint, partition: TopicPartition): number {
     const name = partitionDirName(partition)

@@ -76,8 +76,8 @@ export class LogManager {
    */
   readonly #futures = new Map<string, Log>()
   /**
-   * The second log of each partition for which startup found two logs. A partition can get a second log while the log
-   * directory that holds its first log is offline (see `resolveDuplicates`).
+   * If two logs of one partition are found at startup, this map holds the log that was found second.
+   * `resolveDuplicates` decides which log to keep.
    */
   readonly #duplicates = new Map<string, Log>()
   /** Directory requested for a replica that does not exist yet (KIP-113), by partition. */
@@ -170,9 +170,9 @@ export class LogManager {
   }
 
   /**
-   * The epoch that the broker had before this restart. It is known only if a clean shutdown stored the same epoch in
-   * all log directories, and no log has lost records since. If it is undefined, the controller drops this broker from
-   * the eligible leader replicas (KIP-966).
+   * The epoch that the broker had before this restart. Undefined unless a clean shutdown stored the same epoch in all
+   * log directories and no log has lost records since. Without this epoch, the controller drops the broker from the
+   * eligible leader replicas (KIP-966).
    */
   get lastBrokerEpoch(): bigint | undefined {
     return this.#hasLostRecords ? undefined : this.#dirs.lastBrokerEpoch

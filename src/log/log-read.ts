@@ -108,8 +108,8 @@ function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number):
   let next = -1
   while (at < limit) {
     const batch = headerAt(bytes, at)
-    // If there are enough bytes for a batch header but they do not parse, the segment is damaged here. Stop without
-    // lowering `limit`, so that the Fetch response includes the damaged bytes and the client detects the corruption.
+    // If there are enough bytes for a batch header but they do not parse, the segment is damaged. Leave the damaged
+    // bytes in the Fetch response, so that the client detects the corruption.
     if (batch === undefined && bytes.length - at >= BATCH_OVERHEAD) break
     if (batch === undefined || batch.lastOffset >= upTo) {
       limit = at
@@ -170,8 +170,8 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   if (first === undefined) return undefined
   let latest = first
   if (typeof first.batch.exactMaxTimestamp === 'bigint') {
-    // Timestamps above 2^53 were rounded when the segment recorded its largest timestamp. So a later batch may have a
-    // slightly larger one. Compare the exact timestamps of the remaining batches.
+    // Above 2^53, `segment.maxTimestamp` is based on rounded timestamps and may point to the wrong batch. So compare
+    // the exact timestamps of all batches from `first` onward.
     yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
       if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
       return false

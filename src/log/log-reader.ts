@@ -220,9 +220,8 @@ export class LogReader {
     for (const segment of this.#log.segments.from(from)) {
       if (segment.largestTimestampMs < Number(timestamp)) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
-      // Normally only one segment is searched: the first whose largest timestamp is high enough. But a timestamp above
-      // 2^53 (a bigint) is rounded for that comparison, so the segment may hold only earlier records. In that case, go
-      // on to the next segment.
+      // Normally one segment is enough to search. But a `timestamp` above 2^53 (a bigint) is rounded by `Number()`, so
+      // the chosen segment may hold only earlier records. In that case, go on to the next segment.
       if (found !== undefined || typeof timestamp === 'number') return found
     }
     return undefined

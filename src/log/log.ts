@@ -97,8 +97,8 @@ export class Log {
   readonly topic: string
   readonly partition: number
   /**
-   * True if records were found to be missing when the log was loaded, either between two segments or between the end of
-   * the log and the recovery point.
+   * True if loading the log revealed missing records: either there was a gap between two segments, or the log ended
+   * before its recovery point.
    */
   readonly wasIncomplete: boolean
   readonly #state: LogState
@@ -192,8 +192,8 @@ export class Log {
   }
 
   /**
-   * False from the broker's start until `config` is set. Until then the log has only the broker's defaults, which must
-   * not be used to remove records.
+   * False until the topic's own settings are assigned to `config`. Retention and compaction must wait for these
+   * settings, because the broker's defaults could remove records that the topic should keep.
    */
   get hasTopicConfig(): boolean {
     return this.#hasTopicConfig
@@ -216,8 +216,8 @@ export class Log {
   }
 
   /**
-   * Accepts that the records missing between this log's segments are lost for good. This is called when the replica is
-   * the leader, since a leader cannot fetch the records again. The broker does not report them again when it restarts.
+   * Accepts the loss of the records that are missing between this log's segments. The gaps then count as normal, even
+   * after a restart. Only a leader does this, because a leader cannot fetch the records from another replica.
    */
   acceptHoles(): void {
     if (this.holeOffset === undefined) return
@@ -277,7 +277,7 @@ export class Log {
 
   /**
    * Returns an object with the offset below which compaction may have removed tombstones and transaction markers. That
-   * offset is not saved to disk, so after a restart the log end offset is assumed.
+   * offset is not saved to disk, so a restart sets it to the log end offset.
    */
   get purge(): Purge {
     return this.#state.purge
@@ -390,8 +390,8 @@ export class Log {
    */
   appendAsFollower(
     records: Buffer,
-    // `isFilling` turns off the check for offset gaps, which may be tombstones that compaction has removed. Set it when
-    // importing into a new log, where no follower has old records for such tombstones to delete.
+    // Set `isFilling` when importing into a new log. Gaps in the imported offsets then do not count as a sign that
+    // followers may have missed tombstones.
     { leaderEpoch, isFilling }: { leaderEpoch: number; isFilling?: boolean },
   ): AppendInfo {
     const state = this.#state
@@ -402,8 +402,8 @@ export class Log {
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
-      // An offset gap may mean that compaction has removed tombstones, so remember where these batches end. If this
-      // replica becomes leader, it knows that followers fetching below that offset may miss tombstones (ADR 14).
+      // A gap in the offsets may mean that compaction has removed tombstones. If this replica becomes leader, a
+      // follower that has not yet copied these batches could miss those tombstones (ADR 14).
       if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
@@ -424,8 +424,8 @@ export class Log {
   }
 
   /**
-   * Starts the verification of a transaction, before its first batch is appended (KIP-890); pass the result to
-   * `appendAsLeader`. Returns undefined if the transaction is open in this log already.
+   * Call this before asking the coordinator to verify that a transaction includes this partition (KIP-890). Pass the
+   * result to `appendAsLeader`. Returns undefined if the transaction is already open in this log.
    */
   startVerification(wanted: Omit<Verification, 'sinceMs'>): Verification | undefined {
     const { producers, environment } = this.#state
@@ -461,11 +461,11 @@ export class Log {
   // The following methods write and flush the appended records.
 
   /**
-   * Writes all appended records to the file at once. If `flush.messages` requires a flush, it returns a promise, and
+   * Writes all appended records to the file. If `flush.messages` requires a flush, this method returns a promise, and
    * the records may be acknowledged only when that promise resolves.
    *
-   * @throws DiskError if the write fails. A failed flush rejects the promise with a DiskError. In both cases the log
-   *   goes offline, and records that were not yet written are lost.
+   * @throws DiskError if the write fails. A failed flush rejects the promise with a DiskError. After either error the
+   *   log goes offline, and records that were not yet written are lost.
    */
   write(): void | Promise<void> {
     const state = this.#state

@@ -64,10 +64,7 @@ export class OffsetIndex extends IndexFile {
     return found < 0 ? { offset: this.baseOffset, position: 0 } : this.entry(found)
   }
 
-  /**
-   * Returns the first index entry that points at or after `position` in the segment file, or undefined if there is
-   * none.
-   */
+  /** Returns the first index entry whose file position is at least `position`, or undefined if there is none. */
   firstAtPosition(position: number): OffsetPosition | undefined {
     const { count } = this
     const found = countWhile(count, (entry) => this.#entries[2 * entry + 1]! < position)

@@ -107,8 +107,8 @@ export class ProducerState {
   }
 
   /**
-   * Throws OUT_OF_ORDER_SEQUENCE_NUMBER if the producer has a batch with a lower sequence number that must be appended
-   * before `batch`. That earlier batch is still waiting for the coordinator to verify the transaction.
+   * Throws OUT_OF_ORDER_SEQUENCE_NUMBER if `batch` would overtake an earlier batch of its producer. That can happen
+   * while the earlier batch waits for the coordinator to verify the transaction.
    */
   #checkPending(entry: ProducerEntry | undefined, batch: BatchView): void {
     const pending = this.verifications.get(batch.producerId)
@@ -124,8 +124,8 @@ export class ProducerState {
   }
 
   /**
-   * Records that the coordinator is being asked to verify a transaction (KIP-890). Returns undefined if the transaction
-   * is already open in this partition, and so needs no verification.
+   * Marks a transaction as awaiting verification by the coordinator (KIP-890). Returns undefined if the transaction is
+   * already open in this partition, and so needs no verification.
    *
    * @throws ProtocolError INVALID_PRODUCER_EPOCH if the producer epoch is stale
    */
@@ -297,9 +297,9 @@ export class ProducerState {
   }
 
   /**
-   * Writes a producer snapshot in several steps. The producer state may change between the steps. No snapshot results
-   * if an earlier snapshot is still being written, or if the log is truncated before the last step. In those cases,
-   * recovery starts from an older snapshot and reads the log from that snapshot's offset.
+   * Writes a producer snapshot in several steps, between which the producer state may change. The snapshot is skipped
+   * if an earlier one is still being written, or if the log is truncated before the last step. Recovery then starts
+   * from an older snapshot.
    */
   *takeSnapshotInSteps(): Steps<void> {
     if (this.#sliced !== undefined || this.#endOffset <= (this.snapshots.latest() ?? 0)) return

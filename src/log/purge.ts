@@ -6,8 +6,8 @@ import type { BatchView } from '../../protocol/records/batch.ts'
  */
 export interface Purge {
   /**
-   * Compaction may have removed tombstones and transaction markers below this offset. A follower whose log ends earlier
-   * may never receive them, and may have to copy the whole log again (ADR 14).
+   * Compaction may have removed tombstones and transaction markers below this offset. A follower that has not reached
+   * this offset could miss them, and may have to copy the whole log again (ADR 14).
    */
   readonly to: number
 }

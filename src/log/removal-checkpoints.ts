@@ -9,9 +9,9 @@ import type { Checkpoints } from './checkpoints.ts'
 const PAUSE_MS = 1000
 
 /**
- * Removes the entries of deleted logs from the checkpoint files in the background. A new log must not inherit the
- * offsets of a deleted log with the same name. If the old entries were still there, the broker would have to rewrite
- * the files synchronously when it creates the new log (see `Checkpoints.ensureNotListed`).
+ * Rewrites the checkpoint files in the background to remove the entries of deleted logs. Otherwise, creating a log with
+ * the name of a deleted log would need a synchronous rewrite, to keep the new log from inheriting the old offsets (see
+ * `Checkpoints.ensureNotListed`).
  */
 export class RemovalCheckpoints {
   readonly #checkpoints: Checkpoints

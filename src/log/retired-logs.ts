@@ -10,8 +10,8 @@ import type { Log } from './log.ts'
 /** The pause before the next attempt to rename a directory that is in use. */
 const RETRY_MS = 10
 /**
- * A directory that is in use cannot always be renamed or removed. This is how long the broker waits for such a
- * directory to become free. After that time the broker logs an error, and keeps retrying at this interval.
+ * How long the broker waits for a directory that cannot be renamed or removed because it is in use. The broker then
+ * logs an error, and retries every PATIENCE_MS.
  */
 const PATIENCE_MS = 10_000
 

@@ -7,11 +7,9 @@ import { SEGMENT_GAP_FILE } from './file-names.ts'
 import type { Segments } from './segments.ts'
 
 /**
- * Tracks the offset gaps between the segments of a log. A gap is legal if compaction has left it, on this broker or on
- * the leader. Any other gap is called a hole: records were lost because a segment file was removed or cut short (ADR
- * 14). The segment files do not tell the two kinds apart, so `segment-gap-checkpoint` lists the legal gaps. If that
- * file is damaged or out of date, a legal gap counts as a hole. A follower then fetches those offsets again, but no
- * record is lost.
+ * Tracks the offset gaps between the segments of a log. A gap caused by compaction, on this broker or on the leader, is
+ * legal and is listed in the file `segment-gap-checkpoint`. Any unlisted gap is called a hole, and is taken to mean
+ * that a segment file was removed or cut short (ADR 14).
  */
 export class SegmentGaps {
   readonly #disk: Disk
@@ -37,7 +35,8 @@ export class SegmentGaps {
 
   /**
    * Reads the offset gaps left by compaction from the file `segment-gap-checkpoint`. The caller must first check that
-   * the file exists. A damaged file counts as an empty list.
+   * the file exists. A damaged file counts as an empty list, which may make a follower fetch records again but loses no
+   * data.
    */
   load(): void {
     this.#hasFile = true
@@ -89,8 +88,7 @@ export class SegmentGaps {
 
   /**
    * After a truncation, forgets the offset gaps above the new log end offset, and synchronously removes them from
-   * `segment-gap-checkpoint`. The leader may now send records for those offsets. If those records were lost later, a
-   * gap that was still listed would make the loss look like the result of compaction.
+   * `segment-gap-checkpoint`. An outdated entry in that file could make a later loss of records look like compaction.
    */
   truncateEnd(endOffset: number): void {
     const isKept = ({ to }: SegmentGap) => to <= endOffset

@@ -95,20 +95,20 @@ export class Segment {
   /** True once the segment has left the log; its files are being deleted. */
   isRemoved = false
   /**
-   * True while the index files are trimmed to their entries. The first append extends them to their full, preallocated
+   * True while the index files have no preallocated space. The next append preallocates the files to their maximum
    * size.
    */
   #indexesTrimmed = true
   /** True while the segment file is preallocated, and so is longer than the batches in it. */
   #preallocated = false
   /**
-   * The end of the part of the file that may have been handed to a socket for sendfile (see `range`). The bytes before
-   * this position are never overwritten.
+   * Bytes before this file position must not be overwritten, because a socket may still be sending them with sendfile
+   * (see `range`).
    */
   #sharedBytes = 0
   /**
-   * True once sending bytes straight from this file to a socket has failed with a read error. Later fetches read the
-   * file into buffers instead, so that the error can be reported.
+   * True if a read error has occurred while this file was being sent to a socket. Later fetches read the file into
+   * buffers instead of using sendfile, so that the error can be reported.
    */
   isUnreadable = false
 
@@ -289,8 +289,8 @@ export class Segment {
     this.timeIndex.maybeAppend(this.maxTimestamp, true)
     this.timeIndex.trim()
     this.txnIndex.persist()
-    // Write the offset index last. If its file is missing after a crash, the restarted broker rebuilds all three
-    // indexes.
+    // Write the offset index last, because the broker checks for that file at startup. If the file is missing, the
+    // broker rebuilds all three indexes.
     this.offsetIndex.trim()
     this.#indexesTrimmed = true
     return true
@@ -375,11 +375,7 @@ export class Segment {
     return this.#files.useAsync(this.path, (file) => file.readAsync(position, into))
   }
 
-  /**
-   * Finds the first batch that ends at or above `offset`. It looks up the offset index and reads batch headers from
-   * there. If the index entry is wrong, it searches the whole segment. That can happen because the indexes of closed
-   * segments are not checked at startup.
-   */
+  /** Finds the first batch that ends at or above `offset`. */
   *locate(offset: number): Reading<LocatedBatch | undefined> {
     const indexed = this.offsetIndex.lookup(offset)
     const from = this.#readMarks.get(offset) ?? indexed.position
@@ -388,6 +384,8 @@ export class Segment {
       isSound ||= batch.baseOffset >= this.baseOffset && batch.baseOffset <= indexed.offset
       return !isSound || batch.lastOffset >= offset
     })
+    // An index entry can be wrong, because the indexes of closed segments are not checked at startup. In that case,
+    // search the whole segment.
     return isSound ? located : yield* findBatch(0, this.writtenBytes, (batch) => batch.lastOffset >= offset)
   }
 
@@ -408,10 +406,8 @@ export class Segment {
   }
 
   /**
-   * True if the last index entries match the segment file, and the file holds only complete batches from the last
-   * indexed position to its end. The first condition matters because a wrong last index entry would give a wrong log
-   * end offset. The second matters because records appended after invalid bytes could not be found again. After a clean
-   * shutdown, the broker runs this quick check on the active segment, and recovers the segment if it fails.
+   * True if the last entries of the offset index and the time index match the segment file, and the file ends with a
+   * complete batch. After a clean shutdown, the broker recovers the active segment if this quick check fails.
    */
   get indexesFit(): boolean {
     if (this.writtenBytes === 0) return true
@@ -420,6 +416,7 @@ export class Segment {
       const located = this.readSync(findBatch(last.position, this.writtenBytes, () => true))
       if (located?.batch.lastOffset !== last.offset) return false
     }
+    // The file must end with a complete batch, because records appended after invalid bytes could not be found again.
     let end = last.position
     this.readSync(
       findBatch(last.position, this.writtenBytes, (batch, position) => {
@@ -449,11 +446,7 @@ export class Segment {
     return end
   }
 
-  /**
-   * Returns the offset after the last batch of a closed segment. This method reads the batch headers from the position
-   * in the last offset index entry onwards. If none of those batches ends at the entry's offset, the entry is wrong,
-   * and the method reads all batch headers of the segment.
-   */
+  /** Returns the offset after the last batch of a closed segment. */
   *findEndOffset(): Reading<number> {
     const indexed = this.offsetIndex.peekLast()
     let end = this.baseOffset
@@ -465,6 +458,7 @@ export class Segment {
     }
     if (indexed.position >= 0) yield* findBatch(indexed.position, this.writtenBytes, visit)
     if (isSound) return end
+    // The last entry of the offset index is wrong, so read all batch headers of the segment.
     end = this.baseOffset
     yield* findBatch(0, this.writtenBytes, visit)
     return end
@@ -566,8 +560,8 @@ export class Segment {
   }
 
   /**
-   * Returns the segment's largest timestamp. It starts with the last entry of the time index, and then checks the
-   * batches that follow that entry.
+   * Finds the segment's largest timestamp by checking the last entry of the time index and the batches that follow that
+   * entry.
    */
   #readMaxTimestamp(): TimestampOffset {
     let max = this.timeIndex.last()
@@ -598,8 +592,8 @@ export class Segment {
     this.movedTo(this.#dir)
     SEGMENT_SUFFIXES.forEach((kind, i) => {
       if (!this.#disk.exists(present[i]!)) return
-      // An earlier segment with this base offset may have left a .deleted file that a reader still has open. Windows
-      // can remove an open file but cannot rename onto it, so remove the file first.
+      // An earlier segment may have left a .deleted file with the same name, which a reader may still have open. On
+      // Windows, a rename cannot replace an open file, so remove the old file first.
       if (suffix === DELETED_SUFFIX) this.#disk.remove(this.#file(kind))
       this.#disk.rename(present[i]!, this.#file(kind))
     })

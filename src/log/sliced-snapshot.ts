@@ -6,8 +6,8 @@ import type { SnapshotFiles } from './producer-snapshots.ts'
 const ROWS_A_STEP = 1000
 
 /**
- * A producer snapshot that is too large to write without blocking the event loop. It is written a part at a time, and
- * the state of the producers may change in between.
+ * Writes a large producer snapshot in several steps, to avoid blocking the event loop. The state of the producers may
+ * change between the steps.
  */
 export class SlicedSnapshot {
   readonly offset: number

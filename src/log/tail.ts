@@ -35,8 +35,8 @@ const ALWAYS_COPY_BYTES = 4 * 1024
  */
 const NEVER_COPY_BYTES = 12 * 1024
 /**
- * Caching a batch in its receive buffer keeps that whole buffer in memory. So a batch between ALWAYS_COPY_BYTES and
- * NEVER_COPY_BYTES is copied if the buffer is more than this many times its size.
+ * Caching a batch in its receive buffer keeps that whole buffer in memory. So a batch smaller than NEVER_COPY_BYTES is
+ * copied if the ratio of buffer size to batch size exceeds this value.
  */
 const MAX_SLAB_RATIO = 4
 const MIN_ARENA_BYTES = 4 * 1024
@@ -154,8 +154,8 @@ export class Tail {
   readonly #memory: TailMemory
   readonly #limit: number
   /**
-   * The chunks (buffers of cached batches), oldest first. An evicted chunk is removed at once, so that this array does
-   * not keep the chunk's buffer from being garbage collected early.
+   * The chunks (buffers of cached batches), oldest first. An evicted chunk is removed from this array at once, so that
+   * its buffer can be garbage collected.
    */
   readonly #chunks: Chunk[] = []
   #bytes = 0

@@ -28,8 +28,7 @@ export interface ValidationContext {
   baseOffset: number
   leaderEpoch: number
   /**
-   * Runs the generator that validates the records. By default, the generator runs to completion without yielding to the
-   * event loop.
+   * A callback that controls how the validation of the records is run. By default, the validation runs synchronously.
    */
   runCheck?: CheckRunner | undefined
 }

@@ -15,10 +15,7 @@ export interface Verification {
   readonly sinceMs: number
 }
 
-/**
- * Tracks the transactions that their coordinator is still verifying for this partition (KIP-890). Each producer has at
- * most one such transaction.
- */
+/** Tracks this partition's pending transaction verifications (KIP-890). Each producer has at most one. */
 export class Verifications {
   readonly #pending = new Map<number, Verification>()
 

@@ -19,8 +19,8 @@ const KINDS = ['consumer', 'share', 'streams']
 const STORED_ONLY = { update: 'cluster-wide', inert: true } as const
 
 /**
- * The config keys that can be set for a single group. A key with `synonyms` takes its default from the broker config
- * that is named there.
+ * The config keys that can be set for a single group. A key's `synonyms` field names the broker config that supplies
+ * the key's default.
  */
 export const groupKeys = configTable({
   'consumer.assignment.interval.ms': int({

@@ -119,8 +119,8 @@ export interface PartitionImage {
   /** The broker id of the leader, or NO_LEADER. */
   readonly leader: number
   /**
-   * Incremented when the leader changes, also to or from NO_LEADER. Some changes increment it although the leader stays
-   * the same, such as the removal of a replica.
+   * Incremented whenever `leader` changes, even if the old or new value is NO_LEADER. Some other changes, such as the
+   * removal of a replica, increment it too.
    */
   readonly leaderEpoch: LeaderEpoch
   /** Incremented by each change of the partition. */

@@ -17,8 +17,8 @@ export class MetadataLoader {
   #published: MetadataImage
   #delta: MetadataDelta
   /**
-   * The offset and epoch of the last replayed record, if no metadata image contains that record yet. This happens while
-   * there are no publishers, because the loader then builds an image only when a caller asks for one.
+   * The offset and epoch for the next metadata image, if building that image has been put off. Until `subscribe` is
+   * called, images are built only on demand.
    */
   #unpublished: { offset: Offset; epoch: number } | undefined
   #inTransaction = false
@@ -62,7 +62,7 @@ export class MetadataLoader {
 
   /**
    * Replaces the metadata image with the content of a snapshot whose last record is at `lastOffset`. Any open metadata
-   * transaction is discarded. The published delta removes everything that is not in the snapshot.
+   * transaction is discarded. Subscribers get the difference between the old image and the snapshot.
    */
   load(content: readonly MetadataRecord[], lastOffset: Offset, epoch: number): void {
     this.#settle()

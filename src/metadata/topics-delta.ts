@@ -231,9 +231,8 @@ class ChangingTopic implements TopicDelta {
 }
 
 /**
- * Applies a PartitionChangeRecord and returns the partition's new state. A field keeps its old value if the record has
- * null, LEADER_UNCHANGED or RECOVERY_UNCHANGED for it. Any other leader value starts a new leader epoch, even if it
- * names the same leader.
+ * Applies a PartitionChangeRecord and returns the partition's new state. Unless `record.leader` is LEADER_UNCHANGED, a
+ * new leader epoch starts, even if the record names the current leader.
  */
 export function changedPartition(old: PartitionImage, record: RecordValue<'PartitionChangeRecord'>): PartitionImage {
   const leaderGiven = record.leader !== LEADER_UNCHANGED
@@ -257,8 +256,8 @@ export function changedPartition(old: PartitionImage, record: RecordValue<'Parti
 }
 
 /**
- * Returns the log directory id of each replica. Records below metadata.version 17 carry no directory ids, so their
- * replicas get the placeholder id `DIRECTORY.MIGRATING`.
+ * Returns the log directory id of each replica. If metadata.version is below 17, partition records have no directory
+ * ids, so each replica gets the placeholder `DIRECTORY.MIGRATING`.
  */
 const directoriesOf = (given: readonly string[], replicas: number): readonly string[] =>
   given.length === replicas ? given : new Array<string>(replicas).fill(DIRECTORY.MIGRATING)

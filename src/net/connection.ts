@@ -120,8 +120,8 @@ export class Connection implements ClientConnection {
   #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
   #next: IncomingRequest | Token | undefined
   /**
-   * The number of bytes that the next request has reserved in the server's memory budget for requests. The field
-   * becomes undefined again as soon as the header of that request has been decoded.
+   * The number of bytes reserved for the next request in the server's memory budget. This field is set only while the
+   * request's header is being decoded.
    */
   #admittedBytes: number | undefined
   readonly #inFlight: Slot[] = []
@@ -450,9 +450,8 @@ export class Connection implements ClientConnection {
   #readOrPause(step: Step): void {
     if (this.#state === 'closed') return
     const isFull = step === 'blocked' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
-    // Do not read while the connection is throttled (muted), because its received requests are still waiting to be
-    // handled. An acks=0 producer may already have closed its socket. Reading would detect that and close the
-    // connection, and the waiting requests would be lost.
+    // Do not read while the connection is throttled (muted). An acks=0 producer may send requests and then close its
+    // socket. Reading to the end of the stream would close the connection before those requests are handled.
     const pause = this.#state !== 'open' || isFull || this.isMuted
     if (pause === this.#paused) return
     this.#paused = pause

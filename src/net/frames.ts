@@ -105,8 +105,8 @@ export class FrameReader {
   }
 
   /**
-   * If `chunk` holds the beginning of a frame but not its end, gives the frame a buffer of its own and copies the bytes
-   * into that buffer. Returns false if nothing was copied, for example because too little of the frame has arrived.
+   * If `chunk` holds the beginning of a frame but not its end, tries to get a buffer for the whole frame and copy
+   * `chunk` into it. Returns whether `chunk` was copied.
    */
   #begin(chunk: Buffer): boolean {
     if (this.#size >= 0 || this.#waitingBytes > 0 || chunk.length < SIZE_BYTES) return false
@@ -200,7 +200,7 @@ export class FrameReader {
    */
   #place(size: number, arrived: number): Buffer | undefined {
     if (arrived >= size / MAX_ALLOCATION_FACTOR) return this.#allocate(size)
-    // Too little of the frame has arrived to allocate new memory, but the buffer pool may have a free buffer to lend.
+    // Most of the frame is still missing, so do not allocate memory. The buffer pool may have a free buffer to lend.
     const slab = this.#slabs?.takeAhead(size)
     this.#isAhead = slab !== undefined
     return slab

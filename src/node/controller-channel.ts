@@ -87,8 +87,8 @@ export class ControllerChannel {
   }
 
   /**
-   * Sends the request once to the last known leader of the quorum. Resolves with undefined if no answer arrived, or if
-   * the call threw NOT_CONTROLLER because that leader is not the active controller.
+   * Sends the request once to the last known leader of the quorum. Resolves with undefined if no answer arrives, or if
+   * this node is the leader but not the active controller.
    */
   async #ask(key: ApiKey, body: unknown, timeoutMs: number): Promise<object | undefined> {
     const { leader, nodeId, callLocal } = this.#options

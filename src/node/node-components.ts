@@ -182,8 +182,8 @@ function servicesOf(
     forward: (frame, connection) => client.forward(frame, connection),
     createTopic: async (topic) => {
       const outcome = await client.createTopic(topic, TOPIC_ON_DEMAND_MS)
-      // Wait until this broker hosts its replicas of the new topic. The response to the client may name this broker as
-      // a partition's leader, and the client then sends its next request here.
+      // Wait until this broker is ready to serve the topic that was just created. The client may send its next request
+      // for the topic to this broker.
       await settled()
       return outcome
     },

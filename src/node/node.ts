@@ -114,8 +114,8 @@ export class Node {
   }
 
   /**
-   * Whether the configuration implies other nodes, to which this one can hand over leadership when it stops. Voters
-   * that are passed to `start` are not considered.
+   * Whether this node's cluster has other nodes, judging by the configuration alone. The `voters` argument of `start`
+   * does not affect the result.
    */
   get hasOtherNodes(): boolean {
     const { values } = this.#setup.config
@@ -333,8 +333,8 @@ export class Node {
     // The clean shutdown marker stores the broker epoch. If the broker has not registered since it started, it has no
     // epoch, and the epoch of its previous run is stored again.
     const epoch = components?.broker?.lifecycle.epoch ?? -1n
-    // This releases the locks on the log directories, which also keep other processes away from the metadata log. So it
-    // must happen after the quorum has closed the metadata log.
+    // Shut down the logs only after the quorum has closed the metadata log. `shutdown` unlocks the log directories, and
+    // another process could then open the metadata log.
     await this.#logs?.shutdown(epoch < 0n ? this.#logs.lastBrokerEpoch : epoch)
     this.#separateDir?.release()
     await this.closeAdmin()

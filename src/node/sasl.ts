@@ -95,8 +95,8 @@ export function nodeSasl(
 }
 
 /**
- * Throws if nodes connect to `listener` with a SASL mechanism that is not enabled on that listener. With such a
- * configuration, the nodes would reject each other and retry forever.
+ * Throws if the SASL mechanism configured for connections between nodes is not enabled on `listener`. Without this
+ * check, the nodes would reject each other and retry forever.
  */
 function requireEnabled(
   { mechanism }: OwnCredentials,
@@ -164,8 +164,8 @@ export async function warnOfKeySets(system: System, { listeners }: NodeSasl, log
 type ScramRecord = RecordValue<'UserScramCredentialRecord'>
 
 /**
- * Returns a function that looks up the SCRAM credential of a user. The credential is derived from the password when the
- * user first logs in with a mechanism, and is then cached.
+ * Returns a function that derives a user's SCRAM credential from the user's entry in `passwords`. The result is cached
+ * per user and SCRAM mechanism.
  */
 function credentialsOf(passwords: Readonly<Record<string, string>>, random: Random) {
   const derived = new Map<string, ScramRecord>()

@@ -64,8 +64,8 @@ export class NodeTls {
    */
   readonly #stamps = new Map<string, string>()
   /**
-   * If a reload finds a certificate that is not valid yet, this map holds the time at which the certificate becomes
-   * valid, by listener name. The listener's stores are reloaded at that time.
+   * For each listener whose certificate is not valid yet, the time at which the certificate becomes valid. The
+   * listener's key store and trust store are reloaded at that time.
    */
   readonly #validFromMs = new Map<string, number>()
   #dynamic: Texts = new Map()
@@ -109,8 +109,8 @@ export class NodeTls {
   }
 
   /**
-   * Returns the TLS client settings with which this node connects to the named listener of other nodes, or undefined if
-   * that listener does not use TLS.
+   * Returns the TLS client settings for connecting to the listener `name` of other nodes, or undefined if that listener
+   * does not use TLS.
    */
   client(name: string | undefined): TlsClient | undefined {
     if (name === undefined || !this.#loaded.has(name)) return undefined
@@ -133,8 +133,8 @@ export class NodeTls {
     const loaded = this.#loaded.get(name ?? '')
     const certificate = loaded?.stores.identities[0]?.chain[0].raw
     if (loaded === undefined || certificate === undefined) return undefined
-    // With ssl.client.auth=none, the other nodes never ask for this node's certificate, so they derive no user name.
-    // That setting is known only for listeners on which this node accepts connections.
+    // With ssl.client.auth=none, other nodes never ask for this node's certificate. This node's own value of that
+    // setting counts only if this node accepts connections on the listener.
     if (loaded.server !== undefined && loaded.config['ssl.client.auth'] === 'none') return undefined
     return loaded.rules(subjectOf(certificate))
   }

@@ -3,7 +3,7 @@ import type { Logger } from '../base/logger.ts'
 import type { StartOptions } from '../node/config/options.ts'
 import type { NodeAddresses } from './ready-line.ts'
 
-/** While a shutdown waits for child processes to exit, it logs at this interval which of them are still running. */
+/** During a shutdown, the parent process logs at this interval which child processes are still running. */
 const REPORT_WAIT_MS = 10_000
 
 /** The message that tells a child process which node to start. It is the only message that the parent sends. */

@@ -12,8 +12,8 @@ const REPEATED_SIGNAL_MS = 500
 const START_WITHIN_MS = 2000
 
 /**
- * Shuts the process down cleanly when it gets a signal or its terminal closes. It does the same when npm, or another
- * program that launched and owns the process, has exited.
+ * Shuts the process down cleanly when it gets a stop signal or its terminal closes. If the process was launched by npm
+ * or with `--owned`, the exit of the parent program also triggers a shutdown.
  */
 export class ProcessShutdown {
   /**
@@ -88,8 +88,8 @@ function onInputEnd(callback: () => void): void {
 }
 
 /**
- * While a shutdown is flushing logs, the process exits if no further log has been flushed for this long. The limit is
- * high because the flush of one log may write a gigabyte to a busy disk.
+ * During a shutdown, the process exits if the flushing of partition logs makes no progress for this long. The limit is
+ * high because flushing one log may write a gigabyte to a busy disk.
  */
 const NO_LOG_FLUSHED_MS = 300_000
 

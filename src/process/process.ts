@@ -78,7 +78,7 @@ interface RunningNode {
 /**
  * Starts a node and resolves when it is ready. If the node fails, the process exits.
  *
- * @param end the process's shutdown handler. This function registers a callback there that stops the node.
+ * @param end the shutdown handler, which will stop the node when the process is told to exit
  * @param extraPorts the ports on which the broker listens in addition to 9092. Only the Docker image uses them.
  */
 export async function runNode(

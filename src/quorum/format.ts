@@ -9,10 +9,9 @@ import { metadataLogDir } from './metadata-log.ts'
 import { encodeSnapshot, snapshotName } from './snapshot.ts'
 
 /**
- * The epoch of the two snapshot files that `kafka-storage format` writes. The first file, bootstrap.checkpoint, holds
- * the records with which the first controller begins the metadata log. The second file holds the initial voters, and is
- * written only with --standalone or --initial-controllers. The second file is called "the checkpoint (0, 0)", because
- * its offset and its epoch are both 0. Neither file is ever sent to other nodes.
+ * The epoch of the snapshot files that `kafka-storage format` writes. The file bootstrap.checkpoint holds the records
+ * with which the metadata log begins. With --standalone or --initial-controllers, a second file holds the initial
+ * voters. Neither file is ever sent to other nodes.
  */
 
 const FORMAT_EPOCH = 0

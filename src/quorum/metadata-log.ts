@@ -84,8 +84,8 @@ export class MetadataLog implements LogView {
     if (latest && (latest.offset > this.log.logEndOffset || latest.epoch > this.log.latestEpoch)) {
       this.log.truncateFullyAndStartAt(latest.offset)
     } else if (latest && this.log.holeOffset !== undefined) {
-      // Some records are missing from the log, but the latest snapshot covers all of them. Move the log's start to the
-      // snapshot's end offset, so that the missing records are never needed.
+      // The log has a gap before the end offset of the latest snapshot. Start the log at that offset, so that the gap
+      // is never read.
       this.startAt(latest.offset)
     }
     if (this.startOffset > (latest?.offset ?? 0)) {

@@ -44,8 +44,8 @@ export class QuorumStateStore {
    * Stores the election state. Under kraft.version 0, the file lists the voters and omits the directory id of the
    * candidate that this node voted for.
    *
-   * @param wait if true, the file is written and synced before this method returns. If false, that is deferred until
-   *   `settle` is called, which is safe only if no other node depends on the state.
+   * @param wait if true, the file is written and synced before this method returns. If false, the write is deferred
+   *   until `settle` is called. Deferring is safe only if this node is the only member of the quorum.
    */
   write(state: ElectionState, quorum: { kraftVersion: 0 | 1; voterIds: readonly number[] }, wait: boolean): void {
     const { epoch: leaderEpoch, leaderId, votedKey } = state

@@ -42,8 +42,8 @@ export interface DriverOptions {
 /** A warning is logged once for each peer that rejects this node's requests, but for no more than this many peers. */
 const MAX_REJECTED_BY = 1000
 /**
- * The error codes with which another node will keep rejecting this node's requests until the configuration is changed,
- * each with a text for the warning.
+ * The warnings that are logged when another node rejects a request, by error code. These errors persist until the
+ * configuration is changed.
  */
 const REJECTIONS: ReadonlyMap<number, string> = new Map([
   [ErrorCode.INCONSISTENT_CLUSTER_ID, 'a controller rejected this node, because it belongs to another cluster'],
@@ -226,8 +226,8 @@ export class RaftDriver {
     if (electionState) {
       const voters = log.voterSet?.voters ?? raft.staticVoters
       const quorum = { kraftVersion: log.kraftVersion, voterIds: voters.map(({ id }) => id) }
-      // If this node is the only voter and has no controller listener, no other node depends on its vote. Writing and
-      // syncing the election state can then be deferred, and both happen before the first commit.
+      // If this node is the only voter and has no controller listener, no other node depends on its vote. The election
+      // state then does not have to be on disk until the first commit.
       const isAlone = raft.endpoints.length === 0 && voters.length === 1 && voters[0]!.id === raft.local.id
       stateStore.write(electionState, quorum, !isAlone)
     }
@@ -325,8 +325,8 @@ export class RaftDriver {
     } else if (reply.apiKey === API_KEY.FETCH && reply.logRead) {
       this.#options.log.read(reply.logRead).then(
         (records) => waiting.resolve(withRecords(reply.body, records)),
-        // If the read fails because the log was truncated or reset meanwhile, respond without records. The next fetch
-        // sees the new state of the log.
+        // A read can fail if the log is truncated or emptied while it is being read. Respond without records in that
+        // case.
         () => waiting.resolve(reply.body),
       )
     } else {
@@ -371,8 +371,7 @@ export class RaftDriver {
     const files = this.#unsynced
     this.#unsynced = []
     try {
-      // The files that were written when the directory was formatted are synced first, then their directories, and the
-      // log last. The order matters because an existing log is taken as proof that formatting is complete.
+      // Sync the log last, because an existing log is taken as proof that the files written by formatting are complete.
       await Promise.all([stateStore.settle(), ...files.map((file) => syncFile(environment.disk, file))])
       await Promise.all(dirsOf(files).map((dir) => environment.disk.syncDirAsync(dir)))
       await log.log.flush()

@@ -34,8 +34,8 @@ interface Formatted {
   /** Files that have been written but not synced. */
   readonly files: readonly string[]
   /**
-   * True if this node is one of several voters and its empty metadata log may be the result of data loss, for example
-   * because its disk was replaced.
+   * True if this node is one of several voters and may have lost its metadata log, for example because its disk was
+   * replaced.
    */
   readonly mayHaveLostLog: boolean
 }

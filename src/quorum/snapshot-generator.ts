@@ -91,8 +91,8 @@ export class SnapshotGenerator {
         next()
       } else {
         this.#running = false
-        // Keep the new snapshot only if it does not end before the log's start. While it was being written, the log may
-        // have been reset to a newer snapshot from the leader.
+        // Discard this snapshot if it ends before the log's start. That can happen if a newer snapshot from the leader
+        // was installed while this one was being written.
         const isTaken = await writer.finish(() => id.offset >= log.startOffset)
         if (isTaken) logger.debug('took a snapshot of the metadata', { ...id })
       }

@@ -25,7 +25,10 @@ export type Limits = Readonly<Partial<Record<QuotaName, Limit>>>
  */
 const MAX_NAME_LENGTH = 200
 
-/** The user or the client id in a quota entity: a name, null for the default, or undefined if the entity lacks it. */
+/**
+ * The user part or the client-id part of a quota entity. It is a name, or null for Kafka's `<default>`, or undefined if
+ * the entity has no such part.
+ */
 type Part = string | null | undefined
 
 /**

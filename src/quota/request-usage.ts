@@ -91,9 +91,9 @@ export class RequestUsage {
     const bytes = bytesOf(records)
     const wasQuiet = meter.used(nowMs) < limit.perSecond
     meter.record(bytes, nowMs)
-    // A single batch can be larger than `maxFetchBytes`, the most that the fetch quota allows in a whole measuring
-    // period. Apache Kafka never delivers such a batch. Odradek delivers the batch if the client has fetched little
-    // recently, and throttles the client afterwards.
+    // A single batch can be too large for the fetch quota, however long the client waits. Apache Kafka never delivers
+    // such a batch. Odradek delivers the batch if the client has fetched little recently, and throttles the client
+    // afterwards.
     const isOversized = bytes > this.maxFetchBytes && wasQuiet
     const throttleMs = isOversized
       ? Math.round((bytes * 1000) / limit.perSecond)
@@ -106,8 +106,9 @@ export class RequestUsage {
 
   /**
    * Charges the creation or deletion of partitions to the controller mutation quota (KIP-599).
-   * @param isStrict whether the client understands THROTTLING_QUOTA_EXCEEDED. If not, it is only throttled.
-   * @returns false if the quota is overdrawn, and the partitions must not be changed
+   * @param isStrict whether the client understands THROTTLING_QUOTA_EXCEEDED. If false, the client may be throttled
+   *   but is never refused.
+   * @returns whether the partitions may be created or deleted
    */
   admitMutation(partitions: number, isStrict: boolean): boolean {
     const limit = this.#limits.controller_mutation_rate

@@ -127,8 +127,8 @@ export function handleVoteResponse(
 
 /**
  * Schedules the next election earlier than usual, if this node cannot reach the leader and another voter has refused to
- * vote for this node. The other voter has probably not noticed the leader's failure yet, or is a candidate itself.
- * Either reason for the refusal lasts much less than an election timeout, so an early retry can succeed (ADR 10).
+ * vote for this node. The other voter has probably not noticed the leader's failure yet, or is a candidate itself, so
+ * it may grant the vote a moment later (ADR 10).
  */
 function retryEarly(quorum: QuorumState, role: Prospective | Candidate): void {
   if (role.attempts > 0) role.electionAtMs = Math.min(role.electionAtMs, quorum.drawAttemptAtMs(role.attempts))

@@ -90,8 +90,8 @@ export function handleUpdateRaftVoterResponse(
 }
 
 /**
- * Records that the leader has accepted this voter's UpdateRaftVoter request. It also restarts the fetch timeout,
- * because the response shows that the leader is alive.
+ * Marks this voter's UpdateRaftVoter request as accepted by the leader. The fetch timeout is restarted, because the
+ * response shows that the leader is alive.
  */
 function accept(quorum: QuorumState): boolean {
   if (quorum.role.name === 'follower') {

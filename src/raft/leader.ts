@@ -73,8 +73,8 @@ export class Leader implements RoleState {
   }
 
   /**
-   * Appends the first batch of the epoch. The batch has a LeaderChange record. Under kraft.version 1 it also has the
-   * voter set, unless the log already has an up-to-date one.
+   * Appends the first batch of the epoch, which holds a LeaderChange record. Under kraft.version 1, the batch also
+   * holds the voter set if the log lacks an up-to-date voter set.
    */
   begin(quorum: QuorumState): void {
     const voter = (voterId: number) => ({ voterId, voterDirectoryId: ZERO_UUID })
@@ -150,8 +150,8 @@ export class Leader implements RoleState {
   }
 
   /**
-   * Records that a voter has contacted this leader. Once a majority has done so, the check-quorum timeout restarts. The
-   * leader resigns if that timeout expires.
+   * Called when a voter contacts this leader. Once a majority of the voters has made contact, the check-quorum timeout
+   * restarts. The leader resigns if that timeout expires.
    */
   recordContact(key: ReplicaKey, quorum: QuorumState): void {
     if (this.replicas.voter(key) === undefined) return
@@ -160,8 +160,8 @@ export class Leader implements RoleState {
   }
 
   /**
-   * Records that a replica has all records below `endOffset`, the offset from which it fetches. A voter syncs those
-   * records to disk before it fetches, so they count towards the high watermark.
+   * Called when a replica fetches from `endOffset`, and therefore has all earlier records. A voter syncs those records
+   * to disk before it fetches, so they count towards the high watermark.
    */
   acknowledge(key: ReplicaKey, endOffset: Offset, quorum: QuorumState): void {
     if (key.id < 0 || key.id === quorum.local.id) return

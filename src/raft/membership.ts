@@ -37,8 +37,8 @@ function report(quorum: QuorumState, role: Follower, leader: Peer): boolean {
 
 /**
  * Asks the leader to add this controller to the voters, if controller.quorum.auto.join.enable is set and kraft.version
- * is 1. After a disk replacement, the voter set still has an entry with this controller's old directory id. The
- * controller then first asks the leader to remove that entry.
+ * is 1. If the voter set still lists this controller with an old directory id, as after a disk replacement, asks the
+ * leader to remove that entry instead.
  */
 function join(quorum: QuorumState, leader: Peer): boolean {
   const { clusterId, config } = quorum.options

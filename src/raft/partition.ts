@@ -18,8 +18,8 @@ export function onlyPartition<P>(
 }
 
 /**
- * Returns a request's entry for the metadata partition, or undefined unless the request addresses that partition and no
- * other. This function is for the APIs that identify topics by name.
+ * Returns a request's entry for the metadata partition, if that is the only partition in the request. Otherwise returns
+ * undefined. This function is for the APIs that identify topics by name.
  */
 export const metadataPartition = <P extends { readonly partitionIndex: number }>(
   topics: readonly { readonly topicName: string; readonly partitions: readonly P[] }[],

@@ -58,8 +58,8 @@ export class Replicas {
    */
   #voterSet: VoterSet = []
   /**
-   * The progress of each voter, in the order of the voter set. Each entry has the replica key from that voter's last
-   * fetch.
+   * The progress of each voter, in the order of `#voterSet`. An entry's `key` has the directory id that the voter sent
+   * in its last fetch.
    */
   #voters: Progress[] = []
   /** Progress of observers, in the order of their last fetch. */

@@ -67,8 +67,7 @@ export class QuorumState {
   constructor(options: RaftOptions) {
     this.options = options
     // A voter that lost its log has to withhold its vote only if the number of voters is odd. With an even number, any
-    // two majorities share two voters, and one of them still has the committed records. Besides, a quorum of two needs
-    // both votes.
+    // two majorities share two voters, and one of those voters still has the committed records.
     this.mayHaveLostLog = options.mayHaveLostLog === true && options.staticVoters.length % 2 === 1
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })
@@ -110,8 +109,8 @@ export class QuorumState {
    */
   get mayStartElection(): boolean {
     if (!this.options.controllerRole) return false
-    // A candidate votes for itself. A voter that may have lost its log may vote only for candidates with an empty log.
-    // So once its own log has records, it cannot be a candidate.
+    // A voter that may have lost records votes only for candidates with an empty log. So if its own log is not empty,
+    // it cannot even vote for itself.
     if (this.mayHaveLostLog && (this.log.endOffset > 0 || this.isLogPending)) return false
     if (this.isVoter) return true
     // A removed voter may still start elections until its removal is known to be committed. It might have the longest

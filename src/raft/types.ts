@@ -71,8 +71,8 @@ export interface EpochEnd {
 }
 
 /**
- * The election state that is stored in the quorum-state file. It can name both a leader and a vote. `leaderId` is -1 if
- * no leader is known.
+ * The election state that is stored in the quorum-state file. `leaderId` is -1 if no leader is known. `leaderId` and
+ * `votedKey` may both be set.
  */
 export interface ElectionState {
   readonly epoch: number
@@ -159,9 +159,9 @@ export interface RaftOptions {
   /** Content of quorum-state; undefined if there is no file. */
   readonly stored: ElectionState | undefined
   /**
-   * True if this voter's disk may have been replaced. The voter may then have acknowledged records that it no longer
-   * has. A replacement is suspected in two cases: the metadata log is empty and no user has formatted the directory, or
-   * the metadata log is empty although the node already stores topic partitions. The default is false.
+   * True if this voter's disk may have been replaced, so that the voter may have lost records that it has acknowledged.
+   * This is suspected if the metadata log is empty at startup, and the node either finds its metadata directory
+   * unformatted or already stores topic partitions. The default is false.
    */
   readonly mayHaveLostLog?: boolean
   readonly clock: Clock

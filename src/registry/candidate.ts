@@ -104,9 +104,8 @@ export class Candidate {
   }
 
   /**
-   * The convention that the requesting client uses to number nested Protobuf messages. A serializer writes these
-   * numbers in front of a record to identify its message type. The value is undefined if all conventions give the same
-   * numbers for this schema.
+   * Protobuf serializers differ in how they assign indexes to nested message types. Returns the convention that the
+   * requesting client follows, or undefined if all conventions give the same indexes for this schema.
    */
   get counting(): ClientCounting | undefined {
     const { printed, request } = this.#options
@@ -114,8 +113,8 @@ export class Candidate {
   }
 
   /**
-   * Returns an existing version that has the same content as the request. It may belong to any subject in the same
-   * schema context. If there is such a version, registering the request reuses that version's schema id.
+   * Searches all subjects in the schema context for a version with the same content as this schema. A registration
+   * reuses the schema id of such a version.
    */
   sameContent(): Version | undefined {
     const { state, subject, printed } = this.#options
@@ -155,12 +154,11 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // Unless `keepsSpelling` is set, the stored schema may have passed through JSON.parse, which turns `1.0` into `1`
-      // and moves integer keys to the front. `rounded` is the fingerprint of the client's schema after the same
-      // changes.
+      // A version without `keepsSpelling` may have been stored with altered numbers, such as `1` for `1.0`. `rounded`
+      // is the fingerprint of the client's schema with the same alterations.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
-      // If the stored text already matches the client's schema, do not reformat it. Reformatting can reorder the JSON
-      // keys of an Avro schema, which would spoil the match.
+      // The stored text is reformatted for the comparison only if it differs from the client's schema. Reformatting can
+      // reorder the JSON keys of an Avro schema, and so could make equal texts differ.
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')
       if (found === exact || (found === rounded && !version.keepsSpelling)) return version

@@ -9,8 +9,8 @@ import type { Store } from './store.ts'
 import { configRecord, newVersionRecord, type TopicRecord } from './topic-records.ts'
 
 /**
- * Imported versions are written to the `_schemas` topic in groups. A group is complete when its schema texts have this
- * many characters in total.
+ * Imported versions are written to the `_schemas` topic in batches. A batch is full once its schema texts total at
+ * least this many characters.
  */
 const CHARACTERS_PER_WRITE = 256 * 1024
 const RECORDS_PER_WRITE = 500
@@ -90,9 +90,9 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // If the GUID is the schema's fingerprint, the schema comes from Odradek. Otherwise it comes from another registry,
-  // which may have rewritten numbers such as `1.0` to `1`. The second argument records this, so that lookups tolerate
-  // such differences.
+  // Odradek uses a schema's fingerprint as its GUID. A schema with a different GUID comes from another registry, which
+  // may have rewritten numbers such as `1.0` to `1`. Passing false as the second argument makes lookups tolerate such
+  // rewritten numbers.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   // The imported version keeps its original GUID.
   return { key, value: { ...value, guid, deleted } }

@@ -11,11 +11,10 @@ import { changedVersionRecord, type TopicRecord } from './topic-records.ts'
 export type ClientCounting = IndexCounting | 'unknown'
 
 /**
- * Works out how a client numbers the nested message types of the Protobuf schema that it has sent. Records name their
- * message type by these numbers. Some clients also number the type that Protobuf generates for each `map` field
- * (`withMapEntries`), and others skip that type (`withoutMapEntries`).
+ * Works out how a client numbers the nested message types of a Protobuf schema. Protobuf generates a nested type for
+ * each `map` field. Some clients count these types (`withMapEntries`), and others skip them (`withoutMapEntries`).
  *
- * @param client the HTTP header Confluent-Client-Version, such as `python/2.16.2`. If that is missing, User-Agent.
+ * @param client the HTTP header Confluent-Client-Version, such as `python/2.16.2`, or else the User-Agent header
  */
 export function countingOf(schema: string, client = ''): ClientCounting {
   // Confluent's serializers for Python and JavaScript both send the schema as a FileDescriptorProto in Base64, so only
@@ -30,14 +29,14 @@ export function countingOf(schema: string, client = ''): ClientCounting {
   // Confluent's Go serializer numbers the message types by their order in its compiled descriptor. The `.proto` text
   // that it sends does not reveal that order, so the registry cannot tell which number stands for which type.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // Except in Go, a client that sends `.proto` text numbers only the message types written out in that text. The types
-  // generated for `map` fields are among them only if the text declares them with `option map_entry`.
+  // The client has sent `.proto` text, and counts only the message types that this text declares. A type generated for
+  // a `map` field counts only if the text declares it with `option map_entry`.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 
 /**
- * Returns the `_schemas` records that add `counting` to the list `version.countings`, which is later used to decode
- * Protobuf records. Returns none if the list already has that value, or if the version is deleted or read-only.
+ * Returns the records to write to the `_schemas` topic in order to add `counting` to `version.countings`. The result is
+ * empty if `counting` is already listed, or if the schema version is deleted or read-only.
  *
  * @param counting how a client numbers the nested message types of a Protobuf schema
  */

@@ -48,7 +48,8 @@ export class SizedCache<Key, Value> {
   }
 
   /**
-   * Stores and returns the value. The new entry stays even if it alone exceeds the limit, since it is about to be used.
+   * Caches `value` and returns it. Even a value that is larger than the cache's size limit is stored, since it is about
+   * to be used.
    */
   set(key: Key, value: Value, size: number): Value {
     this.#delete(key)

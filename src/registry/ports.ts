@@ -41,15 +41,15 @@ export interface SchemasTopic {
    */
   end(): Promise<number | undefined>
   /**
-   * Reads committed batches, starting at the position `from`. The returned bytes may end in the middle of a batch.
-   * Returns undefined if `from` is no longer a valid position in the log.
+   * Reads committed batches, starting at `from`. The returned bytes may end in the middle of a batch. Returns undefined
+   * if the offset is out of range, or if the log has diverged from what the caller has read.
    *
-   * @param lastEpoch leader epoch of the batch before the position; -1 if unknown
+   * @param lastEpoch leader epoch of the batch before `from`; -1 if unknown
    */
   read(from: Position, lastEpoch: number): Promise<Buffer | undefined>
   /**
-   * Appends a batch if the log ends at this position, and resolves with true when the batch is committed. Resolves with
-   * false if the log ends elsewhere. If the promise rejects, the batch may or may not have been appended.
+   * Appends a batch if the log ends at the position `at`, and resolves with true when the batch is committed. Resolves
+   * with false if the log ends elsewhere. If the promise rejects, the batch may or may not have been appended.
    */
   append(at: Position, batch: Buffer): Promise<boolean>
 }

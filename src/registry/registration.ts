@@ -64,8 +64,8 @@ function imported(
 }
 
 /**
- * Returns the `_schemas` record that adds a version, together with the result for the client. `same` is an existing
- * version with the same schema id, if there is one; its GUID and text are reused.
+ * Returns the `_schemas` record that adds a version to a subject, and the response for the client. If the schema is
+ * already registered as the version `same`, the new version reuses that version's GUID and schema text.
  */
 function added(
   subject: string,

@@ -94,8 +94,8 @@ export class Registry {
 }
 
 function lookupIn(store: Store): SchemaLookup {
-  // Resolves with the item that `find` returns, or with undefined if the item does not exist. Rejects if the item is
-  // missing from a copy of `_schemas` that may be outdated.
+  // Resolves with the result of `find`. Rejects if that result is undefined and this node's copy of `_schemas` may be
+  // outdated.
   const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
     store
       // Report a missing item as a 404. `store.read` turns the 404 into an "unavailable" error if this node's copy of

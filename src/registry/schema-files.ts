@@ -68,8 +68,8 @@ export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]
 }
 
 /**
- * Checks whether the Avro schema `text` needs a reference to the schema `other`. It does if it uses the top-level type
- * of `other` without defining that type itself. Returns `[fullName]` of the type in that case, and otherwise `[]`.
+ * If the Avro schema `text` uses the top-level type of `other` without defining it, returns an array with that type's
+ * full name. Otherwise returns an empty array.
  */
 function avroNames(text: string, other: EarlierSchema): string[] {
   const top = jsonOf(other.text)

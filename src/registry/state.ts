@@ -17,8 +17,8 @@ export interface Version extends Content {
    */
   readonly fingerprint: string
   /**
-   * True if another registry implementation wrote this version to `_schemas`. That registry may have stored the parts
-   * of the schema in a different order.
+   * True if another registry implementation wrote this version to `_schemas`. That registry may have changed the
+   * client's schema text, for example by reordering Protobuf fields.
    */
   readonly isForeign: boolean
   /**
@@ -27,14 +27,13 @@ export interface Version extends Content {
    */
   readonly keepsSpelling: boolean
   /**
-   * The ways of numbering Protobuf message types that clients used when they registered or looked up this schema
-   * version. Some clients count the types generated for `map` fields, and others skip them. The list is empty if that
-   * makes no difference for this schema.
+   * Notes whether the clients that registered or looked up this version include the types generated for `map` fields
+   * when they number Protobuf message types. The list is empty if those types do not affect the numbering.
    */
   readonly countings: readonly ClientCounting[]
   /**
-   * Tells the decoder how producers number nested Protobuf message types (see `IndexCounting`). Set only if all clients
-   * seen with this schema id are known to number them alike.
+   * Says whether producers include the types generated for `map` fields when they number Protobuf message types. Set
+   * only if all clients that registered or looked up this schema id are known to use the same numbering.
    */
   messageIndexes?: IndexCounting | undefined
   /** True if this version has been soft-deleted. */
@@ -129,9 +128,8 @@ export class RegistryState {
   readonly configs = new Map<string | null, Settings>()
   readonly modes = new Map<string | null, Mode>()
   /**
-   * The keys in `_schemas` are JSON, and another registry may have serialized the same key differently, for example
-   * with the fields in another order. This map leads from a key as Odradek serializes it to those variants. Compaction
-   * compares bytes, so deleting a key takes one tombstone for each variant.
+   * Maps a JSON record key in `_schemas` to the other spellings of that key, such as one that another registry wrote
+   * with a different field order. Compaction compares bytes, so deleting a key takes one tombstone for each spelling.
    */
   readonly keySpellings = new Map<string, readonly string[]>()
   /**

@@ -10,7 +10,7 @@ import { TopicCopy, type TopicCopyOptions } from './topic-copy.ts'
 import { encodeRecords, type TopicRecord } from './topic-records.ts'
 
 /**
- * The time limit for writing to `_schemas`, and for reading it when this node has no copy to fall back on. The limit is
+ * The time limit for writing to `_schemas`, and for reading it if this node has not loaded the topic yet. The limit is
  * long enough for the controller to replace a partition leader that no longer answers.
  */
 const GIVE_UP_MS = 15_000
@@ -22,8 +22,8 @@ const RETRY_MS = 20
 /** A node pauses after this many writes to `_schemas`, so that other nodes get to write too. */
 const WRITES_BETWEEN_PAUSES = 16
 /**
- * When a node pauses to let other nodes write, it waits this many times as long as its last write took. A write that
- * took more than 100 ms counts as 100 ms.
+ * The length of a pause that lets other nodes write, as a multiple of the duration of this node's last write. That
+ * duration is capped at 100 ms.
  */
 const PAUSE_IN_WRITES = 3
 
@@ -207,8 +207,8 @@ export class Store {
       await pause(timers, 1)
     }
     if (!isAppended) return undefined
-    // The appended records may assign a new schema id. This node learns of used ids only by reading `_schemas`, so read
-    // it now. The node then will not reuse the id, even if someone deletes the topic.
+    // Read the appended records back now, so that this node remembers any schema id that they assign. The node then
+    // will not reuse that id, even if someone deletes `_schemas`.
     this.#copy.update().catch(() => {})
     // Pause now and then to let other nodes write. Otherwise the node that leads `_schemas` would win every race to
     // append, since its writes need no network round trip.

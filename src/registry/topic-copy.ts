@@ -101,9 +101,8 @@ export class TopicCopy {
   }
 
   /**
-   * Replaces the in-memory state with a newly loaded one. The new state inherits the highest schema id, so that no id
-   * is reused while records in other topics may still contain it. The id is not inherited if a test has reset the
-   * registry.
+   * Replaces the in-memory state with a newly loaded one. The highest schema id is carried over, unless a test has
+   * reset the registry. Old ids must not be reused, because records in other topics may still contain them.
    */
   #replace(copy: Copy): void {
     const { topicId, state } = this.#copy
@@ -118,12 +117,12 @@ export class TopicCopy {
   }
 
   /**
-   * Replays further records of `_schemas` into the in-memory copy, up to the offset `end`. Returns false if the copy
-   * cannot be brought up to date this way.
+   * Replays the records of `_schemas` into `copy`, starting at `copy.offset`. Returns false if the copy must be rebuilt
+   * from the start of the topic.
    *
    * @param end the offset at which to stop, or undefined to read all records that the leader serves
-   * @param refusesGaps whether to return false at a gap in the offsets. Compaction may have removed a tombstone there,
-   *   for a key that the copy still has.
+   * @param refusesGaps whether to return false at a gap in the offsets. A gap may mean that compaction has removed a
+   *   tombstone that the copy needs.
    */
   async #read(copy: Copy, end: number | undefined, refusesGaps: boolean): Promise<boolean> {
     if (end !== undefined && copy.offset > end) return false

@@ -17,16 +17,16 @@ export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
   /**
-   * The cluster metadata at start-up if a log directory was offline then, and otherwise an empty image. A replica that
-   * existed at start-up may have its log in the offline directory. Such a replica must not get a new, empty log.
+   * The cluster metadata at start-up. It is used to avoid creating an empty log for a replica whose log may be in an
+   * offline directory. The image is empty if all log directories were online at start-up.
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
   /** The replicas whose logs lack a range of records. These losses were detected at start-up. */
   readonly #withHole = new Set<Partition>()
   /**
-   * The replicas whose log could not be created because its directory name is in use, keyed by topic id and partition
-   * index. Creating the log is retried after each change of the metadata.
+   * The replicas whose log could not be created because a file or directory of the same name exists. The keys consist
+   * of topic id and partition index. Creating the log is retried after each change of the metadata.
    */
   readonly #blocked = new Map<string, { topicId: string; index: number }>()
   readonly #context: PartitionContext
@@ -71,12 +71,12 @@ export class HostedPartitions {
   }
 
   /**
-   * Repairs the logs that have lost a range of records. A follower outside the ISR truncates its log, to fetch those
-   * records again. A leader has nowhere to fetch from, and keeps the gap for good. A follower that is in the ISR or has
-   * no leader is checked again on the next call.
+   * Repairs logs that have a hole, which is a range of lost records. A follower truncates its log at the hole, to fetch
+   * the records again. This is postponed while the follower is in the ISR or the partition has no leader. A leader
+   * accepts the loss.
    *
    * @param image a metadata image that already includes this broker's current registration
-   * @returns the replicas that must be fetched again
+   * @returns the replicas whose logs were truncated
    */
   removeHoles(image: MetadataImage): Partition[] {
     return [...this.#withHole].filter((partition) => {
@@ -131,8 +131,8 @@ export class HostedPartitions {
       return isNewEpoch ? partition : undefined
     } catch (error) {
       if (!isStorageFailure(error)) throw error
-      // If the replica is already open, the caught error means that its log directory has failed. Only replicas that
-      // could not be created are recorded as absent below.
+      // If the replica was already open, the error means that its log directory has failed. Such a replica counts as
+      // offline, not as absent.
       if (this.get(topic, index) !== undefined) return undefined
       this.#absent.add(topic, index, error.message)
       if (error instanceof DiskError && error.code === 'EEXIST')

@@ -64,17 +64,15 @@ export class LeaderState {
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
     const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
-    // `log.purge.to` is the offset below which tombstones were removed earlier. Wait until active followers have passed
-    // that offset too. After a new removal, a follower that meets any offset gap below it would have to copy the log
-    // again.
+    // Earlier compactions have removed tombstones below `log.purge.to`. Removing more tombstones while a follower is
+    // still below that offset could force the follower to copy the whole log again.
     const needed = Math.max(end, log.purge.to)
     return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
   }
 
   /**
-   * Forgets which followers began with an empty log, and so do not need the tombstones that compaction had already
-   * removed. Call this method after skipping a leader epoch, because those followers may have fetched records from
-   * another leader in that epoch.
+   * Forgets which followers began with an empty log. Call this method when the leader epoch rises by more than one,
+   * because the followers may have fetched records from another leader in a skipped epoch.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined
@@ -146,8 +144,8 @@ export class LeaderState {
     if (this.#proposal !== undefined || remote === undefined) return undefined
     if (isr.includes(brokerId) || !this.#isEligible(remote)) return undefined
     if (!hasCommitted(remote, highWatermark, epochStartOffset)) return undefined
-    // A follower whose log starts before the leader's may not join the ISR yet: if it became the leader, it would serve
-    // records that have been deleted.
+    // A follower may not join the ISR while its log start offset is below the leader's. If the follower became the
+    // leader, it would serve records that have been deleted.
     if (remote.logStartOffset >= 0 && remote.logStartOffset < log.logStartOffset) return undefined
     return this.#propose('expand', [...isr, brokerId])
   }

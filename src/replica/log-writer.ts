@@ -47,23 +47,23 @@ export class LogWriter {
     const waiters = partition.takeWriteWaiters()
     const { truncations } = partition
     const written = () => {
-      // Tell the partition that its records below the offset `end` are now in the file. Skip this if the log was
-      // truncated during the fsync, because `end` is then outdated.
+      // Tell the partition that its records below the offset `end` are written. Skip this if the log has been truncated
+      // since the write began, because `end` is then outdated.
       const moved = partition.truncations === truncations && partition.written(end)
       for (const waiter of waiters) waiter.written(partition)
       this.#onWritten(partition, moved)
     }
     const failed = (error: unknown) => {
       if (!(error instanceof DiskError)) throw error
-      // If the replica moved to another log directory during the write, the error concerns only the old log. The write
-      // counts as successful, because the new log has all records.
+      // A failed write is harmless if the replica has since moved to another log directory, because the log in the new
+      // directory has all records.
       if (partition.log !== log && partition.log.failure === undefined) {
         written()
         return
       }
       for (const waiter of waiters) waiter.failed(partition)
-      // The error of a deleted replica is ignored. Its files may disappear during an fsync, which does not mean that
-      // the log directory has failed.
+      // Deleting a replica removes its files, which can make a running fsync fail. Such an error does not mean that the
+      // log directory has failed.
       if (partition.state === 'deleted') return
       this.#onFailure(partition, error)
     }

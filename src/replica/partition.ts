@@ -205,9 +205,8 @@ export class Partition {
   }
 
   /**
-   * Whether this leader may tell clients the partition's latest offset. The leader must wait until the high watermark
-   * reaches the first offset of the current leader epoch. Until then, the previous leader may have reported a higher
-   * offset than this leader would.
+   * Whether this leader may tell clients the partition's latest offset. It must first wait for the high watermark to
+   * reach the start of its leader epoch. Otherwise it could report a lower offset than the previous leader did.
    */
   get knowsLatest(): boolean {
     return this.#epochStartOffset <= this.highWatermark
@@ -333,7 +332,7 @@ export class Partition {
    * Restores saved batches, such as those from `odradek dump`, into this leader's log at their original offsets. The
    * caller must then schedule a write of the log to its file.
    *
-   * @param start The saved log start offset. An empty log starts there, or at the first batch if that is earlier.
+   * @param start the log start offset to use if the log is empty. It is lowered if the first batch begins below it.
    */
   fill(stored: readonly BatchView[], start: Offset): void {
     assert(this.isLeader, `${this.topic}-${this.index} has another leader`)
@@ -361,8 +360,8 @@ export class Partition {
     const { log } = this
     const [oldHighWatermark, oldStart] = [log.highWatermark, log.logStartOffset]
     log.highWatermark = Math.min(highWatermark, this.#writtenEnd)
-    // If this log ends below the leader's log start offset, the local log start offset is not changed here. After the
-    // next fetch, the log is emptied and begins again at the leader's log start offset.
+    // Adopt the leader's log start offset, unless this follower's log ends below that offset. In that case the follower
+    // empties its log after the next fetch.
     if (logStartOffset <= log.logEndOffset) log.advanceLogStart(logStartOffset)
     return log.highWatermark !== oldHighWatermark || log.logStartOffset !== oldStart
   }
@@ -380,8 +379,8 @@ export class Partition {
   }
 
   /**
-   * Calls `waiter` once all records that have been appended so far are written to the segment file, and also synced if
-   * the topic's flush settings require that.
+   * Calls `waiter` when all records appended so far have been written to the segment file, and synced if the topic's
+   * flush settings require a sync.
    */
   whenWritten(waiter: WriteWaiter): void {
     this.#writeWaiters.push(waiter)

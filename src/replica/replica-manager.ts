@@ -233,8 +233,8 @@ export class ReplicaManager {
   applyChanges(changes: LocalChanges, configs: ReadonlySet<string>, image: MetadataImage): void {
     this.#image = image
     const restarted = this.#hosted.apply(changes, configs, image)
-    // Moves between log directories are resumed first, so that any log truncation below is also applied to the copy in
-    // the target directory.
+    // Resume moving replicas between log directories before any log is truncated, so that a truncation also applies to
+    // the log's copy in the target directory.
     this.#resumeMoves(changes)
     const epoch = image.cluster.brokers.get(this.#brokerId)?.epoch
     if (epoch !== undefined && epoch === this.#ownEpoch()) restarted.push(...this.#hosted.removeHoles(image))
@@ -260,8 +260,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Called when controlled shutdown begins. This broker stops fetching a partition once it has left that partition's
-   * ISR, because further fetches would bring it back into the ISR.
+   * Called when controlled shutdown begins. From then on, this broker stops fetching each partition whose ISR it
+   * leaves. Further fetches would bring the broker back into the ISR.
    */
   beginControlledShutdown(): void {
     this.#isLeaving = true

@@ -34,8 +34,8 @@ type Side = 'leader' | 'follower'
 
 /**
  * Limits the replication rate of the replicas that are listed as throttled in their topic's config (KIP-73). No records
- * are read for these replicas while the rate is above the limit. At other times whole batches are read, however large
- * they are, so replication makes progress even with a very low limit.
+ * are read for these replicas while the rate is above the limit. Otherwise whole batches of any size are read, so
+ * replication makes progress even with a very low limit.
  */
 class ReplicationQuota {
   readonly #side: Side

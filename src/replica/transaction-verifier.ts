@@ -29,8 +29,8 @@ export interface WrittenPartition extends PartitionName {
 export interface VerifiedPartition {
   readonly errorCode: ErrorCode
   /**
-   * A token to pass to the log with the records. The log accepts the first batch of a transaction only with this token.
-   * Null means that no verification was started. Undefined turns the log's check off.
+   * The token that the log requires for the first batch of a transaction. It is null if no token was issued. If it is
+   * undefined, the log does not require a token.
    */
   readonly verification: Verification | null | undefined
 }
@@ -81,9 +81,8 @@ export class TransactionVerifier {
   }
 
   /**
-   * Returns whether `verification` was cancelled while the broker waited for the coordinator's answer. Every
-   * transaction marker cancels its producer's pending verification, even a late marker of the previous transaction. The
-   * client then gets CONCURRENT_TRANSACTIONS and retries.
+   * Returns whether a transaction marker cancelled `verification` while the broker waited for the coordinator. This can
+   * happen if the marker of the producer's previous transaction arrives late.
    */
   #hasEnded(verification: Verification, name: PartitionName): boolean {
     const partition = this.#options.find(name)

@@ -35,8 +35,8 @@ export interface AppendRequest {
    */
   origin: 'client' | 'coordinator'
   /**
-   * The version of the Produce request. The broker's internal appends also give a version. In an internal append, the
-   * version decides only whether an error result includes the current leader.
+   * The version of the Produce request. If `origin` is 'coordinator', the version decides only whether an error result
+   * includes the current leader.
    */
   apiVersion: number
   /** The producer's transactional id. It is set if a client sends batches of a transaction. */
@@ -53,8 +53,8 @@ export interface AppendRequest {
 
 export interface ProduceEntry extends PartitionName {
   /**
-   * The records to append: exactly one batch of magic 2 from Produce v3 on, and a message set before v3. The log keeps
-   * the buffer and modifies it.
+   * The records to append. In Produce v3 and later they are exactly one batch (magic 2), and in older versions a
+   * message set. The log keeps the buffer and modifies it.
    */
   records: Buffer
   /** If set, the records are refused with OFFSET_OUT_OF_RANGE unless the log ends at this offset. */

@@ -146,8 +146,8 @@ export class AclIndex implements MapIndex<Acl> {
   }
 
   /**
-   * Returns whether some resource of this type could have no ACLs at all. That is the case unless the type has an ACL
-   * for the wildcard name `*`.
+   * Returns whether a resource of this type can be without ACLs. Returns false if the type has an ACL for the name `*`,
+   * because that ACL covers every resource.
    */
   allowsUnlistedResource(resourceType: number): boolean {
     return this.#types.get(resourceType)?.literal.has(WILDCARD) !== true

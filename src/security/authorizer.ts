@@ -78,9 +78,8 @@ export class Authorizer {
   }
 
   /**
-   * Brings the ACL index up to date and returns the index. This method is called even for super users, who need no
-   * ACLs. When a super user creates many ACLs, each request thus indexes the few ACLs created just before, and no later
-   * request has to index all of them at once.
+   * Updates the ACL index and returns it. This method is called even for super users, who need no ACLs. Otherwise a
+   * super user could create many ACLs, and another user's request would have to index them all at once.
    */
   #currentIndex(): AclIndex | undefined {
     const acls = this.#options.acls()

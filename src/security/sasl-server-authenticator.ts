@@ -205,8 +205,8 @@ export class SaslServerAuthenticator implements Authenticator {
 type AnyMessage = Message<any>
 
 /**
- * Returns the ILLEGAL_SASL_STATE response to a SaslHandshake or ApiVersions request that arrives when a SASL token is
- * expected. For other APIs the result is empty.
+ * Builds the response to a request that arrives when a SASL token is expected. SaslHandshake and ApiVersions get
+ * ILLEGAL_SASL_STATE. Other requests get no response.
  */
 function illegalState(request: IncomingRequest): Buffer[] {
   const { apiKey, apiVersion } = request.header

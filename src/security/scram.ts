@@ -7,6 +7,7 @@ import { SCRAM_HASH, type ScramMechanism } from '../metadata/scram.ts'
  * `metadata/scram.ts`.
  */
 
+/** The number of bytes that are needed for the 130 bits of a nonce or salt. */
 const TEXT_BYTES = 17
 
 export const digestBytes = (mechanism: ScramMechanism): number => (mechanism === 'SCRAM-SHA-256' ? 32 : 64)

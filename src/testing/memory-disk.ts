@@ -1,10 +1,7 @@
 import { assert } from '../base/assert.ts'
 import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } from '../base/disk.ts'
 
-/**
- * Describes one change that is about to be made to the simulated disk. A test can crash the simulated machine after any
- * such change.
- */
+/** Describes an operation that is about to change the simulated disk. */
 export interface DiskOperation {
   kind: 'create' | 'write' | 'truncate' | 'sync' | 'rename' | 'remove' | 'makeDir' | 'syncDir' | 'lock'
   path: string
@@ -38,8 +35,8 @@ interface JournalEntry {
   readonly change: number
   readonly entries: Map<string, Node>
   /**
-   * True if this snapshot of the directory tree was taken just before a file truncation. A truncation changes no file
-   * names, so the next snapshot can share this one's map of paths instead of copying the tree.
+   * True if the disk operation that followed this snapshot was a file truncation. A truncation changes no paths, so the
+   * next snapshot can reuse `entries`.
    */
   readonly keepsNames?: boolean
 }
@@ -54,7 +51,7 @@ export interface Volume {
   readonly durable: ReadonlyMap<string, Node>
 }
 
-/** The host on which the process that takes a lock is assumed to run, unless the caller names another host. */
+/** The default host name for the holder of a lock. */
 const LOCAL_HOST = 'localhost'
 
 /**
@@ -421,7 +418,10 @@ function takeBelow(entries: Map<string, Node>, prefix: string): Map<string, Node
   return taken
 }
 
-/** An unsynced truncation of a file, with the values that the file had before it, so that it can be undone. */
+/**
+ * The information that is needed to undo an unsynced truncation of a file. `cutAt` and `journaledSize` hold the values
+ * from before the truncation.
+ */
 interface Cut {
   /** The value of the counter `MemoryDisk.changes` just after the truncation. */
   readonly change: number

@@ -366,9 +366,8 @@ class Pipe {
     const hadQueued = this.queuedBytes > 0
     while (this.#queued.length > 0 && this.#unreadBytes < WINDOW_BYTES) {
       const first = this.#queued[0]!
-      // This write includes part of a file, to be sent as with sendfile(2). Once the socket has closed, the sender no
-      // longer keeps that file open, so the write cannot finish. A byte stream cannot have a gap, so all later writes
-      // are discarded too.
+      // A queued write that uses sendfile(2) cannot finish after the socket has closed, because the sender may have
+      // closed the file too. Discard that write and all later ones, since a byte stream cannot have a gap.
       if (first.hasRanges && this.#source.isClosed) {
         this.abandon()
         return

@@ -34,8 +34,7 @@ export class QueuedWrite {
   }
 
   /**
-   * Returns a copy of up to `limit` of the next unsent bytes. A write can mix buffers with ranges of files; only the
-   * buffers at its front are copied.
+   * Returns a copy of the next unsent bytes. It stops after `limit` bytes, or at the first chunk that is a file range.
    */
   #copy(limit: number): Buffer {
     const range = this.#chunks.findIndex(isFileRange)

@@ -6,8 +6,8 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { batchOf, TestBroker, valuesOf, versionsOf } from './harness.ts'
 
 /**
- * tap removes a test directory when the test that owns the directory ends. The root test of this file owns this
- * directory, not a subtest, so the directory is removed only after the broker has stopped.
+ * tap removes a test's directory when that test ends. The broker runs in a subtest and needs this directory until it
+ * has stopped, so the root test creates the directory.
  */
 const home = join(t.testdir(), 'moved')
 

@@ -45,7 +45,7 @@ t.test('every API refuses clients that lack the needed permissions, and serves c
     await node.allowNothing()
     const refused = await node.ask(key, version, body as never, on)
     t.same(refusalsIn(refused), refusal === undefined ? [] : [refusal], nameOf(one))
-    // A refusal must not have an empty error message, because the Java client shows its default text only if the
+    // An authorization error must not have an empty message, because the Java client shows its default text only if the
     // message is null. FindCoordinator is exempt, since Apache Kafka leaves its message empty too.
     if (key !== API_KEY.FIND_COORDINATOR)
       t.notMatch(inspect(refused, { depth: null }), /errorCode: [1-9]\d*,\s+errorMessage: ''/, nameOf(one))

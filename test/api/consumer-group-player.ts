@@ -38,13 +38,13 @@ const VARYING = /timestamp$|^version$/i
 const CONFIG = { 'broker.rack': RACK, 'offsets.topic.num.partitions': 1, 'group.initial.rebalance.delay.ms': 0 }
 
 /**
- * Replays the transcripts in a folder, which hold the responses and records of Apache Kafka 4.4.0, and compares this
- * broker's results with them. To record the transcripts again, start a new Apache Kafka broker on 127.0.0.1 with the
- * settings from both the constant CONFIG and the parameter `config`. Then set the environment variable APACHE_KAFKA to
- * that broker's port.
+ * Replays the transcripts in the folder `name`, and checks that this broker produces the same responses and records as
+ * Apache Kafka 4.4.0.
  */
 export async function compareTranscripts(t: Test, name: string, commands: Commands, config: object): Promise<void> {
   const folder = new URL(`../../../test/api/${name}/`, import.meta.url)
+  // To record the transcripts again, run the test with APACHE_KAFKA set to the port of an empty Apache Kafka broker on
+  // 127.0.0.1. That broker needs the settings from both CONFIG and `config`.
   const kafkaPort = process.env.APACHE_KAFKA
   const wire = kafkaPort
     ? await Wire.open(Number(kafkaPort))
@@ -285,8 +285,7 @@ class ConsumerGroupPlayer {
         runs.at(-1)!.texts.push(`+ ${type} ${this.#text(Object.values(key))} ${this.#text(value)}`)
       }
     } while (until && ++fetches < 10 && !runs.some(({ type }) => type.includes(until)))
-    // Apache Kafka writes consecutive records of one type in the iteration order of a hash table. Sorting these records
-    // makes the transcript independent of that order.
+    // Sort consecutive records of the same type, because Apache Kafka writes them in an arbitrary order.
     return runs.flatMap(({ texts }) => texts.sort())
   }
 

@@ -271,7 +271,7 @@ t.test(
 
 t.test('an injected fault with a probability picks requests with a seeded random generator', async (t) => {
   const broker = await TestBroker.start(t)
-  /** Sends `count` requests while a fault is in effect, and returns the indexes of the requests that it has hit. */
+  /** Injects a fault, sends `count` requests, and returns the indexes of the requests that the fault has hit. */
   const hitsOf = async (count: number, options: FaultOptions) => {
     const fault = broker.broker.faults.error('ListGroups', 'INVALID_REQUEST', options)
     const hits: number[] = []

@@ -5,9 +5,11 @@ import { batchOf, TestBroker, valuesOf } from './harness.ts'
 import { TestProducer } from './test-producer.ts'
 
 /**
- * The Produce versions under test. OLD (v10) lacks the error TRANSACTION_ABORTABLE. Up to VERIFIED (v11), the client
- * adds a partition to the transaction, and the partition leader only verifies that the partition was added. From ADDED
- * (v12) on, the leader adds the partition itself. BY_ID (v13) identifies topics by id.
+ * The Produce versions under test:
+ * - OLD (v10) is like v11, but lacks the error TRANSACTION_ABORTABLE.
+ * - VERIFIED (v11): the leader only verifies that the client has added the partition to the transaction.
+ * - ADDED (v12): the leader adds the partition itself.
+ * - BY_ID (v13) is like v12, but identifies topics by id.
  */
 const [OLD, VERIFIED, ADDED, BY_ID] = [10, 11, 12, 13]
 

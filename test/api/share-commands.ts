@@ -136,9 +136,8 @@ export function shareCommands(): Commands {
         forgottenTopicsData: forget ? [{ topicId: topic.topicId, partitions: numbers(forget) }] : [],
       })
       await pause()
-      // Whether a ShareFetch response lists a partition that has nothing to report depends on whether the broker
-      // happened to read it. To keep the test's output stable, keep a partition only if it has records, if it has an
-      // error, or if the request carried acknowledgements.
+      // A ShareFetch response may or may not list a partition that has neither records nor an error. To keep the test's
+      // output stable, drop such partitions, unless the request carried acknowledgements.
       const hasNews = (one: { errorCode: number; records: Buffer }) =>
         one.errorCode || one.records.length > 0 || command.options.ack
       const partitions = response.responses

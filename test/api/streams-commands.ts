@@ -97,9 +97,9 @@ export const STREAMS_COMMANDS: Commands = {
       ...(without && { [without]: null }),
     }
     const response = await wire.send(API_KEY.STREAMS_GROUP_HEARTBEAT, Number(options.v ?? 1), request)
-    // If a member reports other tasks than it was assigned, this broker sends the assignment again in the heartbeat
-    // response. Apache Kafka does not. A script can pass the option `repeated` to remove the assignment from the
-    // response, so that the response matches Apache Kafka's.
+    // If the tasks that a member reports differ from its assignment, Odradek repeats the assignment in the heartbeat
+    // response. Apache Kafka does not. The option `repeated` hides this difference by removing the assignment from the
+    // response.
     return 'repeated' in options ? { ...response, activeTasks: null, standbyTasks: null, warmupTasks: null } : response
   },
   'describe-streams': (wire, { groupId, options }) =>

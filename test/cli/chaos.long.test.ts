@@ -16,8 +16,7 @@ const SEND = `
 const IGNORE_SIGTERM = `process.on('SIGTERM', () => {}); setInterval(() => {}, 1000)`
 
 /**
- * Returns a wrapper script that runs `script` in a child process and waits for that process to end. The child has its
- * own process group, and is a grandchild of the command that starts the wrapper.
+ * Returns the source of a Node program. That program starts `script` in a new process group and waits for it to end.
  */
 const inGrandchild = (script: string) =>
   `require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(script)}], { detached: true, stdio: 'inherit' })`

@@ -152,8 +152,7 @@ t.test('commands for a single broker', async (t) => {
     const consumer = new Program({ args: ['consume', 'piped', '--from-beginning', ...server] })
     await consumer.waitFor('some records', ({ stdout }) => stdout.startsWith('line 0'))
     consumer.child.stdout!.destroy()
-    // The consumer notices the closed pipe only when it prints more records. That may take up to two writes to the
-    // pipe.
+    // Keep producing, because the consumer notices the closed pipe only when it prints, and may have to print twice.
     while (consumer.exit === undefined) await broker.produce('piped', 0, batchOf(['one more']))
     t.strictSame(await consumer.exited, { code: 0, signal: null })
     t.equal(consumer.stderr, '')

@@ -14,9 +14,8 @@ import { partitionIn, TOPIC, withTopic } from './partitions.ts'
 const [ONE, TWO] = [directoryOf(1), directoryOf(11)]
 
 /**
- * Returns the metadata image on which the tests simulate broken disks. No log directory has failed in it yet. Broker 1
- * stores partition 0 in the log directory `ONE` and partition 1 in the log directory `TWO`. Broker 2 stores partitions
- * 0 and 1, and the only replica of partition 2.
+ * Returns the metadata image of a healthy cluster, in which the tests then break disks. Broker 1 stores partition 0 in
+ * the log directory `ONE` and partition 1 in `TWO`. Broker 2 stores partitions 0, 1 and 2.
  */
 const broken = (one: { fenced?: boolean } = {}): MetadataImage => {
   const cluster = replayed(clusterOf({ id: 1, ...one }, 2), [

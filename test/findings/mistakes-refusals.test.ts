@@ -6,8 +6,8 @@ import { start } from '../instruments/setup.ts'
 import { impatient, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send } from './setup.ts'
 
 /**
- * Calls `attempt`, which must fail, five times. Returns the single problem that the broker's health checks report 15
- * minutes later.
+ * Calls `attempt` five times, and expects each call to fail. Returns the single problem that the broker's health checks
+ * report 15 minutes later.
  */
 async function afterFailures(t: Test, broker: TestControls, attempt: () => Promise<unknown>) {
   for (let times = 0; times < 5; times++) await t.rejects(attempt())

@@ -229,8 +229,8 @@ for (const [where, topic, partition] of [
       renameSync(path('dump', 'late-0'), path('away'))
       await t.rejects(node.start(), /cannot be loaded/)
       renameSync(path('away'), path('dump', 'late-0'))
-      // The failed start has left a file that marks the load as unfinished. Move the file aside, so that the broker can
-      // start without the dump.
+      // A marker file says that the dump is only partly loaded. Move the marker aside, so that the broker can start
+      // without finishing the load.
       const unfinished = unfinishedLoadFile(dataDir)
       renameSync(unfinished, path('aside'))
       // Imitate a cluster in which another node accepts a client's record while the dump is still being loaded.

@@ -77,9 +77,8 @@ t.test(
     await cluster.reset()
     await cluster.moveLeader('orders', 0, 3)
     await cluster.node(3).kill()
-    // These are the addresses of the two surviving nodes. Producing to them works only because fast failover detects that
-    // node 3 was killed. Otherwise node 3 would stay the leader until its broker session expires, which takes an hour in
-    // this cluster.
+    // Node 3 led the partition and has been killed, so producing succeeds only if fast failover elects a new leader.
+    // Waiting for the broker session of node 3 to expire would take an hour in this cluster.
     const living = [1, 2].map((id) => cluster.node(id).bootstrapServers).join()
     await produce(living, { ...client, retry: { retries: 100, initialRetryTime: 50, maxRetryTime: 200 } }, 'last')
     t.equal((await values()).at(-1), 'last')

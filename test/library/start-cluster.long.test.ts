@@ -133,8 +133,8 @@ t.test('a node that stops cleanly hands over leadership, and joins the ISR after
   const other = node(leaderId === 1 ? 2 : 1)
   const { leaderId: next } = await partition(other.port, 'orders')
   t.not(next, leaderId)
-  // The read is retried, because the new leader does not know the high watermark until the remaining follower has sent
-  // a fetch request.
+  // Retry the read: after a leader change, the new leader does not know the high watermark until a follower has sent a
+  // fetch request.
   const seen = await eventually(
     () => consume(node(next).port, 'orders'),
     ({ length }) => length > 0,

@@ -44,9 +44,8 @@ t.test(
 )
 
 /**
- * Returns a LogWorld whose log has many producers. The monotonic clock advances by 5 ms each time it is read. A task
- * that yields to the event loop after working for some time, such as writing a producer snapshot, therefore yields at
- * every opportunity.
+ * Returns a LogWorld whose log has many producers. The monotonic clock advances by 5 ms each time it is read, so that
+ * long tasks yield to the event loop at every opportunity.
  */
 function withManyProducers(): LogWorld {
   const w = new LogWorld()

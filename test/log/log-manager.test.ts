@@ -205,8 +205,8 @@ t.test(
     w.time.advance(60_000)
     await w.time.settle()
     t.equal(w.text('/a/replication-offset-checkpoint'), '0\n1\nt 0 5\n')
-    // The checkpointed recovery point stays within the active segment (4, not the log end offset 5), because the index
-    // entries of that segment are not yet in the index files.
+    // The active segment's indexes are not flushed yet, so that segment must be recovered after a crash. The checkpoint
+    // therefore has offset 4, which is inside the segment, instead of the log end offset 5.
     t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
     w.disk.crash('written')
     const again = await w.open()

@@ -154,8 +154,7 @@ t.test(
     t.equal(w.replicas.partition('t', 0), undefined)
     scanner.close()
     await w.time.run(10_000)
-    // The broker could not rename the directory of the deleted log while the file was open. Any metadata change, such
-    // as this new topic, makes the broker try the rename again.
+    // Any metadata change, such as this new topic, makes the broker try again to rename the deleted log's directory.
     w.createTopic('other')
     t.match(await w.produce(batch(['new'])), { errorCode: ErrorCode.NONE, baseOffset: 0 })
     const deleted = `/data/${w.disk.list('/data').find(({ name }) => name.endsWith('-delete'))!.name}`

@@ -53,9 +53,8 @@ t.test(
         if (!sent.records.some(isFileRange)) continue
         ranges++
         const copied = await world.log.read({ ...options, upTo: Math.min(options.upTo, highWatermark) })
-        // `sent` refers to bytes in the segment file, and `copied` holds bytes that were read into buffers. `maxBytes`
-        // can end a read in the middle of a 61-byte batch header. `copied` omits such a partial header, but `sent` may
-        // include it, so `sent` can be up to 60 bytes longer.
+        // `sent` was read as a file range, and `copied` was read into buffers. If the limit `maxBytes` falls inside a
+        // 61-byte batch header, only `sent` may include the partial header. So `sent` can be up to 60 bytes longer.
         const isSame = contentOf(sent.records[0]!).subarray(0, copied.bytes).equals(Buffer.concat(copied.records))
         if (!isSame || sent.bytes - copied.bytes >= 61) return false
         if (sent.firstBatchIncomplete !== copied.firstBatchIncomplete) return false

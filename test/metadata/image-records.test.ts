@@ -203,8 +203,8 @@ t.test('a metadata image is unchanged after it is written as a snapshot and read
 t.test(
   'loading a snapshot over an older metadata image results in the image that the snapshot was taken from',
   async (t) => {
-    // The test generates an older and a newer image at random. In a real cluster the next producer id only grows, so
-    // this record gives the newer image a higher one.
+    // The test generates an older and a newer image at random. In a real cluster `nextProducerId` never decreases, so
+    // this record gives the newer image the higher value.
     const later = record('ProducerIdsRecord', 0, { brokerId: 1, brokerEpoch: 1n, nextProducerId: 20_000n })
     // The newer image uses topic ids of its own. Otherwise a topic might by chance have fewer partitions in the newer
     // image than in the older one, which cannot happen in a real cluster.

@@ -190,8 +190,8 @@ t.test('the memory use of the broker stays bounded', { skip }, async (t) => {
     await Promise.all(sockets.map((socket) => new Promise((resolve) => socket.write(half, resolve))))
     await isHealthy(t)
     const grown = residentBytes() - before
-    // The limit is far above the 5 MB that the broker has received, because each incomplete request may occupy a whole
-    // pooled buffer.
+    // Allow memory use to grow by far more than the 5 MB that were sent, because each incomplete request may occupy a
+    // whole pooled buffer.
     t.ok(grown < 150 * MIB, `grew by ${Math.round(grown / MIB)} MiB`)
     for (const socket of sockets) socket.destroy()
     await isHealthy(t)

@@ -28,8 +28,8 @@ t.test('a broker with a record in each of 300 partitions stops cleanly', async (
 
 /**
  * Sends SIGTERM to a process whose shutdown takes `stopMs`, and returns the exit code of the process. The shutdown has
- * a time limit of 200 ms, which is extended while logs are being flushed. `flushedLogs` is a JavaScript expression that
- * gives the number of logs flushed so far, or undefined if no flush is in progress.
+ * a time limit of 200 ms, which is extended while logs are being flushed. `flushedLogs` is a JavaScript expression. It
+ * evaluates to the number of logs flushed so far, or to undefined if no flush is in progress.
  */
 async function exitCode(stopMs: number, flushedLogs: string): Promise<number> {
   const module = pathToFileURL(join(ROOT, 'dist/src/process/process-shutdown.js')).href

@@ -66,8 +66,8 @@ const partition = (batches: number) => ({
 })
 
 /**
- * Returns a string with one character per batch: the first character of the value of the batch's first record. If a
- * batch has a wrong checksum, the string ends with `!` in the place of that batch.
+ * Returns a string with one character per batch: the first character of the first record's value. At a batch with a
+ * wrong checksum, the function appends `!` and stops.
  */
 function letters(records: Buffer): string {
   let found = ''
@@ -85,8 +85,7 @@ t.test('the reuse of buffers does not corrupt responses that slow clients have n
   const { slabs, tails } = environment
   const producer = await connect()
   await produce(producer, 'A')
-  // A log keeps only a limited number of its newest bytes in memory. `kept` is a number of batches at the end of the
-  // log that fit within that limit.
+  // A log keeps only its newest bytes in memory. The last `kept` batches are sure to fit there.
   const kept = Math.floor(MAX_TAIL_BYTES_PER_LOG / (1 << 20)) - 1
   const slow = await Promise.all(Array.from({ length: 4 }, connect))
   const answers = slow.map((wire) => {

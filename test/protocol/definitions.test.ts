@@ -227,8 +227,8 @@ tap.test('every message definition agrees with that of Apache Kafka', async (t) 
     if (keyType(newest) !== undefined) continue
     const stable = range(newest.validVersions)[1] - (newest.latestVersionUnstable ? 1 : 0)
     if (name !== 'InitProducerIdResponse') t.equal(message.newest, stable, `newest version of ${name}`)
-    // A message must support the oldest version that any Kafka release supports. For the share group APIs, ignore older
-    // releases, because their v0 was only for early access.
+    // Our oldest version of a message must be the lowest version found in the Kafka releases in SOURCES. For the share
+    // group APIs, only the newest release counts, because v0 was only for early access.
     const oldest = known.filter(({ name }) => !name.startsWith('Share')).map((fact) => range(fact.validVersions)[0])
     t.equal(message.oldest, Math.min(range(newest.validVersions)[0], ...oldest), `oldest version of ${name}`)
   }

@@ -62,8 +62,8 @@ function hostileBytes(message: AnyMessage, version: number): fc.Arbitrary<Buffer
 function checkVersion(message: AnyMessage, version: number) {
   const compiled = compileDecoder(message.layout(version))
   const interpreted = interpretDecoder(message.layout(version))
-  // The size of a decoded value must be bounded by the size of its input. The bound leaves room for default values,
-  // such as short strings and zero UUIDs, which take no bytes on the wire.
+  // The size of a decoded value must be bounded by the size of its input. The bound leaves room for fields that are
+  // absent from the input and get a default value.
   const property = fc.property(hostileBytes(message, version), (bytes) => {
     const outcome = attempt(compiled, bytes)
     deepStrictEqual(outcome, attempt(interpreted, bytes))

@@ -4,9 +4,8 @@ import { partitionOf, request, type Vote, vote } from './request-helpers.ts'
 import { Simulation } from './simulation.ts'
 
 /**
- * Starts a voter of a static quorum with an empty log. No user has formatted the voter's metadata directory, so the
- * voter cannot tell whether it is new or has lost an earlier log. The voter must therefore assume that it may have lost
- * a log.
+ * Starts a voter with an empty log in a static quorum. The voter cannot tell whether it is new or its disk was
+ * replaced, so it assumes that it may have lost records.
  */
 function emptyVoter() {
   const sim = new Simulation(5)
@@ -79,7 +78,7 @@ function quorumDuringRefetch() {
     config: { fetchMaxBytes: 1 },
     mayHaveLostLog: true,
   })
-  // Stop as soon as the voter with the new disk has refetched as many records as the voter `behind` has.
+  // Stop before the voter with the new disk has refetched the whole log.
   sim.until('a part of the log', () => replaced.log.endOffset >= behind.log.endOffset)
   return { sim, leader, behind, replaced }
 }

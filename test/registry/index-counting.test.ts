@@ -11,9 +11,8 @@ const ENTRY = 'message NotesEntry { option map_entry = true; string key = 1; str
 const WITH_ENTRY = `syntax = "proto3"; message Order { repeated NotesEntry notes = 1; ${ENTRY} ${NESTED} }`
 const DESCRIPTOR = protobuf(TEXT).serialized()
 /**
- * A Protobuf record with an ambiguous message index. A message index selects a message type by its position in the
- * schema. protoc generates an extra message type for each map field. If that extra type takes up a position, the record
- * decodes as `{"rate":1}`. Otherwise the record decodes as `{"wrapped":true}`.
+ * A Protobuf record whose message index (the position of its type in the schema) is ambiguous. Some clients count the
+ * hidden type that protoc generates for a map field, and read `{"rate":1}`. Other clients read `{"wrapped":true}`.
  */
 const RECORD = hex('00 00000001 04 00 02 08 01')
 const [TAX, GIFT] = ['{"rate":1}', '{"wrapped":true}']

@@ -288,8 +288,8 @@ export function batch(values: readonly (string | number)[] | number, options: Ba
 }
 
 /**
- * Returns a batch of exactly `bytes` bytes with one record. Some batch sizes cannot be reached by making the record's
- * value longer, because a varint length field grows by a byte at the same time. For those sizes a longer key is used.
+ * Returns a one-record batch of exactly `bytes` bytes. It pads the record's value, and also the key if no value length
+ * gives that exact size.
  */
 export function batchOf(bytes: number, options: BatchOptions = {}): Buffer {
   for (const key of ['k', 'kk', 'kkk']) {

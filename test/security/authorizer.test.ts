@@ -203,9 +203,8 @@ t.test(
         const authorizer = authorizerOf(acls, { allowsUnlisted })
         for (const operation of ['READ', 'WRITE'] as const) {
           const somewhere = all.some((name) => naive(acls, name, operation, allowsUnlisted))
-          // The expected result comes from trying a fixed list of topic names, and none of those names starts with `*`.
-          // So the expected result may be wrong if a PREFIXED ACL has the prefix `*`. The comparison is skipped in that
-          // case.
+          // Skip the comparison if a PREFIXED ACL has the prefix `*`. The expected result could then be wrong, because
+          // it is computed from sample topic names, and none of them starts with `*`.
           const starred = acls.some(({ patternType, resourceName }) => patternType === PREFIXED && resourceName === '*')
           if (!starred) t.equal(authorizer.isAllowedSomewhere(alice, operation, 'TOPIC'), somewhere)
         }

@@ -15,8 +15,8 @@ const PUBLISHED_WITHIN_MS = 5000
 /** The maximum number of topics that the simulated administrator keeps in existence at the same time. */
 const MAX_TOPICS = 4
 /**
- * The administrator chooses each operation at random. A change to the quorum's voters is this many times as likely as
- * any other single operation.
+ * The weight of "change the quorum's voters" when the administrator picks a random operation. Every other operation has
+ * weight 1.
  */
 const VOTER_CHANGES = 3
 

@@ -68,8 +68,8 @@ export function keyOf(value: string): string {
 export const isDeletion = (value: string): boolean => numberOf(value) % LIFE_OF_KEY === LIFE_OF_KEY - 2
 
 /**
- * Checks that all acknowledged records in the offset range [from, to), which retention has deleted, were old enough to
- * be deleted.
+ * Called after retention has deleted the offset range [from, to). Checks that every acknowledged record in that range
+ * was old enough to be deleted.
  */
 export function checkExpired(history: PartitionHistory, from: number, to: number, nowMs: number): void {
   for (const [offset, sentMs] of history.sentMs) {

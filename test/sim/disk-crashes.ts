@@ -29,8 +29,8 @@ export const DISK_CRASH_FLAGS = {
 /** Returns the topics for a simulation run that crashes nodes at disk operations. */
 export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicationFactor'>[] {
   const small = { 'internal.segment.bytes': '700' }
-  // In half of the runs, compaction never removes tombstones. A follower that may have missed a removed tombstone
-  // refetches its whole log (ADR 14), and refetching would hide any damage that a crash did to that log.
+  // In half of the runs, compaction never removes tombstones. Removing them can make a follower refetch its whole log
+  // (ADR 14), which would hide any damage that a crash did to that log.
   const tombstones = random.below(2) === 0 ? {} : { 'delete.retention.ms': '600000' }
   return [{ name: 'events', configs: {} }, ...CLEANUP_TOPICS].map(({ name, configs }) => ({
     name,
@@ -42,21 +42,20 @@ export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicat
 /** A window of consecutive disk operations. The simulator crashes a node at a random operation in this window. */
 export interface Aim {
   /**
-   * A pattern for the earliest disk operation at which the crash may happen. It is matched against the operation's kind
-   * and path, such as 'remove /data/orders-0/00000000000000000000.log'.
+   * The simulator waits for a disk operation that matches this pattern before it crashes the node. An operation is
+   * written as its kind and path, such as 'remove /data/orders-0/00000000000000000000.log'.
    */
   readonly begins: RegExp
   /**
-   * The crash happens at a random one of this many consecutive disk operations, starting with the first operation that
-   * matches `begins`.
+   * The number of consecutive disk operations from which the simulator picks one for a crash. The first of them is the
+   * operation that matches `begins`.
    */
   readonly span: number
 }
 
 /**
- * The sequences of disk operations during which the simulator tries to crash a node. The simulator aims at these
- * sequences in order to interrupt changes that affect several files. A crash at a random disk operation would seldom
- * interrupt such a change, because most disk operations only append records.
+ * The activities during which the simulator tries to crash a node, in order to interrupt changes that affect several
+ * files. A crash at a random moment would seldom do that, because most disk operations only append records.
  */
 export const AIMS = {
   any: { begins: /./, span: 60 },
@@ -75,8 +74,8 @@ export const RECOVERY: Aim = { begins: /^lock /, span: 80 }
 const POWER_FAILURES = ['synced', 'journaled', 'partial'] as const
 
 /**
- * Returns whether the simulator may kill this node. It may not while another node still lacks records after a power
- * loss, because the two faults together could lose acknowledged records.
+ * Returns whether the simulator may kill this node. Returns false while another node lacks records after a power loss,
+ * because a second fault could then lose acknowledged records.
  */
 const mayKill = ({ nodes }: World, node: SimNode): boolean => nodes.every((other) => other === node || !other.unclean)
 

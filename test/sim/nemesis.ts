@@ -257,8 +257,8 @@ export class Nemesis {
   }
 
   /**
-   * Delays the messages that `node` sends to the node `listener`. Then makes `node` lose power and restart, so that
-   * messages from before the restart can arrive after it (KIP-903).
+   * Delays the messages from `node` to another node, and restarts `node` by cutting its power. Messages sent before the
+   * restart can then arrive after the restart (KIP-903).
    */
   #delayMessages(node: SimNode, listener: SimNode): undefined {
     if (node === listener || !isFullyReplicated(this.#world)) return
@@ -274,8 +274,8 @@ export class Nemesis {
         node.kill('synced')
         time.after(this.#random.below(50), () => node.boot())
       }
-      // Keep the link slow until the messages sent before the node's restart have arrived. On a fast link, messages
-      // sent after the restart would overtake them.
+      // Keep the link slow until the messages now in flight have arrived. On a fast link, newer messages would overtake
+      // them.
       time.after(byMs, () => {
         if (extraLatencyMs.get(key) === byMs) extraLatencyMs.delete(key)
       })

@@ -179,10 +179,9 @@ export class Producer {
   }
 
   /**
-   * Returns true if, after this error, the producer cannot tell whether the batch is in the partition's log. That is
-   * the case if a retry is rejected as out of order and several batches can be in flight. A broker's snapshot of the
-   * producer state stores only each producer's last batch. So a broker that has loaded a snapshot rejects a retry of an
-   * earlier batch as out of order, even if the earlier batch is in the log.
+   * Returns true if the batch may be in the log although its retry got OUT_OF_ORDER_SEQUENCE_NUMBER. A broker that has
+   * loaded a producer snapshot knows only each producer's last batch, so it cannot recognize an earlier batch as a
+   * duplicate.
    */
   #isOutcomeUnknown({ tries }: Batch, code: ErrorCode | undefined): boolean {
     return code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && tries > 1 && this.options.window > 1

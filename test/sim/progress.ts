@@ -2,8 +2,8 @@ import type { MetadataImage, PartitionImage } from '../../src/metadata/image.ts'
 import type { World } from './world.ts'
 
 /**
- * Returns the health conditions that the cluster must meet once the faults have ended, but does not meet yet. The list
- * is empty if the cluster is healthy.
+ * Describes what is still wrong with the cluster, such as a node that is down. The list is empty if the cluster is
+ * healthy.
  */
 export function findUnhealthy(world: World): string[] {
   const missing: string[] = []

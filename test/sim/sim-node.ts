@@ -34,8 +34,8 @@ export const CLUSTER_ID = 'c2ltdWxhdG9yLWNsdXN0ZQ'
 type State = 'down' | 'starting' | 'up' | 'stopping'
 
 /**
- * The ways in which a node can crash. 'partial' is a power failure that a random part of the unsynced changes survives.
- * On a node without the option `hasJournal`, 'partial' falls back to the `CrashKind` 'journaled'.
+ * The ways in which a node can crash. 'partial' is a power failure in which the disk loses a random part of its
+ * unsynced changes. Without the node option `hasJournal`, 'partial' loses all unsynced file content.
  */
 export type Crash = CrashKind | 'partial'
 
@@ -187,8 +187,8 @@ export class SimNode {
     // have done so if `disk.hook` is injecting I/O errors.
     const newId = this.disk.hook === undefined ? this.idOf(dir) : id
     const needsNew = newId !== id && this.#isNeeded(newId)
-    // Restoring the old log directory discards its replacement, which is at the same path. If each of the two holds
-    // records that may exist nowhere else, wait, so that other nodes can replicate the replacement's records.
+    // Restoring the old log directory would overwrite the new one. If each directory may hold the only copy of some
+    // records, postpone the repair, so that other nodes can replicate the new directory's records.
     if (needsNew && this.#isNeeded(id)) {
       this.#world.time.after(COPYING_MS, () => {
         this.repairDir()
@@ -240,8 +240,8 @@ export class SimNode {
   emptyMetadataDir(): void {
     this.#loseMetadata()
     this.disk.unmount(this.dirs[0]!)
-    // If the node's other log directories have data, the node accepts the empty metadata directory only after an
-    // operator has formatted that directory.
+    // A node refuses to start if its metadata directory is empty while its other log directories have data. So format
+    // the metadata directory, as an operator would.
     if (this.dirs.length > 1) this.format({ kind: 'none' }, { ignoreFormatted: true })
     this.#note('has an empty metadata directory')
   }
@@ -253,8 +253,8 @@ export class SimNode {
   }
 
   /**
-   * Starts the node. If its previous process was killed at this very instant, the start is delayed, so that any sockets
-   * that the old process was opening are closed first.
+   * Starts the node. If no simulated time has passed since the node went down, the start is delayed by 1 ms. The delay
+   * lets the old process's sockets finish closing.
    */
   boot(): void {
     if (this.state !== 'down') return

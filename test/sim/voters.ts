@@ -7,8 +7,8 @@ import type { World } from './world.ts'
 const METADATA_TOPIC = '__cluster_metadata'
 
 /**
- * The error codes that are expected for a voter change (KIP-853). Each code means one of three things: the change has
- * succeeded, the change can be retried, or the change had already been made.
+ * The error codes that the simulator accepts when it adds or removes a voter (KIP-853). They mean success, a retriable
+ * failure, or that there was nothing to change.
  */
 const USUAL: readonly ErrorCode[] = [
   ErrorCode.NONE,
@@ -29,8 +29,8 @@ export class Voters {
   readonly #world: World
   readonly #client: ClusterClient
   /**
-   * True while a planned disk loss is still to come, or the voter that lost its disk is still in the quorum. Other
-   * voter changes must wait, because they could leave the voters with intact disks in the minority.
+   * True in a run in which a voter loses its disk. It becomes false once that voter is removed from the quorum. Until
+   * then, other voter changes must wait, because they could leave the quorum without a working majority.
    */
   #awaitsLoss: boolean
 

@@ -220,8 +220,8 @@ export class Workload {
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
-    // Choose the kind of the partition's second producer. An index past the end of `kinds` means none. Runs with
-    // transactions get none: a non-idempotent producer could write duplicates, which those runs treat as a failure.
+    // Choose the kind of the partition's second producer, or `kinds.length` for no second producer. A simulation with
+    // transactions has no second producer, because a non-idempotent one could write duplicates and so fail the test.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     // The first producer of a partition is always idempotent.
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]

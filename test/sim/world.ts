@@ -10,9 +10,8 @@ import { Trace } from './trace.ts'
 import { Violation } from './violation.ts'
 
 /**
- * If a Fetch response needs at least this many bytes of records from disk, the broker sends the records straight from
- * the segment file. Smaller amounts are copied into buffers first. The threshold is low, so that a simulation exercises
- * both paths.
+ * The minimum size of a file range that a simulated socket sends straight from a segment file. Smaller ranges are
+ * copied into buffers first. The threshold is low, so that a simulation exercises both paths.
  */
 const MIN_RANGE_BYTES = 512
 

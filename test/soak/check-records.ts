@@ -3,8 +3,8 @@ import type { Checks } from './outcome.ts'
 import { sleep } from './waiting.ts'
 
 /**
- * The time limit for a new leader's high watermark to catch up. The high watermark advances only after the followers
- * have fetched from the new leader.
+ * How long to wait for all records to become readable. After a leader change, the high watermark can lag until the
+ * followers have fetched from the new leader.
  */
 const SHOWN_WITHIN_MS = 10_000
 

@@ -55,7 +55,7 @@ export class CheckedTopic {
   /**
    * Fetches up to `count` whole batches, and checks that they have the bytes that `append` wrote.
    *
-   * @param saltAt returns the seed from which the batch at an offset was generated. The default is the topic's `salt`.
+   * @param saltAt returns the seed that generated the batch at an offset. If omitted, the seed is `this.salt`.
    */
   async check(wire: Wire, fetchOffset: number, count: number, saltAt?: (offset: number) => number) {
     // The expected bytes of each batch are generated from `salt`. Read it now, because a test may change `salt` while

@@ -25,10 +25,7 @@ const SEGMENTS = { 'segment.bytes': '8000000' }
  * while the other two brokers take turns to fail.
  */
 const STEADY_BROKER = 3
-/**
- * The number of batches in a large read. Together they fit neither into a log's in-memory cache nor into a socket's
- * buffers.
- */
+/** This many batches are too much data for a log's in-memory cache, and also for a socket's buffers. */
 const MANY_BATCHES = 250
 /**
  * The number of additional sockets that a broker may have open at the end of the test without failing the check for
@@ -39,9 +36,8 @@ const NODE_CONNECTIONS = 6
 const WITHIN_MS = 90_000
 
 /**
- * Runs the soak test for Fetch. Consumers verify every byte of old records, while retention, compaction, topic deletion
- * and truncation remove those records. Slow consumers leave their responses unread in the meantime, and some disconnect
- * in the middle of a response.
+ * Runs the soak test for Fetch. Consumers fetch and verify records while retention, compaction, topic deletion and
+ * truncation remove those records. Some consumers delay reading a response, or disconnect in the middle of one.
  */
 export function fetchesSoak(run: SoakRun): Promise<Outcome> {
   const start = () => Nodes.start({ random: run.random, roles: separate(1), config: CONFIG })
@@ -59,8 +55,8 @@ class FetchesSoak {
   #checkedBytes = 0
   #truncations = 0
   /**
-   * The name prefixes, such as `compacted`, of the topics in which a slow consumer made the broker keep a deleted
-   * segment file open.
+   * A slow consumer can make the broker keep a deleted segment file open. This set holds the kinds of topic, such as
+   * `compacted`, in which that has happened.
    */
   readonly #heldOpen = new Set<string>()
 

@@ -58,8 +58,8 @@ export class SoakPartition {
    */
   snapshotOffsets: readonly number[] = []
   /**
-   * The serial number of the last verified record. It can differ from that record's offset if the producer is not
-   * idempotent.
+   * The producer numbers its records from 0. This is the number of the last record that the test has read back and
+   * checked. Without idempotence, it can differ from the record's offset.
    */
   verifiedNumber = -1
 

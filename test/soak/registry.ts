@@ -189,7 +189,7 @@ async function failUnderLoad(nodes: Nodes, registries: Registries, faults: numbe
  * process is paused when this function is called. The function sends it requests that look up those schemas by id. Then
  * it resumes the process, which finds the requests waiting while its state is still out of date.
  *
- * @param unreachable nodes that are paused in the meantime, so that the former leader cannot learn of its successor
+ * @param unreachable nodes to pause during the check, so that the former leader cannot learn of its successor
  */
 async function askFormerLeader(
   registries: Registries,

@@ -74,8 +74,8 @@ export const committers =
   }
 
 /**
- * The request versions to use with each of Kafka's two transaction protocols. Each key says who adds partitions to a
- * transaction: clients in the older protocol, and brokers in the newer protocol (KIP-890).
+ * The request versions for Kafka's two transaction protocols. Partitions are added to a transaction by clients in the
+ * older protocol, and by brokers in the newer protocol (KIP-890).
  */
 const VERSIONS = {
   'by clients': { produce: 9, commit: 3, end: 3 },

@@ -15,8 +15,9 @@ const NODE_IDS = [1, 2, 3]
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const
 
 /**
- * The node id of each coordinator and of the partition leader. Those that talk to each other are on different nodes,
- * for a fair comparison. Within a node, Odradek would bypass the delayed network, while Apache Kafka would not.
+ * The node id of each coordinator and of the partition leader. This benchmark delays the traffic between brokers. For a
+ * fair comparison, components that talk to each other run on different nodes: within one node, Odradek would avoid the
+ * delay, but Apache Kafka would not.
  */
 const NODE_OF = { group: 1, transaction: 2, share: 2, leader: 3 } as const
 

@@ -63,8 +63,8 @@ async function compactManyHeaders(address: string): Promise<string> {
   await errorOfRequest(address, API_KEY.CREATE_TOPICS, 7, { topics }, () => 0)
   const large = buildBatch({ codec: Codec.GZIP, records: [{ ...record, headers }, record] })
   const outcome = await produce(address, 9, topic.name, [large])
-  // A record with a later timestamp makes the broker start a new segment, so that the log cleaner may compact the
-  // previous one.
+  // The log cleaner skips the active segment. Force a new segment by producing a record whose timestamp is more than
+  // `segment.ms` in the future.
   await produce(address, 9, topic.name, [buildBatch({ records: [{ ...record, timestamp: Date.now() + 60_000 }] })])
   await sleep(COMPACTION_MS)
   return outcome

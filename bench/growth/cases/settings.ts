@@ -15,8 +15,8 @@ const { RESOURCE_TYPE, PATTERN_TYPE, OPERATION, PERMISSION } = ACL_CODES
 const ENTRIES_A_REQUEST = 1000
 const ROUNDS = 200
 /**
- * The broker's configuration, which names no super user. The benchmark's client may still change ACLs, because the
- * cluster resource has no ACLs and `allow.everyone.if.no.acl.found` is true.
+ * The broker's configuration. The benchmark's client can change ACLs without being a super user, because the cluster
+ * resource has no ACLs and `allow.everyone.if.no.acl.found` is true.
  */
 const config = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',

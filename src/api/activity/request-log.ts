@@ -89,8 +89,8 @@ interface ErrorFields {
 }
 
 /**
- * Returns the error code of a response or of one entry, such as a topic, or 0 for none. Nested entries are not
- * searched. CreateTopics' `topicConfigErrorCode` is ignored, because the topic was still created.
+ * Returns the error code of one object in a response, without searching nested objects. CreateTopics'
+ * `topicConfigErrorCode` is ignored, because it does not mean that the creation failed.
  */
 export const ownError = ({ errorCode, partitionErrorCode, acknowledgeErrorCode }: ErrorFields): number =>
   errorCode || partitionErrorCode || acknowledgeErrorCode || 0

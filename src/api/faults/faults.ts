@@ -30,8 +30,8 @@ export interface FaultListeners {
   /** Called when `clear` removes a fault that has not affected any request. */
   onUnused(fault: Fault): void
   /**
-   * The function that `Fault.hit` uses to wait until a fault has affected enough requests. If the test has given a
-   * timeout, the function enforces it. Otherwise it logs a warning when the wait is long.
+   * Waits until a fault has affected enough requests, on behalf of `Fault.hit`. Enforces the test's timeout, or logs a
+   * warning about a long wait if the test has set no timeout.
    */
   readonly wait: Wait
 }
@@ -94,8 +94,8 @@ export class InjectedFaults implements Faults {
 
   /** Returns whether a fault with this error code was added since the last `clear`, even if that fault has ended. */
   hasInjected(code: number): boolean {
-    // Return true for both PRODUCER_FENCED and INVALID_PRODUCER_EPOCH if a test has injected either. Such a fault can
-    // really fence the producer, whose later requests may then fail with either code.
+    // PRODUCER_FENCED and INVALID_PRODUCER_EPOCH count as one code. Injecting either can fence the producer, whose
+    // later requests may then fail with either code.
     return (FENCING.includes(code) ? FENCING : [code]).some((one) => this.#codes.has(one))
   }
 
@@ -157,8 +157,8 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   const answered = isAllOrNothing(handler, context)
     ? handler.refuse(parts.rest, ErrorCode.OPERATION_NOT_ATTEMPTED, context)
     : await pass(others, run, atOnce(handler, parts.rest), at)
-  // Merge the injected errors with the response for the partitions that the fault does not target. A Produce with
-  // acks=0 gets no response: its other partitions are written to, and then the connection is closed.
+  // `refused` covers the partitions that the fault targets, and `answered` covers the rest. A Produce with acks=0 has
+  // no response that could carry the error, so the connection is closed instead.
   return refused instanceof CloseConnection ? refused : mergeResponses(refused, answered)
 }
 

@@ -2,7 +2,7 @@ import type { API_TABLE } from '../../../protocol/api/index.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 
 // scripts/declarations.js expands the two types below into unions of strings, so that the published package needs no
-// type declarations of the protocol.
+// .d.ts files for the modules in protocol/.
 
 /** Name of an API in Kafka's protocol guide, such as `Produce`. */
 export type ApiName = (typeof API_TABLE)[number]['name']

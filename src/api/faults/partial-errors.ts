@@ -22,7 +22,7 @@ interface PartialErrors {
   /**
    * Builds a response in which each partition or member has the error `code`.
    *
-   * @param refused the API's ordinary error response. JoinGroup reuses it, and only sets the member id.
+   * @param refused the response that the API's handler builds for `code`
    */
   readonly refuse: (request: unknown, code: ErrorCode, refused: unknown) => unknown
 }

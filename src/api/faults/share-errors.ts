@@ -23,8 +23,8 @@ export const isSharePartitionError = ({ key }: Handler, code: ErrorCode, isForTo
   (key === API_KEY.SHARE_FETCH || key === API_KEY.SHARE_ACKNOWLEDGE) && (isForTopic || PARTITION_ERRORS.includes(code))
 
 /**
- * Passes an error that a test has injected to the ShareFetch or ShareAcknowledge handler. Returns a copy of the request
- * context with a function `faultOf`, which the handler calls to get the injected error of a partition.
+ * Lets a test inject an error into a ShareFetch or ShareAcknowledge response. Returns a copy of the request context
+ * with a function `faultOf`. The request handler calls `faultOf` to get the injected error for a partition.
  */
 export function withShareError(
   fault: ActiveFault,

@@ -73,7 +73,7 @@ function indexOf(partition: unknown): number | undefined {
 }
 
 /**
- * Merges two responses: `refused` answers the partitions that a fault has failed, and `rest` answers the remainder of
+ * Merges two responses. `refused` covers the partitions that get an injected error, and `rest` covers the remainder of
  * the request. Lists are concatenated, and other fields are taken from `rest`.
  */
 export function mergeResponses(refused: unknown, rest: unknown): unknown {

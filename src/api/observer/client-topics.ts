@@ -21,8 +21,8 @@ const LEAST_SECONDS = 1e9
 interface Use {
   lastMs: number
   /**
-   * The client's most recent record timestamp that seems to be in seconds instead of milliseconds, and the time at
-   * which the client wrote that record.
+   * Set when the client writes a record whose timestamp seems to be in seconds instead of milliseconds. `atMs` is the
+   * time of that write.
    */
   inSeconds: { readonly timestamp: number; readonly atMs: number } | undefined
 }
@@ -53,8 +53,8 @@ export class ClientTopics {
   readonly #reads = new Map<string, Use>()
   readonly #producing = new WeakSet<ClientConnection>()
   /**
-   * The arrival times of recent Produce requests that were the first Produce on their connection. The list is emptied
-   * as soon as the client uses a connection for a second Produce.
+   * For each of the client's recent connections, the arrival time of the first Produce request. The list is emptied as
+   * soon as any connection carries a second Produce request.
    */
   readonly #firstRequests: number[] = []
   #singleUse: ClientEvidence['singleUse']

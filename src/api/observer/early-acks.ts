@@ -30,8 +30,8 @@ const MAX_ENTRIES = 32
 function recordsSent(sent: ProduceRequest['topicData'][number] | undefined, at: number, partition: Partition): number {
   const data =
     sent?.name === partition.topic || sent?.topicId === partition.topicId ? sent.partitionData[at] : undefined
-  // `data` may be missing or belong to another partition. It was looked up by the partition's position in the response,
-  // and a response that has refused topics lists those first. Without the batch, assume 1 record.
+  // The response can list topics in a different order than the request, so `data` may be missing or belong to another
+  // partition. In that case, assume 1 record.
   if (data?.index !== partition.index) return 1
   return Math.max(new BatchView(data.records!, 0, data.records!.length).recordCount, 1)
 }
@@ -71,9 +71,8 @@ export class EarlyAcks {
     const last = acks.at(-1)
     const isSameEpoch = last?.leaderEpoch === leaderEpoch
     if (!isSameEpoch || last.to !== from || last.clientId !== clientId) {
-      // Forget the acknowledged records of the current leader epoch that are replicated by now. Entries of earlier
-      // epochs are kept. A former leader may come back much later and truncate its log, and those entries then show
-      // which acknowledged records were lost.
+      // Forget the offset ranges of the current leader epoch that are now replicated. Keep the ranges of earlier
+      // epochs: if this broker truncates its log later, they show which acknowledged records were lost.
       const first = acks.findIndex((ack) => ack.leaderEpoch === leaderEpoch)
       while (acks[first]?.leaderEpoch === leaderEpoch && acks[first].to <= highWatermark) acks.splice(first, 1)
       if (acks.length === MAX_ENTRIES && acks[0]!.leaderEpoch !== leaderEpoch) acks.shift()

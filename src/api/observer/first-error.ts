@@ -10,8 +10,8 @@ function firstOf(items: readonly { readonly errorCode: number }[]): number {
 }
 
 /**
- * Returns the first error code in a response, or 0 if there is none. Responses of the APIs that are called often or
- * return much data are searched without allocating memory.
+ * Returns the first error code in a response, or 0 if there is none. Produce, Fetch and Metadata responses are frequent
+ * or large, so they are searched without allocating memory.
  */
 export function firstError(apiKey: number, response: unknown): number {
   let code = 0

@@ -13,7 +13,9 @@ const MAX_OFFSETS = 20_000
 const MINUTE_MS = 60_000
 /** A group is considered to be in a crash loop once a consumer has left and quickly rejoined this many times. */
 const CRASH_LOOP_RETURNS = 2
-/** Members that drop out of a group within this time, such as those of one crashed process, count as one incident. */
+/**
+ * Dropouts of a group's members count as one incident if they are less than this time apart, as when a process crashes.
+ */
 const SAME_DROPOUT_MS = 5000
 /** Matches the messages with which the group coordinator removes a member that has missed a deadline. */
 const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join again|ask for)) /
@@ -21,7 +23,7 @@ const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join agai
 interface GroupHistory {
   readonly groupId: string
   /**
-   * When the group's members began sending heartbeats or joining, at first or after a pause of over a minute.
+   * The time at which the group became active: its first activity, or its first join after a pause of over a minute.
    * Diagnostics do not report the group as stalled until STALL_MS after this time.
    */
   activeSinceMs: number
@@ -31,8 +33,8 @@ interface GroupHistory {
   /** The time at which a member last left the group. The next join resets it to undefined. */
   leftMs?: number | undefined
   /**
-   * How many times a member left the group and any member joined within the next minute. A high count suggests a
-   * consumer that keeps crashing and restarting.
+   * The number of joins that came within a minute after a member left the group. A high count suggests a consumer that
+   * keeps crashing and restarting.
    */
   returns: number
   readonly events: ObservedGroupEvent[]
@@ -151,8 +153,8 @@ export class GroupHistories {
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {
-    // After a long pause, restart the grace period during which the group is not reported as stalled. Do not restart it
-    // for a consumer in a crash loop, whose stall might then never be reported.
+    // After a long pause, restart the grace period during which the group is not reported as stalled. A crash loop is
+    // an exception, because repeated grace periods could hide a stall forever.
     if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
     group.returns = 0
   } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++

@@ -4,10 +4,7 @@ import { BoundedMap } from './bounded.ts'
 
 type Log = Partition['log']
 
-/**
- * To detect consumers that miss records, the broker remembers some offsets per client id for each partition. This is
- * the maximum number of client ids in each such map.
- */
+/** The maximum number of client ids in each of the maps `ends` and `gaps` of a `PartitionHistory`. */
 const MAX_CLIENTS = 8
 
 class PartitionHistory {
@@ -28,7 +25,7 @@ class PartitionHistory {
    */
   readonly samples: { readonly atMs: number; readonly end: number }[] = []
   /**
-   * The pending compaction, if any: the log has been due for compaction up to the offset `to` since the time `sinceMs`.
+   * The pending compaction, if any. It became due at the time `sinceMs`, and must cover the log up to the offset `to`.
    */
   due: { readonly to: number; readonly sinceMs: number } | undefined = undefined
   /** Maps each replica that was out of the ISR at the last check to the time at which it was first seen out of the ISR. */

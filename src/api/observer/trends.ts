@@ -2,8 +2,8 @@ import { type OffsetTrend, TREND_STEP_MS, TREND_STEPS, type Trends } from '../..
 import type { Clock, Timer, Timers } from '../../base/time.ts'
 
 /**
- * The maximum number of offsets (high watermarks plus committed offsets) that are sampled. A broker with more takes no
- * samples at all, because sampling would delay its clients.
+ * The maximum number of offsets (high watermarks plus committed offsets) that are sampled. Above this limit, the broker
+ * takes no samples at all, because sampling would delay its clients.
  */
 const MAX_OFFSETS = 2000
 

@@ -26,9 +26,8 @@ export class Truncations {
     const unreplicated = Math.max(offset, highWatermark)
     for (const { from, to, records, clientId } of acks.inLog(follower, unreplicated))
       note('acks=1', from, to, records, clientId)
-    // The truncation may also remove unreplicated records that were written before this broker started. A broker
-    // forgets its acks=1 writes when it restarts, except in a test cluster. So it cannot tell whether those records
-    // were acknowledged.
+    // Outside test clusters, a broker forgets its acks=1 writes when it restarts. So if the truncation removes
+    // unreplicated records from before a restart, the broker cannot tell whether they were acknowledged.
     if (!remembersRestarts) note('unknown', unreplicated, loadedEnd)
   }
 

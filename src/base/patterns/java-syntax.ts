@@ -218,7 +218,9 @@ class Translator {
     return isNegated ? complement(set) : set
   }
 
-  /** Consumes the operator `&&` if it comes next. With the flag `x`, Java allows white space between its two signs. */
+  /**
+   * Consumes the operator `&&` if it comes next. With the flag `x`, Java allows white space between the two ampersands.
+   */
   #takeIntersection(): boolean {
     const start = this.#at
     if (!this.#take(/&/y)) return false

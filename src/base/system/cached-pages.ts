@@ -17,9 +17,9 @@ const CHECKED_BYTES = 4352 * 1024
  */
 const VALID_MS = 50
 /**
- * Once one page of a file is found missing from the page cache, the whole file counts as uncached for this long. The
- * kernel is then probably reading the file ahead from the disk. During read-ahead, even a read of a cached page can
- * block, because that read can make the kernel fetch the next pages from the disk.
+ * After a page cache miss, the whole file counts as uncached for this long. A miss probably starts the kernel's
+ * read-ahead. During read-ahead, even reading a cached page can block, because the kernel may fetch the next pages from
+ * the disk.
  */
 const COLD_MS = 1000
 

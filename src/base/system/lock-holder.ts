@@ -65,16 +65,16 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   if (holder.id === self.id) return 'running'
   const isHere = holder.boot === self.boot && (self.boot !== '' || holder.host === self.host)
   if (isHere && lockIsFree && holder.kernel) return 'gone'
-  // The holder's pid can be checked only from the same machine and the same pid namespace (`pids`). Lock files of
-  // Odradek 0.1.0 name no namespace, and are assumed to come from this one.
+  // The holder's pid can be checked only from the same machine and the same pid namespace (`pids`). Odradek 0.1.0 does
+  // not write `pids`, so assume that it runs in our namespace.
   if (isHere && (holder.pids ?? self.pids) === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
-    // A matching start time proves that the pid still belongs to the lock's holder. If the start time is unknown
-    // (empty), the live pid is trusted only for Odradek 0.1.0 (no `id`), which gives no other sign of life.
+    // A matching start time proves that the pid still belongs to the lock's holder. Odradek 0.1.0, which writes no
+    // `id`, can be checked only by its pid, so it counts as running even if its start time is unknown.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
-  // The pid cannot tell whether the holder is running. On 'unknown', the caller watches whether the holder keeps
-  // touching the lock file. Odradek 0.1.0 (no `id`) never touches the file, so it counts as 'gone'.
+  // If the result is 'unknown', the caller watches whether the holder keeps touching the lock file. A holder without
+  // `id` is Odradek 0.1.0, which never touches the file, so the result for that holder is 'gone'.
   return holder.id === undefined ? 'gone' : 'unknown'
 }
 

@@ -25,8 +25,8 @@ const REFRESH_MS = 2000
 export const HOLDER_GONE_AFTER_MS = 10_000
 
 /**
- * Normally, a lock file held from another machine is watched for updates before it counts as abandoned. A file last
- * modified longer ago than this needs no watching. The limit is generous because the machines' clocks may differ.
+ * If a lock file from another machine has not been modified for this long, the lock is taken over without waiting. The
+ * limit is generous because the machines' clocks may differ.
  */
 const MAX_CLOCK_DIFFERENCE_MS = 5 * 60_000
 
@@ -49,9 +49,8 @@ export function takeLock(file: string, kernelLock = tryKernelLock): Lock {
 }
 
 /**
- * Waits until it is known whether the process that holds the lock is alive. A holder on another machine, or from before
- * a reboot, cannot be checked by its pid. This function then watches for up to HOLDER_GONE_AFTER_MS whether the holder
- * still refreshes the lock file.
+ * Waits until it is known whether the process that holds the lock is alive. If that process cannot be checked by its
+ * pid (on another machine, for example), waits up to HOLDER_GONE_AFTER_MS for it to refresh the lock file.
  *
  * @param onWait is called once if a wait is needed
  */
@@ -165,8 +164,7 @@ function replace(file: string, seen: string, text: string): boolean {
   fs.writeFileSync(mine, text)
   try {
     unlessMissing(() => fs.renameSync(file, aside))
-    // The old lock file was just renamed to `aside`. If its content is not what was read earlier, another process has
-    // taken the lock in the meantime, so the file is restored.
+    // If the renamed lock file no longer contains `seen`, another process has taken the lock. Put the file back.
     if (fs.existsSync(aside) && fs.readFileSync(aside, 'utf8') !== seen) {
       link(aside, file)
       return false

@@ -5,10 +5,7 @@ import { SystemFile } from './disk.ts'
 import { hasSendfile, sendfile, sendfileSync } from './sendfile.ts'
 import { afterRead, isShared } from './steps.ts'
 
-/**
- * When sendfile sends less than requested, this many bytes are sent next with an ordinary read and write. Unlike
- * sendfile, that write waits until a full socket buffer has room again.
- */
+/** The maximum number of bytes that are sent with an ordinary read and write after sendfile has stopped early. */
 const COPIED_BYTES = 16 * 1024
 /**
  * The maximum number of bytes that are sent with one sendfile call. The value equals the default of
@@ -65,13 +62,13 @@ export async function sendRange(
 async function sendDirectly(fd: number | undefined, { file, isUrgent }: FileRange, position: number, length: number) {
   const { underlying } = file
   if (fd === undefined || !(underlying instanceof SystemFile) || !hasSendfile()) return 0
-  // sendfile normally runs on the thread pool. A synchronous call saves CPU time, but blocks the event loop. So use it
-  // only for bytes in the page cache, and only if they are urgent or no other client is active.
+  // A synchronous sendfile saves CPU time, but blocks the event loop. It is used only if the bytes are in the page
+  // cache, and either the response is urgent (such as one to a follower) or no other client is active.
   const isQuick = (isUrgent || !isShared()) && underlying.isCached(position, length)
   const sent = await underlying.whileOpen(async (fileFd) => {
     const quickly = isQuick ? sendfileSync(fd, fileFd, position, length) : -1
-    // If the synchronous sendfile was skipped or has failed, sendfile runs on the thread pool. Only that asynchronous
-    // form reports the error code.
+    // If `sendfileSync` was not called or has failed, run sendfile on the thread pool. Only the asynchronous call
+    // reports an error code.
     return quickly < 0 ? sendfile(fd, fileFd, position, length) : quickly
   })
   await new Promise<void>((resolve) => (isQuick ? setImmediate(resolve) : afterRead(sent, resolve)))

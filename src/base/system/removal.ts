@@ -18,8 +18,8 @@ const maxWaiting = (): number => Math.min(1000, maxSegmentFiles() / 2)
 const waiting: number[] = []
 
 /**
- * Removes a file. A large file is kept open and then closed in Node's thread pool. The file system frees its content
- * only at the close, so this slow step does not block the event loop.
+ * Removes a file. Freeing the space of a large file is slow and would block the event loop. So a large file is unlinked
+ * while it is open, and then closed in Node's thread pool. The space is freed only at the close.
  */
 export function removeFile(file: string): void {
   const fd = openIfLarge(file)
@@ -40,7 +40,7 @@ export function removeDirectory(dir: string): void {
     fs.rmSync(dir, { recursive: true, force: true })
   } catch (error) {
     // On Windows a removed file stays in its directory until it is closed. So ENOTEMPTY means that a file is still in
-    // use, and is reported as EBUSY.
+    // use. Report that error as EBUSY.
     if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY') throw error
     throw Object.assign(error as Error, { code: 'EBUSY' })
   }

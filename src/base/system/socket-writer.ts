@@ -6,8 +6,8 @@ import { hasSendfile } from './sendfile.ts'
 import { MIN_STEP_BYTES } from './steps.ts'
 
 /**
- * A socket write above this size counts as large. A large write may be split into pieces, so that the event loop can
- * serve other connections in between. A smaller write would make at most two pieces, which is not worth splitting.
+ * A socket write of up to this size is not worth splitting. A larger write may be split into pieces, so that the event
+ * loop can serve other connections in between.
  */
 const WHOLE_BYTES = 2 * MIN_STEP_BYTES
 

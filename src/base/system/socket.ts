@@ -49,8 +49,8 @@ export class SystemSocket implements Socket {
    */
   constructor(socket: net.Socket, readTarget?: ReadTarget, fd?: number) {
     this.#socket = socket
-    // On a TLS socket, large writes are always split, because Node encrypts a whole write before it sends the first
-    // byte. With smaller writes, the peer can decrypt one part while this side encrypts the next part.
+    // Node encrypts a whole TLS write before it sends the first byte. So split large TLS writes: the peer can then
+    // decrypt one part while this side encrypts the next.
     this.#writer = new SocketWriter(socket, 'encrypted' in socket ? stepBytesAlways : stepBytes, fd)
     this.#readTarget = readTarget
     const { remote, local } = addressesOf(socket)

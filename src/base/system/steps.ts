@@ -1,7 +1,7 @@
 /**
  * Large file reads and socket writes are split into smaller steps while other clients are active. This file chooses the
- * step size. Copying 1 MiB at once would block the event loop for up to a millisecond, as long as several small
- * requests take.
+ * step size. Copying 1 MiB at once would block the event loop for up to a millisecond, which is enough time to serve
+ * several small requests.
  */
 
 export const MIN_STEP_BYTES = 64 * 1024
@@ -36,9 +36,8 @@ export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
  * @param isBulk true if the last response on this connection was large
  */
 export function noteReceived(connection: number, isBulk: boolean): void {
-  // When the sending connection changes, record that several clients are active, so that large responses get split and
-  // small ones can pass in between. Skip this if both connections receive large responses, where splitting gains
-  // nothing.
+  // If the previous data came from another connection, several clients are active. Ignore this if both connections get
+  // large responses, because splitting a large response only helps clients that wait for small ones.
   if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
   lastConnection = connection
   wasBulk = isBulk

@@ -27,8 +27,8 @@ interface Numbered<T> {
 }
 
 /**
- * The messages that a worker and its parent thread exchange for `askParent`. `asked` matches an answer to its question.
- * If the parent throws, only the error's message is sent back, in `failure`.
+ * The messages that a worker and its parent thread exchange for `askParent`. `asked` is the id of the question. If the
+ * parent throws, only the error's message is sent back, in `failure`.
  */
 type Question = { readonly asked: number; readonly question: unknown }
 type Answer = { readonly asked: number; readonly answer?: unknown; readonly failure?: string }
@@ -101,7 +101,7 @@ export class Thread<Request, Response> {
 
   #receive(message: Numbered<Response> | 'idle'): void {
     if (message === 'idle') {
-      // The thread has reported that it is idle. It is ended only if no new call was sent to it in the meantime.
+      // End the idle thread, unless a new call was sent while the 'idle' message was in transit.
       if (this.#unanswered.size === 0) void this.end()
       return
     }

@@ -15,8 +15,8 @@ import { gapsInAll, sizeOf } from './ranges.ts'
 export class ConsumeWitness {
   readonly #history: History
   /**
-   * The most recent fetch offset of each partition on each connection. They are remembered because a request in a fetch
-   * session omits the offsets that have not changed.
+   * The latest fetch offsets, by connection and partition. They are remembered because a request in a fetch session
+   * omits the offsets that have not changed.
    */
   readonly #fetchOffsets = new WeakMap<Link, Map<PartitionHistory, number>>()
 
@@ -127,8 +127,8 @@ export class ConsumeWitness {
   }
 
   /**
-   * Returns the history of a consumer group. If this group has not used `partition` before, counts one more object
-   * towards MAX_OBJECTS, the chaos run's memory limit.
+   * Returns the history of a consumer group. Each new pair of group and partition counts towards MAX_OBJECTS, which
+   * limits the memory of a chaos run.
    */
   #groupIn(partition: PartitionHistory, groupId: string) {
     const group = this.#history.group(groupId)

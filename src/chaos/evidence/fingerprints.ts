@@ -113,8 +113,8 @@ export class Fingerprints {
   }
 
   /**
-   * Stores the content hash and the header hash of the record that was parsed last. `#beginRecord` cannot do this,
-   * because the parser announces a record before it has read the record's value and headers.
+   * Stores the content hash and the header hash of the most recently parsed record. `#beginRecord` cannot do this,
+   * because it runs before the record's value and headers are read.
    */
   #finishRecord(): void {
     if (this.contents.length === this.length) return

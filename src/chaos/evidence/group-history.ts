@@ -71,16 +71,16 @@ export class GroupHistory {
     if (joinedMs === undefined) return
     this.#joinedMs.delete(memberId)
     for (const [partition, position] of this.positions) {
-      // A commit past unfetched records is normally reported as skipping them. Excuse a member that never fetched from
-      // the partition, because the kafkajs admin client resets offsets by joining, committing and leaving.
+      // If the member never fetched from the partition, its commits do not count as skipping records. The kafkajs admin
+      // client is such a member: to reset offsets, it joins the group, commits and leaves.
       const hasFetched = ({ client }: Jump) => (partition.readers.get(client)?.lastFetchMs ?? -1) >= joinedMs
       position.jumps = position.jumps.filter((jump) => jump.memberId !== memberId || hasFetched(jump))
     }
   }
 
   /**
-   * Notes that the group's consumers will continue at `offset`, as an OffsetFetch response or an offset reset has told
-   * them. If this passes over records that the group never fetched, the chaos report does not blame the group for them.
+   * Sets the offset at which the group continues to read, after an OffsetFetch response or an offset reset. Moving
+   * forward in this way does not count as skipping records.
    */
   resumeAt(partition: PartitionHistory, offset: number): void {
     this.#positionIn(partition, () => offset).base = offset
@@ -102,8 +102,8 @@ export class GroupHistory {
     // group's clients. A lower estimate could wrongly blame the group for skipping records.
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
-      // No client is known to have fetched for this group. Estimate the group's start offset from the clients whose
-      // group is unknown, since they may be its members.
+      // No client is known to have fetched for this group. Clients with an unknown group may belong to this one, so
+      // estimate the group's start offset from their start offsets.
       if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
       return Math.max(...own.map(({ start }) => start))
     })

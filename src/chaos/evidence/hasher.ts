@@ -26,7 +26,7 @@ export class Hasher {
     return this
   }
 
-  /** The hash of the bytes so far. It is never 0, so that 0 can stand for a missing key. */
+  /** The hash of the bytes so far. It is never 0, so callers can use 0 to mark a Kafka record that has no key. */
   get value(): number {
     return (this.#high >>> 12) * 2 ** 32 + (this.#low >>> 0) || 1
   }

@@ -15,8 +15,8 @@ import { Sends, type Source } from './sends.ts'
  */
 export const MAX_OBJECTS = 100_000
 /**
- * Tracking a partition takes far more memory than tracking a client or a group: 16 KiB from its first batch on. So a
- * partition counts as this many items towards the memory limit MAX_OBJECTS.
+ * A partition counts as this many items towards the limit MAX_OBJECTS. Tracking a partition that has records takes at
+ * least 16 KiB, far more than tracking a client or a group.
  */
 const PARTITION_WEIGHT = 40
 
@@ -30,9 +30,8 @@ export interface Exit {
 }
 
 /**
- * The application can report each side effect of processing a record, such as a database write. For one input topic,
- * this holds one hash per reported effect. The hash identifies the processed record, either by its partition and offset
- * or by its key.
+ * The side effects, such as database writes, that the application has reported for the records of one topic. Each
+ * effect is stored as a hash of the record's partition and offset, or of the record's key.
  */
 export interface Effects {
   readonly byPosition: Column

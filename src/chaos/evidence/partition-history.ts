@@ -60,8 +60,8 @@ export class PartitionHistory {
    */
   earlierReadTo = 0
   /**
-   * True if some records from before the chaos run are missing from the recorded data. They were deleted from the log
-   * before the recorder could read them, or they were malformed, or there was no room for them.
+   * True if the recorder has missed some records from before the chaos run. It misses records that were deleted too
+   * early, are malformed, or do not fit in the recorder's memory.
    */
   hasUnknownRecords = false
   /**
@@ -135,12 +135,12 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the offset at which a consumer without a committed offset should have started reading, given that it was
-   * first seen at offset `position`.
+   * Returns the offset at which a consumer without a committed offset should have started reading. `position` is the
+   * first offset that the consumer was seen to fetch or commit.
    */
   startFor(position: number): number {
-    // An offset that a recent ListOffsets response contained is a legitimate start, as with auto.offset.reset=latest.
-    // Otherwise the consumer is expected to read from the beginning.
+    // If ListOffsets recently returned `position`, the consumer may start there, as with auto.offset.reset=latest.
+    // Otherwise the consumer must read from the beginning.
     return this.#listedOffsets.includes(position) ? position : 0
   }
 

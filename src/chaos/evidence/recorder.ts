@@ -69,8 +69,8 @@ const constant =
     value
 
 /**
- * Records what an application does on all nodes of a cluster in this process. Its `judge` method checks the recording
- * for faults such as lost or duplicated records.
+ * Observes an application's traffic on all nodes of an in-process cluster. The `judge` method checks that traffic for
+ * faults such as lost or duplicated records.
  */
 export class Recorder implements Recording {
   readonly onAppend: AppendListener
@@ -148,8 +148,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Records that an injected failure begins. When the failure is over, call the `end` method of the returned object.
-   * Text that is passed to `end` replaces the description of the failure.
+   * Marks the start of an injected failure. When the failure is over, call `end` on the returned object. If `end` is
+   * given a text, that text replaces the description of the failure.
    */
   failure(notice: FailureNotice): { end(text?: string): void } {
     const history = this.#history
@@ -164,7 +164,7 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Records that all injected failures are over. The application then has to catch up with the records that exist now.
+   * Marks the end of all injected failures. The application has to catch up with the records that exist at this moment.
    */
   healed(): void {
     const history = this.#history
@@ -192,14 +192,17 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Records that the application is about to be asked to stop. If the application is inactive after this moment, the
-   * report does not blame it for stalling or for giving up on a record.
+   * Call this just before asking the application to stop. The chaos report does not blame the application for being
+   * inactive after this call.
    */
   stopping(): void {
     this.#history.stoppingMs ??= this.#history.nowMs
   }
 
-  /** Records that the application was killed, so that it is not blamed for the batches that it had in flight. */
+  /**
+   * Call this when killing the application. The chaos report then excuses failed writes that the application had no
+   * time to retry.
+   */
   applicationKilled(): void {
     this.#history.killsMs.push(this.#history.nowMs)
   }

@@ -56,8 +56,8 @@ export class RequestWitness implements Witness {
     const { header, connection } = decoded.incoming
     const hasResponse = response !== null && !(response instanceof CloseConnection)
     const isSent = hasResponse && connection.isOpen !== false
-    // The response to a Produce request is recorded even if the recorded data has reached its size limit, because the
-    // request may have been recorded before the limit was reached.
+    // Record a Produce response even if the history of the chaos run is full, because the history may already contain
+    // the request.
     if (header.apiKey === API_KEY.PRODUCE)
       this.produces.answered(decoded.request as never, (isSent ? response : undefined) as never)
     const link = this.#linkOf(decoded)

@@ -54,8 +54,8 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
 
   const stateOf = (first: Attempt, { send, record }: Attempt): Failed['state'] => {
     if (FINAL_ERRORS.includes(fates.answerTo(send))) return 'invalid'
-    // If the record's key was first stored after the failed write, the application may have sent a new record in place
-    // of the failed one. Values are not compared, because the new record may have a different value.
+    // The application may have replaced the failed record with a new one. Assume so if the earliest stored record with
+    // this key was sent after the failed write. The two records may have different values.
     if ((firstStored.get(keyInTopic(history, send, record)) ?? -1) > send && records.hasKey(record)) return 'replaced'
     const sentMs = sends.sentMs.get(send)
     // Find the first time that the application was killed after sending this request. `sentMs` is when the request
@@ -139,7 +139,7 @@ const keyInTopic = ({ sends, records }: History, send: number, record: number): 
   records.keys.get(record) + sends.sourceOf(send).partition.topicHash
 
 /**
- * For each record key in `attempts`, finds the earliest batch of the whole run that stored this key in the same topic.
+ * For each topic and record key in `attempts`, finds the first batch that was stored with that topic and key.
  *
  * @returns a map from a hash of topic and key to the batch's index in `History.sends`
  */

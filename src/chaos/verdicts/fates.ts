@@ -62,8 +62,8 @@ export class Fates {
   }
 
   /**
-   * Returns the error code that the producer has received for a batch, or NO_ANSWER if it received no response. A batch
-   * sent with acks=0 counts as acknowledged.
+   * Returns the error code that the producer has received for a batch, or NO_ANSWER if it received no response. Returns
+   * NONE for a batch sent with acks=0.
    */
   answerTo(send: number): number {
     return this.#answers[send]!

@@ -14,9 +14,8 @@ import { type Charge, nameOf, type Report } from './report.ts'
 import type { Rules } from './verdict.ts'
 
 /**
- * A callback for an input record that the application under test has failed to process. Processing should leave either
- * a record in the topic `output`, or a side effect such as a database row, which the application reports to the chaos
- * run. `output` is undefined for a side effect.
+ * A callback for an input record for which the application under test has produced no result. `output` is the topic in
+ * which the result was expected. It is undefined if the expected result is a side effect, such as a database row.
  */
 type OnMissing = (partition: PartitionHistory, record: number, offset: number, send: number, output?: string) => void
 
@@ -48,8 +47,8 @@ export class Outputs {
     const onMissing: OnMissing = (partition, record, offset, send, output) => {
       const { client, groupId } = this.#consumerOf(partition)
       const sentMs = sends.sentMs.get(send)
-      // An application that commits an offset before it processes the record loses the record if a kill comes between
-      // the two steps. The loss is therefore dated to the first kill that followed the sending of the record.
+      // An application can lose a record if it is killed after committing the offset but before processing the record.
+      // So take the first kill after the record was sent as the time of the loss.
       const atMs = killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs
       const outcome =
         output === undefined ? 'that were never reported as processed' : `whose keys never reached ${output}`
@@ -140,10 +139,8 @@ export class Outputs {
   }
 
   /**
-   * Returns the offset range of an input partition that the application has not finished processing. The range starts
-   * at the lowest offset that the consumer groups have committed. It ends where the log ended when the cluster
-   * recovered from the last injected failure. The application may still process these records, so it is no error if
-   * they have no output yet.
+   * Returns the offset range of an input partition that the application has not finished processing. These records need
+   * not have a result yet. Records written after the cluster's recovery from the injected failures are not included.
    */
   #unfinishedIn(partition: PartitionHistory): Range {
     const history = this.#history
@@ -159,24 +156,20 @@ export class Outputs {
     const committedTo = Math.min(...groups.map(({ committed }) => committed.get(partition)?.offset ?? 0))
     // True if one of the partition's consumers is in a group, and so can be expected to commit offsets.
     const mayCommit = [...partition.readers.keys()].some(({ groupIds }) => groupIds.size > 0)
-    // The offset up to which the application has processed the partition. Use the committed offsets if there are any.
-    // Otherwise use 0 while a commit may still come or failures are still being injected. Failing that, use the end of
-    // the delivered records.
+    // The offset up to which the application has processed the partition.
     const finishedTo = groups.length > 0 ? committedTo : mayCommit || history.healedMs === undefined ? 0 : readTo
     return { from: Math.min(finishedTo, end), to: end }
   }
 
   /**
-   * Returns whether the application has stopped reading a topic for good. The cluster must have recovered from the
-   * injected failures, and the topic's consumers must then have sent no Fetch for `stallMs`, the time that an
-   * application may go without progress.
+   * Returns whether the application has stopped reading a topic for good. That is assumed if the topic's consumers have
+   * sent no Fetch for `stallMs` although the cluster has recovered from the injected failures.
    */
   #isUnread(topic: string): boolean {
     const { failures, healedMs, hasShareConsumers } = this.#history
     const silentSinceMs = observedUntilMs(this.#history) - this.#rules.stallMs
     if (hasShareConsumers || healedMs === undefined || healedMs > silentSinceMs) return false
-    // Tests whether a consumer has stopped fetching by its own choice. A group member that stopped after the injected
-    // failures began is probably stuck because of them, so it does not count.
+    // A group member that stopped fetching after the first injected failure is probably stuck rather than gone.
     const isGone = ({ lastFetchMs, groupIds }: Client) =>
       lastFetchMs <= silentSinceMs && (groupIds.size === 0 || !failures.hadBegunBy(lastFetchMs))
     return this.#partitionsOf(topic).every(({ readers }) => [...readers.keys()].every(isGone))

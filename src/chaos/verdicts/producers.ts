@@ -42,8 +42,8 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
  * attempt can count as lost, because the producer retried the others.
  */
 function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
-  // If an earlier attempt stored the record, losing its retry loses nothing. This holds only if the later attempt is
-  // certainly a retry, and not possibly a new record with the same content (`isDoubtful`).
+  // A retry is not reported as lost if an earlier attempt was stored. This does not apply to a retry marked
+  // `isDoubtful`, which may really be a new record with the same content.
   const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)
   return isStored ? attempts : attempts.slice(0, -1)
 }

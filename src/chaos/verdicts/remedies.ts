@@ -1,9 +1,9 @@
 import { type Client, likelyLibrary } from '../evidence/clients.ts'
 
 /**
- * Advice on how to fix one mistake in an application, such as producing without idempotence. Each key is a client
- * library, and its text uses that library's setting names. The key `other` covers all remaining libraries, and uses the
- * setting names of Apache Kafka's clients.
+ * Advice on how to fix one mistake in an application, such as producing without idempotence. Each key names a client
+ * library, and the value is the advice for that library. `other` covers all remaining libraries, and uses the setting
+ * names of Apache Kafka's clients.
  */
 type Remedies = { readonly other: string } & Readonly<Record<string, string>>
 

@@ -29,8 +29,8 @@ export function findReordered(producers: ProducerCase, report: Report): void {
 }
 
 /**
- * Returns whether a record was overtaken: the same producer stored a newer record after this record's first attempt,
- * and before its successful retry.
+ * Returns whether a newer record from the same producer was stored between a record's first attempt and its successful
+ * retry.
  */
 function isOvertaken(
   { history, fates }: ProducerCase,
@@ -51,9 +51,9 @@ function isOvertaken(
 }
 
 /**
- * Given all `attempts` to write one record, returns whether `other` is a newer record of the same producer. Sequence
- * numbers or timestamps decide. The order of arrival is not enough, because a record's first attempt may never have
- * reached a broker.
+ * Given all `attempts` to write one record, returns whether `other` is a newer record of the same producer. Compares
+ * sequence numbers if the producer is idempotent, and timestamps otherwise. The order of arrival is not enough, because
+ * a record's first attempt may never have reached a broker.
  */
 function isLater({ sends, records }: History, other: Attempt, attempts: readonly Attempt[]): boolean {
   const first = attempts[0]!

@@ -44,8 +44,8 @@ export const nameOf = ({ clientId }: Client): string =>
   clientId === '' ? 'a client without an id' : `client ${clientId}`
 
 /**
- * Collects the faulty records that the checks of a chaos run find. Records are reported together as one problem (a
- * `Verdict`) if they have the same client, the same kind of fault and the same injected failure as their cause.
+ * Collects the faulty records that a chaos run finds. The records are grouped by client, by kind of fault, and by the
+ * injected failure that caused the fault. Each group is reported as one problem.
  */
 export class Report {
   readonly #history: History

@@ -98,8 +98,8 @@ class RetryFinder {
   }
 
   /**
-   * Returns whether a batch has failed from the producer's point of view. For kafkajs this includes a batch whose
-   * request failed only for another partition, because kafkajs then repeats the whole request.
+   * Returns whether a batch has failed from the producer's point of view. If one batch in a request fails, kafkajs
+   * treats all batches in that request as failed.
    */
   #isUnconfirmed(send: number): boolean {
     const { sends } = this.#history
@@ -150,8 +150,8 @@ class RetryFinder {
 
     const originals = attempts.filter(({ previous }) => previous === undefined)
     const originalsByStamp = groupBy(originals, stampOf)
-    // A record with the same content and timestamp as an earlier record is probably a retry. But if the producer has
-    // also sent such identical records as new ones in different batches, this one may be new too (`isDoubtful`).
+    // A record with the same content and timestamp as an earlier record is probably a retry. Set `isDoubtful` if the
+    // producer has been seen to send identical records in separate batches on purpose.
     for (const retry of byStamp) {
       const alike = originalsByStamp.get(stampOf(retry))
       const isUnique = alike === undefined ? originals.length === 1 : alike[0]!.send === alike.at(-1)!.send
@@ -174,8 +174,8 @@ class RetryFinder {
   }
 
   /**
-   * Takes write attempts with the same content, and returns those that are retries. Each retry is paired with the
-   * oldest matching attempt that has no retry yet. The pairs form chains through `previous` and `next`.
+   * Returns the attempts that are retries. Links each retry to the attempt that it repeats, through `previous` and
+   * `next`.
    *
    * @param signOf returns the value by which attempts are matched, such as the sequence number or the timestamp. It
    *   returns undefined to skip an attempt.

@@ -39,8 +39,8 @@ function checkPosition(
   const ofMembers = readers.filter(({ client }) => clients.has(client)).map(({ delivered }) => delivered)
   const ofOthers = readers.filter(({ client }) => !clients.has(client)).map(({ delivered }) => delivered)
   const knownFrom = history.hasEarlierDeliveries ? (partition.earlierEnd ?? Number.POSITIVE_INFINITY) : 0
-  // Only records below the group's current committed offset can count as skipped. A commit that was aborted, or was
-  // later replaced by a lower offset, has not made the group miss anything.
+  // Only records below the group's current committed offset can count as skipped. The group can still read all other
+  // records, even if it once committed a higher offset.
   const committedTo = committed.get(partition)?.offset ?? 0
   const { logStartOffset } = history.leaderOf(partition)!.log
   const judged = new Ranges()

@@ -31,8 +31,8 @@ const AFTER_KILL =
   'After a kill, the group also waits for the session timeout and the transaction timeout: lower these.'
 
 /**
- * Returns the ranges of records that groups have yet to commit. Only groups that were still consuming when the injected
- * failures began are included.
+ * Returns each group's backlogs, which are the records beyond the group's committed offsets. A group is ignored if it
+ * stopped consuming before the chaos run injected any failure.
  */
 export const backlogsOf = (history: History, fates: Fates): Backlog[] =>
   [...history.groups.values()].flatMap((group) =>

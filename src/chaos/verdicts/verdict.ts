@@ -15,8 +15,8 @@ export interface JudgedRecord {
 }
 
 /**
- * A fault of the application under test, such as lost records, that is proved by the traffic recorded during a chaos
- * run.
+ * A fault of the application under test, such as losing records. Each verdict is proved by the traffic recorded during
+ * a chaos run.
  */
 export interface Verdict {
   readonly kind: 'lost' | 'doubled' | 'reordered' | 'skipped' | 'gave up' | 'stalled' | 'exited' | 'missing' | 'twice'

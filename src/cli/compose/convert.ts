@@ -126,8 +126,8 @@ export class Conversion {
   #takeOver(clusters: readonly (readonly Service[])[]): void {
     const serving = clusters.filter((brokers) => brokers.length > 0)
     const takeOvers = new Map(serving.map((brokers) => [brokers, new TakeOver(brokers)]))
-    // Both move into the broker's container, where they may want the same port. Registries choose first, because
-    // clients are configured with the registry's port.
+    // A schema registry and a web UI may want the same port in the broker's container. The registry chooses first,
+    // because clients are configured with its port.
     for (const part of ['registry', 'ui'] satisfies Part[]) {
       for (const service of this.#having(part)) {
         const named = serving.filter(

@@ -49,9 +49,8 @@ export function reasonToKeep(service: Service, part: Part, brokers: readonly Ser
 }
 
 /**
- * Replaces the schema registry and web UI services of a Compose file with the registry and web console that are built
- * into Odradek's brokers. Each replacement runs on every broker of the cluster, so that it survives the loss of a
- * single broker.
+ * Replaces the schema registry and web UI services of a Compose file with Odradek's built-in registry and web console.
+ * The registry and the console run on every broker, so they survive the loss of one broker.
  */
 export class TakeOver {
   readonly #brokers: readonly Service[]

@@ -99,9 +99,8 @@ export class Editor {
   }
 
   /**
-   * Returns the node to put in the place of a YAML alias, so that the document has the wanted content there. If the
-   * alias refers to a map and `wanted` only adds or changes entries, the result is a new map that lists just those
-   * entries. It inherits the other entries from the alias through a merge key (`<<`).
+   * Returns a node that holds `wanted`, to replace a YAML alias. If the alias refers to a map, the new node uses a
+   * merge key (`<<`) where possible, to inherit the unchanged entries of that map.
    */
   #updateAlias(alias: Alias, wanted: Value): Node | null {
     const current = this.#current(alias)

@@ -51,9 +51,8 @@ export class YamlFile {
     this.#document.contents = root
     const text = this.#document.toString({ ...style, lineWidth: 0, nullStr: '' })
     const restored = withOriginalParts(text, root, this.#text, editor.changed)
-    // `text` is freshly formatted YAML. `restored` keeps the user's formatting, by copying the unchanged parts from the
-    // original file. Copied YAML can change its meaning at another indentation, so `restored` is used only if it still
-    // parses to `content`.
+    // `restored` keeps the user's formatting by copying text from the original file. If the indentation has changed,
+    // the copied text may parse differently. In that case, return the reformatted `text`.
     return isDocumentOf(restored, content) ? restored : text
   }
 

@@ -131,8 +131,8 @@ class Fetcher {
   }
 
   /**
-   * Stores the error of a failed file write, so that `odradek dump` fails. The write error replaces any earlier error,
-   * because the earlier error might be retriable, and the copying must not be retried after a failed write.
+   * Stores the error of a failed file write. Any earlier error is overwritten, because a retriable one would make the
+   * caller resume copying.
    */
   #failForGood(error: Error): void {
     this.failure = error

@@ -115,8 +115,8 @@ async function readGroups(client: Client, named: readonly string[]): Promise<Dum
 }
 
 /**
- * Returns a warning if a partition of `__consumer_offsets` has no leader. No broker lists the groups stored in such a
- * partition or reports an error for them. Without the warning, the user would not learn that groups may be missing.
+ * Returns a warning if a partition of `__consumer_offsets` has no leader. ListGroups silently omits the groups stored
+ * in such a partition, so the dump may be incomplete.
  */
 async function groupsOffline(client: Client): Promise<string[]> {
   // Requests the metadata of all topics instead of naming `__consumer_offsets`. Older releases of Kafka would create

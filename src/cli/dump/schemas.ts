@@ -19,8 +19,8 @@ const REQUESTS_AT_ONCE = 8
 const MAX_SHOWN = 5
 
 /**
- * Collects the ids of the registry schemas that records use. A record carries such an id in the first bytes of its key
- * or value, or in a header.
+ * Collects the schema ids found in records. A record carries a schema id in the first bytes of its key or value, or in
+ * a header.
  */
 export class NamedSchemas {
   /**
@@ -63,8 +63,8 @@ interface VersionName {
 }
 
 /**
- * Fetches the subject versions of the given schemas, and of every schema that they reference. Fetches all versions in
- * the registry if `names` is undefined.
+ * Fetches the schemas in `names` and every schema that they reference. The result has one item for each subject and
+ * version under which a schema is registered. If `names` is undefined, all schemas are fetched.
  */
 export async function readSchemas(registry: RegistryClient, names: NamedSchemas['names']): Promise<ImportedVersion[]> {
   const versions = new Map<string, ImportedVersion>()
@@ -127,8 +127,8 @@ async function versionsNamed(registry: RegistryClient, names: ReadonlySet<number
 }
 
 /**
- * Fetches one version of a subject, and returns it as a list of one item. The list is empty if the version has been
- * permanently deleted in the meantime.
+ * Fetches one version of a subject, and returns it as a list of one item. The list is empty if the registry does not
+ * have that version.
  */
 async function readVersion(registry: RegistryClient, { subject, version }: VersionName): Promise<ImportedVersion[]> {
   const found = (await registry.byVersion(subject, version)) as Partial<ImportedVersion> | undefined

@@ -71,8 +71,8 @@ export class Source {
         const servers = [this.#bootstrap.servers, ...this.#brokers].join()
         return await withClient({ ...this.#bootstrap, servers }, attempt, CLIENT_ID)
       } catch (error) {
-        // Two cases are not retried. First, `#timeoutMs` is still undefined if the cluster has never answered, so the
-        // address or the credentials are probably wrong. Second, `step` has failed with an error that is not temporary.
+        // Do not retry if the cluster has never answered, since the address or the credentials are probably wrong. Do
+        // not retry a permanent error from `step` either.
         if (this.#timeoutMs === undefined || (isConnected && !isPassing(error as Error))) throw error
         this.#failingSinceMs ??= performance.now()
         if (performance.now() - this.#failingSinceMs < this.#timeoutMs) continue

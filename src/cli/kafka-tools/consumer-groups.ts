@@ -59,9 +59,8 @@ export const tool: Tool = {
       if (!(error instanceof ClientError)) throw error
       print('', `Error: Executing consumer group command failed due to ${javaText(error)}`)
       printError(javaText(error))
-      // The result decides the exit status. Apache Kafka's tool exits with 0 even after an error response from a
-      // broker, so do the same. Other errors, such as an unreachable broker, fail the command so that it can serve as a
-      // health check.
+      // Like Apache Kafka's tool, exit with 0 after an error response from a broker. Other errors, such as an
+      // unreachable broker, fail the command so that it can serve as a health check.
       return error.errorCode !== undefined
     }
     return true

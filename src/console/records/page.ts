@@ -31,9 +31,9 @@ export class Page {
     this.#ofScans.set(scan, state)
     state.count += records.length
     for (const record of records) {
-      // Each match gets a rank, by which the page is sorted. The rank is the record's timestamp (negated for newest
-      // first), but never less than the previous rank in the same partition. A partition's records thus stay in offset
-      // order even if their timestamps do not, and paging skips none of them.
+      // The page of records is sorted by rank. A record's rank is its timestamp (negated for newest first), but never
+      // less than the previous rank in the same partition. This keeps each partition's records in offset order, so that
+      // paging skips no record.
       state.rank = Math.max(state.rank, this.#sign * record.timestamp)
       this.#entries.push({ record, scan, rank: state.rank })
     }

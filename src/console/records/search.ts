@@ -26,8 +26,8 @@ const FILTERED_MS = 250
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * A poll for new records sends back the end offsets from an earlier response, which may have covered more partitions
- * than the poll does. This is the maximum number of such surplus offsets.
+ * A client that polls for new records sends the end offset that it last saw in each partition. This constant limits how
+ * many extra offsets it may send for partitions outside the search.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
@@ -108,8 +108,7 @@ async function searchWith(
   }
   await Promise.all(Array.from({ length: readers }, read))
   const records = page.finish()
-  // The partitions that this request has not started to read come first in the cursor, so that the next request
-  // searches them first.
+  // Put the unstarted partitions first in the cursor, so that the next request begins with them.
   const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)
   return {
     records: await Promise.all(records.map((record) => shown(record, registry, VIEWS.line, wanted.headers))),
@@ -184,9 +183,7 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
     // log, the topic has been recreated, and `last` is ignored.
     const last = seen.get(partition.partition) ?? 0
     seen.set(partition.partition, end)
-    // The search begins at the highest of three offsets: `start`, the offset that the user asked for, and the end of
-    // the previous poll. `start` is -1 if a search by time found no record recent enough, which leaves nothing to
-    // search.
+    // `start` is -1 if a search by time found no record recent enough, which leaves nothing to search.
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })

@@ -206,9 +206,8 @@ export const GROUPS = [
         partition === undefined
           ? ledPartitions((await client.topics(null)).filter(({ name }) => topics.has(name)))
           : await namedPartitions(client, [`${topic}:${partition}`])
-      // The offset reset also covers partitions without a committed offset, so that the group's consumers do not fall
-      // back to auto.offset.reset there. A relative shift skips these partitions, because it needs a committed offset
-      // to start from.
+      // A shift by N records needs a committed offset to start from, so it skips partitions that have none. Other kinds
+      // of offset reset include those partitions, so that consumers do not fall back to auto.offset.reset.
       const hasOffset = new Set(committed.map(partitionKey))
       const partitions = all.filter((partition) => target.kind !== 'shift' || hasOffset.has(partitionKey(partition)))
       const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: [] })

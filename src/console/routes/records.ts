@@ -47,8 +47,8 @@ function partitionOf(topic: TopicMetadata, index: number): LedPartition {
 }
 
 /**
- * Reads the records at the given partitions and offsets, and passes the records to the callback `use`. The callback
- * must not keep any record after its promise has settled.
+ * Reads the records at the given partitions and offsets, and passes them to the callback `use`. The records are valid
+ * only until the callback finishes.
  */
 async function withRecords<T>(
   call: Call,

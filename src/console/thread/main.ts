@@ -51,8 +51,8 @@ const target = ownTarget(listener, hasTls ? tlsClient : undefined)
 const ownServers = new Set(target.servers.map(formatHostPort))
 const sessions = new Sessions({
   ...target,
-  // A Kafka client caches the list of topics until this version number changes. The number tracks only the metadata of
-  // the brokers in this process. For any other broker, return undefined, which turns the cache off.
+  // The console's Kafka client caches the list of topics until `metadataVersion` changes. The version is known only if
+  // `server` runs in this process. Returning undefined turns the cache off.
   metadataVersion: (server) => (ownServers.has(formatHostPort(server)) ? last.metadataVersion : undefined),
 })
 

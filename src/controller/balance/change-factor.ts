@@ -6,11 +6,8 @@ import type { Move, PlanView } from './view.ts'
 export type InSync = (index: number, brokerId: number) => boolean
 
 /**
- * Plans the reassignments that give every partition of a topic `factor` replicas. New replicas go to brokers with few
- * replicas, if possible in racks that the partition does not use yet. When the factor falls, replicas that are out of
- * sync are removed first, and the preferred leader stays if it is in sync. Among the other replicas, those that share a
- * rack go first, and then those on brokers with many replicas. No remaining replica is moved. Returns undefined if too
- * few brokers are available.
+ * Plans the reassignments that change a topic's replication factor to `factor`. The plan only adds or removes replicas,
+ * and never moves one. Returns undefined if too few brokers are available.
  */
 export function planFactor(view: PlanView, topic: string, factor: number, inSync: InSync): Move[] | undefined {
   const layout = new Layout(view)
@@ -55,6 +52,10 @@ function isEquallyGood(
   return !partition.original.includes(to.id) || inSync(partition.index, to.id)
 }
 
+/**
+ * Adds a replica to a partition. Prefers a rack that the partition does not use yet, and then a broker with few
+ * replicas. Returns false if no broker is available.
+ */
 function grow(layout: Layout, partition: PlannedPartition): boolean {
   const to = lowest(layout.members, (member) =>
     member.held.has(partition) ? undefined : [layout.inRack(partition, member.rack), member.held.size, member.bytes],
@@ -63,6 +64,10 @@ function grow(layout: Layout, partition: PlannedPartition): boolean {
   return to !== undefined
 }
 
+/**
+ * Removes one replica from a partition. The criteria, in order of priority: remove a replica that is out of sync, keep
+ * the preferred leader, remove a replica that shares a rack, and relieve a broker with many replicas.
+ */
 function shrink(layout: Layout, partition: PlannedPartition, inSync: InSync): void {
   const brokers = partition.replicas.map((id) => layout.broker(id))
   const from = lowest(brokers, ({ id, rack, held, leads, bytes }) => [

@@ -13,9 +13,8 @@ export function evenLeaders(layout: Layout): void {
 }
 
 /**
- * Moves preferred leadership away from brokers that are being drained of their replicas. Such a broker may still hold a
- * replica that the plan could not move. The new preferred leader must be a broker that takes part in the balancing
- * (role 'member'). If no such broker holds a replica of the partition, the preferred leader does not change.
+ * If a partition's preferred leader is a broker that is being drained, chooses another of the partition's replicas as
+ * the preferred leader. Only replicas on the brokers in `layout.members` can be chosen.
  */
 function demoteDrained(layout: Layout): void {
   for (const partition of layout.partitions) {
@@ -61,8 +60,8 @@ function* transferable(from: PlannedBroker, to: PlannedBroker): Generator<Planne
 }
 
 /**
- * Returns the cost of making a broker the preferred leader of a partition. The cost is 0 if the broker was the original
- * preferred leader. Otherwise it is 1 if the plan already changes the partition, and 2 if it does not.
+ * Returns the cost of making broker `to` the preferred leader of a partition in a reassignment plan. The cost is 0 if
+ * this restores the partition's original preferred leader, 1 if the plan changes the partition anyway, and 2 otherwise.
  */
 function rotationCost({ original, replicas }: PlannedPartition, to: PlannedBroker): number {
   if (original[0] === to.id) return 0

@@ -13,9 +13,8 @@ export function evenReplicas(layout: Layout): void {
 }
 
 /**
- * Chooses the partition whose replica should move from broker `from` to broker `to`. The first aim is to copy few
- * replicas. For example, redirecting a replica that the plan already moves needs no extra copy. The second aim is to
- * spread each topic evenly, and the third is to even out the disk usage of the two brokers.
+ * Chooses the partition whose replica should move from broker `from` to broker `to`. The aims, in order of priority,
+ * are to copy few replicas, to spread each topic evenly, and to even out the two brokers' disk usage.
  */
 function bestPartition(layout: Layout, from: PlannedBroker, to: PlannedBroker): PlannedPartition | undefined {
   const gap = from.bytes - to.bytes

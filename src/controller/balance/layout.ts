@@ -103,8 +103,8 @@ export class Layout {
   }
 
   /**
-   * Returns how many more replicas the plan must copy if it includes this move. Moving a replica away from the
-   * partition's original brokers costs 1. Moving it back saves that copy and costs -1. Any other move costs 0.
+   * Returns how this move changes the number of replicas that the plan must copy. The result is 1 if the replica leaves
+   * the partition's original set of brokers, -1 if it returns to that set, and otherwise 0.
    */
   cost(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): number {
     const isNew = (id: number) => (partition.original.includes(id) ? 0 : 1)

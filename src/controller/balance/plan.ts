@@ -5,16 +5,16 @@ import { evenReplicas } from './even-replicas.ts'
 import { byName, Layout } from './layout.ts'
 import type { Move, PlanView } from './view.ts'
 
-/**
- * The planning steps are repeated up to this many times, since a later step may enable improvements by an earlier step.
- */
+/** The planner repeats its balancing steps until the plan stops changing, but at most this many times. */
 const MAX_ROUNDS = 10
 
 /**
- * Plans the reassignments that balance a cluster. Afterwards, each partition has all its replicas on available brokers,
- * in as many racks as possible. The brokers hold about the same number of bytes. Their numbers of replicas and of
- * preferred leaders differ by at most one, as far as racks allow. The plan copies few replicas. The same input always
- * gives the same plan, and planning again after it was applied gives an empty plan.
+ * Plans the reassignments that balance a cluster, while copying few replicas. In a balanced cluster:
+ * - Each partition has all its replicas on available brokers, in as many racks as possible.
+ * - The brokers hold about the same number of bytes.
+ * - Replica counts differ by at most one between brokers, as far as racks allow. So do preferred leader counts.
+ *
+ * The same input always gives the same plan. Once a plan has been applied, the next plan is empty.
  *
  * The most urgent reassignments come first: those of partitions that have lost a broker, then those that copy data,
  * then those that only reorder replicas.

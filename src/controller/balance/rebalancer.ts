@@ -187,8 +187,8 @@ export class Rebalancer {
   }
 
   /**
-   * Removes the next reassignments from the front of the queue and returns them. At most `free` of them copy data.
-   * Reassignments that only reorder replicas do not count towards that limit.
+   * Removes reassignments from the front of the queue and returns them. The parameter `free` is the maximum number to
+   * return, not counting reassignments that only reorder replicas.
    */
   #nextMoves(free: number): Move[] {
     let left = free

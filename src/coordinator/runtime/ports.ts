@@ -6,9 +6,9 @@ export interface CoordinatorLog {
    * Appends one v2 batch as leader, like a produce request with acks=all but without a timeout. The batch is in the log
    * as soon as this method returns. The promise resolves when the high watermark has passed the batch.
    *
-   * If the promise rejects, the error code normally means that this node has lost the leadership, and with it all
-   * uncommitted batches. But after REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND or an unexpected exception, the
-   * batch may still be in the log, so the coordinator must reload the partition.
+   * If the promise rejects with REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND or an unexpected exception, the
+   * batch may still be in the log, so the coordinator must reload the partition. Other error codes normally mean that
+   * this node is no longer the leader.
    *
    * @param proof for a transactional batch, shows that this partition is part of the transaction (see `verify`).
    * @throws ProtocolError synchronously, if the log refuses to append the batch.

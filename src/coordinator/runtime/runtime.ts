@@ -8,8 +8,8 @@ import { Shard, type ShardOptions } from './shard.ts'
  *
  * Each request runs as an operation on the in-memory state of a shard, and that operation returns records and a
  * response. The records are applied to the state at once, and are appended to the log. The response is sent when the
- * high watermark has passed them. If the append fails, the state changes of these records and of all later ones are
- * undone (see Timeline and WriteQueue). Loading a shard rebuilds its state by applying the same records.
+ * records are committed. If the append fails, the state changes of these records and of all later ones are undone (see
+ * Timeline and WriteQueue). Loading a shard rebuilds its state by replaying the log.
  */
 export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> implements Leadership {
   readonly #options: ShardOptions<State, Record>

@@ -41,8 +41,8 @@ export interface ShardContext<Record> {
   readonly timeline: Timeline
   readonly timers: ShardTimers<Record>
   /**
-   * Returns the partition's current leader epoch. The epoch increases each time that this node is re-elected as the
-   * partition's leader, even if the in-memory state is kept.
+   * Returns the partition's current leader epoch. The value can change between calls, because this node may be
+   * re-elected as the partition's leader.
    */
   readonly leaderEpoch: () => number
   /**
@@ -174,9 +174,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Writes a transactional batch. The method first checks that the log will accept the batch's producer, and only then
-   * applies the batch to the in-memory state. Without this check, the log could refuse a batch that was already
-   * applied, and the rollback would also undo later writes of other clients.
+   * Writes a transactional batch. It checks that the log will accept the batch before it changes the in-memory state,
+   * because rolling that change back would also undo later writes of other clients.
    */
   #writeAlone(
     life: Life<State, Record>,

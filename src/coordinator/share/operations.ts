@@ -115,13 +115,12 @@ const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
 function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress): StateResult | undefined {
   const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
   const count = value.stateBatches.length
-  // A cheap upper bound on the number of state batches after the write. Merging overlapping batches can split them, but
-  // n batches have only 2n ends, and so yield at most 2n pieces.
+  // A cheap upper bound on the number of state batches after the write. Overlapping batches are cut at each other's
+  // boundaries. Each batch has two boundaries, so the number of batches can at most double.
   const most = 2 * (count + change.stateBatches.length)
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))
-  // The write cannot exceed the limit on state batches even in the worst case, so skip merging and counting the
-  // batches.
+  // Skip the exact count of state batches if the upper bound `most` is within the limit.
   if (most <= limit) return undefined
   const startOffset = Math.max(change.startOffset, value.startOffset)
   if (applyBatches(value.stateBatches, change.stateBatches, startOffset).length <= Math.max(limit, count))

@@ -89,8 +89,8 @@ export class ShareShard implements CoordinatorState<ShareRecord> {
       this.#states.set(name, { key, value: { ...record.value, stateBatches }, newestLeaderEpoch, updates: 0 })
       return
     }
-    // Skip an update whose snapshot has been deleted from the log. A newer snapshot or a tombstone follows later in the
-    // log.
+    // An update modifies the previous snapshot of its share partition. If that snapshot has been deleted, skip the
+    // update: a newer snapshot or a tombstone follows in the log.
     if (!old) return
     const update = record.value
     const startOffset = update.startOffset === NO_START_OFFSET ? old.value.startOffset : update.startOffset
@@ -108,7 +108,7 @@ export class ShareShard implements CoordinatorState<ShareRecord> {
   endTransaction(): void {}
 
   /**
-   * Called after a failed write. It has nothing to do, because the stored state is rolled back automatically and this
+   * Called after a failed write. No cleanup is needed, because the stored state is rolled back automatically and this
    * object holds no waiting requests.
    */
   reverted(): void {}
@@ -131,8 +131,8 @@ export class ShareShard implements CoordinatorState<ShareRecord> {
   }
 
   /**
-   * Writes a snapshot of each share partition, and then deletes the records before these snapshots. This is needed
-   * because the topic is not compacted.
+   * Writes a snapshot of each share partition to `__share_group_state`, and then deletes the older records. That topic
+   * is not compacted, so it would otherwise grow without limit.
    */
   #prune(): Outcome<ShareRecord, void> {
     const { partition } = this.#context

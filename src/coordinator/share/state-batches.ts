@@ -80,8 +80,7 @@ function overlay(left: readonly StateBatch[], right: readonly StateBatch[]): Sta
 }
 
 /**
- * Returns how far a range that starts at `offset` can extend without crossing the start or the end of the batch. For a
- * batch of offsets 10 to 19, the result is 9 for offset 5, and 19 for offset 12.
+ * Returns the offset just before the batch if `offset` is below the batch. Otherwise returns the batch's last offset.
  */
 const nextEdge = (batch: StateBatch, offset: number): number =>
   batch.firstOffset > offset ? batch.firstOffset - 1 : batch.lastOffset

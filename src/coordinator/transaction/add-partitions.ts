@@ -19,8 +19,8 @@ export function addPartitions(
   const isOngoing = state === 'Ongoing'
   if (isOngoing && request.partitions.every((partition) => before.has(partition))) return { response: ErrorCode.NONE }
   const partitions = before.with(request.partitions)
-  // Compute an upper bound for the size of the transaction's record. The records that later end the transaction are
-  // larger, and writing them must not fail, so the bound covers their size too.
+  // Compute an upper bound for the size of this transaction's records in `__transaction_state`. The bound also covers
+  // the larger records that are written at commit or abort, because those writes must not fail.
   const bytes = partitions.encodedBytes + Buffer.byteLength(request.transactionalId) + OTHER_FIELDS_BYTES
   if (bytes > maxRecordBytes) return { response: ErrorCode.UNKNOWN_SERVER_ERROR }
   const next = changed(transaction!, {
@@ -28,8 +28,8 @@ export function addPartitions(
     partitions,
     startMs: isOngoing ? startMs : nowMs,
     lastUpdateMs: nowMs,
-    // Forget the producer's previous epoch, which was kept to recognize retries. The producer now uses its current
-    // epoch, so it has received its last InitProducerId or EndTxn response.
+    // The producer's previous epoch was kept to recognize a retry of InitProducerId or EndTxn. This request has the new
+    // epoch, so the producer no longer needs to retry.
     lastProducerEpoch: -1,
     clientVersion: request.clientVersion,
   })

@@ -58,9 +58,8 @@ function endWithBump(situation: Situation, request: EndTransactionRequest): EndD
     return retried(transaction, request)
   }
   if (transaction.producerEpoch !== request.producerEpoch) return refused(ErrorCode.PRODUCER_FENCED)
-  // The previous EndTxn has been answered, but its markers are still being written. Meanwhile the client has begun
-  // another transaction, and is ending it without having added a partition. Tell the client to retry. (Apache Kafka
-  // fences the producer in this case.)
+  // The client is ending an empty transaction while the markers of its previous transaction are still being written.
+  // Tell the client to retry. (Apache Kafka fences the producer in this case.)
   if (isPrepared(transaction)) return refused(ErrorCode.CONCURRENT_TRANSACTIONS)
   // The state becomes Ongoing only when a partition is added. A transaction without partitions cannot be committed. It
   // can be aborted, which only bumps the producer epoch.

@@ -104,8 +104,7 @@ function transactionOf(transactionalId: string, value: TransactionLogValue): Tra
  */
 function lastEpochOf(state: StoredState, producerEpoch: number, clientVersion: ClientTransactionVersion): number {
   if (clientVersion !== 2 || state === 'Ongoing') return NONE
-  // The previous epoch is normally one less than the current epoch. But a producer at epoch MAX_EPOCH - 1 has run out
-  // of epochs, so its next bump gives it a new producer id with epoch 0.
+  // Epoch 0 comes after MAX_EPOCH - 1: a producer that runs out of epochs gets a new producer id and starts again at 0.
   return producerEpoch === 0 ? MAX_EPOCH - 1 : producerEpoch - 1
 }
 

@@ -2,8 +2,8 @@ import type { PartitionSet } from './partition-set.ts'
 import type { ClientTransactionVersion, TransactionStateName } from './ports.ts'
 
 /**
- * The transaction states that can be stored in `__transaction_state`. Apache Kafka uses the other two,
- * PrepareEpochFence and Dead, only in memory while it writes a change.
+ * The transaction states that can be stored in `__transaction_state`. PrepareEpochFence and Dead are left out, because
+ * Apache Kafka keeps them only in memory.
  */
 export type StoredState = Exclude<TransactionStateName, 'PrepareEpochFence' | 'Dead'>
 
@@ -20,8 +20,8 @@ export interface Transaction {
    */
   readonly lastProducerEpoch: number
   /**
-   * The value that `producerId` had before the last change to this transaction's state. The two fields differ only if
-   * that change replaced a producer id that had run out of epochs.
+   * The producer id before the last state change. It differs from `producerId` only if that change replaced an id that
+   * had run out of epochs.
    */
   readonly previousProducerId: number
   /**

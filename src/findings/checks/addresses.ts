@@ -4,9 +4,7 @@ import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { duration, listed, sentence } from '../words.ts'
 
-/**
- * A client is reported only if it has not connected to a broker within this time after learning the broker's address.
- */
+/** How long a client may take to reach a broker's advertised address before this check reports a problem. */
 const ARRIVAL_MS = 10_000
 
 const ADVICE =
@@ -20,8 +18,8 @@ const ADVICE =
 export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Finding[] {
   if (!hasAllHistory) return []
   const arrived = clients.filter(({ hasArrived }) => hasArrived)
-  // Recognize a client by either its host or its client id. Behind a load balancer, a client's bootstrap connection
-  // appears to come from a different host than its other connections.
+  // A client counts as having reached a broker if any client with the same host or the same client id has done so. The
+  // host alone is not enough, because a bootstrap connection through a load balancer appears to come from another host.
   const [hosts, ids] = [new Set(arrived.map(({ host }) => host)), new Set(arrived.map(({ clientId }) => clientId))]
   const stranded = clients.filter(
     ({ search, host, clientId }) =>

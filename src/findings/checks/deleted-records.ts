@@ -21,8 +21,8 @@ interface Gap extends TopicPartition {
 export async function deletedRecords(survey: Survey): Promise<Finding[]> {
   const ahead = (await survey.offsets()).map(({ groupId, topic, partition, offset }): Gap => {
     // A committed offset below the log start offset suggests that unread records were deleted. But running consumers
-    // may have read further than they have committed. So rely on the committed offset only if the group is empty, or if
-    // there is no better evidence because some broker does not report what its consumers have fetched.
+    // may have read further than they have committed. So a group with members is judged by its fetches instead,
+    // provided that all brokers report fetches.
     const isEmpty = survey.groups.get(groupId)?.members.length === 0 || !survey.hasAllHistory
     const start = survey.spans.get(partitionKey({ topic, partition }))?.start ?? 0
     return { groupId, topic, partition, from: offset, to: isEmpty && offset >= 0 ? start : offset }
@@ -49,8 +49,8 @@ export async function deletedRecords(survey: Survey): Promise<Finding[]> {
 }
 
 /**
- * Returns the ranges of deleted offsets that a member of a group has tried to fetch. The member has usually reset its
- * offset since then, so the committed offset no longer shows the loss.
+ * Returns the ranges of offsets that were already deleted when a group member tried to fetch them. Committed offsets
+ * rarely reveal these ranges, because the member resets its offset after such a fetch.
  */
 const passedGaps = (survey: Survey): Gap[] =>
   [...survey.partitionHistory.values()].flatMap(({ topic, partition, gaps = [] }) =>

@@ -12,10 +12,9 @@ const MAX_EVIDENCE = 5
 /** Finds acknowledged records that a replica has removed, because a new leader did not have them. */
 export function lostRecords(survey: Survey): Finding[] {
   return [...groupBy(survey.truncations, partitionKey)].flatMap(([key, all]) => {
-    // If a broker truncates its log after a restart, it does not know whether the removed records had been
-    // acknowledged, and the truncation's `reason` is 'unknown'. Report such a truncation only if a producer writes to
-    // the partition with acks=1. With acks=all, the removed records would not have been acknowledged, and the producer
-    // would have sent them again.
+    // After a restart, a broker cannot tell whether the records that it truncates had been acknowledged (`reason` is
+    // 'unknown'). Report such a truncation only if a producer uses acks=1 on the partition, since acks=all protects
+    // acknowledged records.
     const acksOneClient = survey.acksOneClients.get(key)
     const lost = withoutOverlaps(all.filter(({ reason }) => reason !== 'unknown' || acksOneClient !== undefined))
     if (lost.length === 0) return []

@@ -10,8 +10,8 @@ import { count, duration, listed, shellWord } from '../words.ts'
  */
 const YOUNG_MS = 60 * 60_000
 /**
- * To learn how old the skipped records are, the check fetches from the start of the topic. This constant limits how
- * many pairs of group and topic are examined in that way.
+ * The maximum number of (group, topic) pairs that are checked for missed records. Each pair costs a fetch from the
+ * start of the topic.
  */
 const MAX_READ = 20
 
@@ -28,8 +28,8 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
   )
   const skips = [...survey.partitionHistory].flatMap(([key, { topic, skip }]) => {
     const span = survey.spans.get(key)
-    // Find the group of the consumer that skipped to the end of the log. Only its client id is known. Look for a group
-    // in which that client asked for a committed offset and got none.
+    // `skip` has the client id of a consumer that jumped to the end of the log, but no group id. Look for a group in
+    // which that client asked for a committed offset and got none.
     const [group, other] = newGroups.get(`${topic} ${skip?.clientId}`) ?? []
     // If the client id matches several groups, the consumer's group is unknown, so report nothing.
     return skip && span && group && !other && skip.offset > span.start ? { ...skip, span, groupId: group.groupId } : []

@@ -4,8 +4,8 @@ import type { Survey } from '../survey.ts'
 import { duration } from '../words.ts'
 
 /**
- * The client id of the `odradek` command. `singleUseProducers` ignores this client id, since each run of `odradek
- * produce` is a new process that needs a new connection.
+ * The client id of the `odradek` command. Each run of `odradek produce` must open a new connection, so this client is
+ * not reported for opening one connection per request.
  */
 const COMMAND_LINE = 'odradek-cli'
 

@@ -40,8 +40,8 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
   if (stalls.length === 0) return []
   const current = new Set((await survey.offsets()).map(keyOf))
   const unchanged = [...new Map(stalls.map((stall) => [keyOf(stall), stall]))].filter(([key]) => current.has(key))
-  // At most MAX_READ partitions are checked, so start with the largest lag. A group with a small lag is less likely to
-  // be stuck: often only a transaction marker is left, and some clients never commit an offset past that marker.
+  // At most MAX_READ partitions are checked, so start with the largest lag. A small lag is often harmless: it may
+  // consist of just a transaction marker, and some clients never commit an offset past a trailing marker.
   const longestFirst = unchanged
     .map(([, stall]) => stall)
     .sort((one, other) => other.end - other.offset - (one.end - one.offset))

@@ -54,8 +54,8 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
       topic,
     }
   })
-  // Next, look at the unknown topics that clients have asked for. Skip the topics in `missing`, which have already been
-  // reported above as subscriptions of a group.
+  // Check the topics that clients have asked for but that do not exist. Skip those in `missing`, which have already
+  // been reported.
   const byTopic = new Map(asked.filter(({ topic }) => !missing.has(topic)).map((one) => [one.topic, one]))
   const ofClients = survey
     .firstOf([...byTopic.values()], MAX_COMPARED, 'missing topic')

@@ -43,8 +43,8 @@ export async function openTransactionsOf(survey: Survey): Promise<Finding[]> {
 }
 
 /**
- * Returns the consumers that an open transaction blocks. If the broker keeps no history of its clients, their isolation
- * levels are unknown, and every group that reads the topic is returned.
+ * Names a read_committed client that an open transaction blocks. If no such client is known and some broker does not
+ * report its clients' isolation levels, names every group that reads the topic instead.
  */
 function readersOf(survey: Survey, span: Span): string[] {
   const reader = survey.partitionHistory.get(partitionKey(span))?.committedReader

@@ -11,9 +11,9 @@ interface LoadNote {
 }
 
 /**
- * Tracks the progress of importing the files written by `odradek dump`, using a marker file in the data directory. The
- * marker is written before the first topic changes, and renamed when the import is complete. After a crash, the
- * restarted broker can thus tell whether the import never began, was interrupted or has finished.
+ * Tracks the progress of importing the files written by `odradek dump`. A marker file in the data directory is written
+ * at the start of the import, and renamed at the end. After a crash, the marker shows whether the import was
+ * interrupted.
  */
 export class LoadRecord {
   readonly unfinishedFile: string

@@ -116,8 +116,8 @@ class Load {
   }
 
   /**
-   * Checks that an interrupted import of `odradek dump` files can safely be repeated. Throws a ConfigError if clients
-   * have written to one of the imported topics in the meantime.
+   * Checks that an interrupted import of a dump can safely be repeated. Throws a ConfigError if an imported topic has
+   * records that are not from the dump.
    */
   async refuseRecordsOfClients(unfinishedFile: string): Promise<void> {
     for (const used of await usedPartitions(this.#view, this.#client, this.#existing)) {

@@ -60,9 +60,9 @@ export class BatchReader {
   }
 
   /**
-   * Reads a segment from the file position `position` on, and passes each batch to `visit`.
+   * Reads a segment, starting at byte `position`, and passes each batch to `visit`.
    *
-   * @param visit processes one batch, and yields wherever the work may pause. A final result of false ends the read.
+   * @param visit a generator that processes one batch and yields where it may pause. It returns false to end the read.
    * @param write called after each buffer of batches has been visited, before the buffer is reused. It writes the
    *   batches that compaction keeps to the new segment, and returns the number of bytes written.
    * @returns whether the segment was read to its end
@@ -104,7 +104,7 @@ export class BatchReader {
   ): Promise<number | undefined> {
     const { slices } = this.#pace
     const steps = visitBatches(window, visit, damagedAt)
-    // Start a new time slice, because other work could run on the event loop while the file was being read.
+    // Start a new time slice, because waiting for the file read has already given other tasks a chance to run.
     slices.begin()
     try {
       for (let step = steps.next(); ; step = steps.next()) {

@@ -176,7 +176,8 @@ export class Compaction {
       }
       if (purgedTo !== undefined) this.#log.purged(purgedTo)
       purgedTo = undefined
-      // From here on the new files may be the only copy of the records, so they are kept even after an error.
+      // Replace the old segments with `target`. If this step fails, `target` is not deleted, because it may hold the
+      // only copy of the records.
       this.#log.guard(() => this.#truncator.replace(group, target))
     }
   }

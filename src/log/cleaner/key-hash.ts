@@ -12,8 +12,8 @@ export class KeyHash {
   readonly words = new Int32Array(4)
   readonly #secret: Int32Array
   /**
-   * The Chaskey hash reads its input in blocks of 16 bytes, and XORs the last block with a value derived from the
-   * secret. This is the value for a full last block. `#padded` is the value for a shorter one.
+   * Chaskey XORs the last block of its input with one of two subkeys: `#whole` if the block has the full 16 bytes, and
+   * `#padded` if it is shorter.
    */
   readonly #whole: Int32Array
   readonly #padded: Int32Array

@@ -9,8 +9,9 @@ const MAX_GROUPS = 4 * 1024 * 1024
 const PAGE_BYTES = 4096
 
 /**
- * A table of fixed size with the newest offset of each key in a range of a log. As in Apache Kafka, it stores only
- * hashes of the keys. The hashes are long and use a secret, so that two keys never have the same hash.
+ * A fixed-size table that maps each record key to its newest offset. As in Apache Kafka, it stores only hashes of the
+ * keys. The hashes have 128 bits, so accidental collisions are negligible. The hash function uses a secret, so clients
+ * cannot craft collisions.
  */
 export class KeyOffsets {
   readonly #slots: number
@@ -47,9 +48,9 @@ export class KeyOffsets {
   }
 
   /**
-   * Touches every memory page of the table before keys are added, pausing when a time slice is over. The first access
-   * to a page is slow. Without this step, adding even a few records could cause that slow access on a hundred pages,
-   * because hashing spreads the keys over the table.
+   * Touches every memory page of the table in advance, with pauses that let other work run. The first access to a page
+   * is slow. Without this step, adding keys could block the event loop, because even a small batch of keys is spread
+   * over many pages.
    */
   async usePages(slices: Pick<Slices, 'isOver' | 'rest'>): Promise<void> {
     for (let slot = 0; slot < this.#slots; slot += PAGE_BYTES / (4 * Int32Array.BYTES_PER_ELEMENT)) {
@@ -64,7 +65,7 @@ export class KeyOffsets {
   }
 
   /**
-   * Stores `offset` as the newest offset of the key held in `bytes` from `start` to `end`. Returns false if the table
+   * Stores `offset` as the newest offset of a key. The key is `bytes.subarray(start, end)`. Returns false if the table
    * is full, even if it already contains the key.
    */
   set(offset: number, bytes: Buffer, start = 0, end = bytes.length): boolean {

@@ -13,8 +13,8 @@ import { CompactionCancelled } from './batch-reader.ts'
 import type { CompactionPlan } from './compaction.ts'
 
 /**
- * The length of a time slice: how long a cleaner without a backlog works before it yields to the event loop. The slice
- * is short, because a compaction can run for minutes, and during that time every request may be delayed by one slice.
+ * How long the cleaner works before it yields to the event loop, unless compaction has fallen behind. The time is
+ * short, because every request that arrives during a compaction may be delayed by this much.
  */
 const SLICE_MS = 0.25
 /** The number of segments that retention removes without a pause. Each removal takes about half a millisecond. */

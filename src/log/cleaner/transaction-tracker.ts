@@ -13,9 +13,8 @@ export class TransactionTracker {
   readonly #later: AbortedTxn[]
   #next = 0
   /**
-   * The aborted transactions that compaction is in the middle of, by producer id. An entry is added when compaction
-   * reaches the transaction's first offset, and removed at the abort marker. `hasBatches` becomes true when compaction
-   * sees a data batch of the transaction.
+   * Aborted transactions by producer id. An entry is added when compaction reaches the transaction's first offset, and
+   * removed at the abort marker. `hasBatches` becomes true when compaction sees a data batch of the transaction.
    */
   readonly #aborted = new Map<number, { readonly transaction: AbortedTxn; hasBatches: boolean }>()
   /**

@@ -20,8 +20,8 @@ export class BrokerClient {
   readonly #options: BrokerClientOptions
   readonly #pool: PeerPool
   /**
-   * The extra connection pools that `sendAlone` uses to give a request a connection of its own. `busy` holds the ids of
-   * the brokers to which the pool has a request in flight.
+   * The extra connection pools that `sendAlone` uses to give a request a connection of its own. In each entry, `busy`
+   * holds the ids of the brokers to which `pool` has a request in flight.
    */
   readonly #lanes: { readonly pool: PeerPool; readonly busy: Set<number> }[] = []
   #isClosed = false

@@ -46,9 +46,8 @@ interface Publication {
 }
 
 /**
- * Applies metadata images to the replicas of this broker, in the order of the log. A change of a few partitions is
- * complete when `publish` returns. A change of thousands of partitions is applied in several steps, and later changes
- * wait for it.
+ * Applies metadata changes to the replicas of this broker, in log order. A change that affects many partitions is
+ * applied in several steps, and may still be in progress when `publish` returns.
  */
 export class BrokerMetadataPublisher {
   readonly #options: BrokerMetadataPublisherOptions
@@ -127,8 +126,8 @@ export class BrokerMetadataPublisher {
   #applySlice({ delta, image, changes, slices, onApplied }: Publication): void {
     const slice = slices.shift()!
     const isLast = slices.length === 0
-    // A metadata change is applied in slices of a few partitions. Its config changes are applied with the last slice,
-    // when all new replicas exist.
+    // A metadata delta is applied in one or more steps. Config changes wait for the last step, so that all new replicas
+    // exist by then.
     this.#options.applyToReplicas(slice, isLast ? delta.configs : NO_CONFIGS, image)
     if (!isLast) return
     this.#waiting.shift()

@@ -78,10 +78,7 @@ export class BrokerPart {
   /** The client that sends transaction requests, such as WriteTxnMarkers, to other brokers. */
   readonly #peers: BrokerClient
   readonly #transactionCoordinators: TransactionCoordinators
-  /**
-   * False during startup, until this broker has registered and begins to host the partitions that the cluster metadata
-   * assigns to it.
-   */
+  /** Becomes true during startup, when this broker has registered and is ready to host its partitions. */
   #isHosting = false
 
   constructor({ resources, services, client, measurements }: BrokerPartOptions) {
@@ -283,8 +280,8 @@ export class BrokerPart {
   }
 
   /**
-   * The metadata offset that heartbeats report to the controller. Early in startup, this is the last offset loaded into
-   * memory. Once the broker hosts replicas, an offset counts only after its changes have been applied to them.
+   * The metadata offset that heartbeats report to the controller. Early in startup, this is the offset of the last
+   * record loaded into memory. Later, it is the offset of the last record applied to this broker's replicas.
    */
   get #metadataOffset(): Offset {
     const { image } = this.#resources.quorum.loader
@@ -314,8 +311,8 @@ export class BrokerPart {
     const image = this.#placed(log)
     const home = image?.directories[image.replicas.indexOf(live.values['node.id'])]
     if (home === undefined || dirId === undefined) return false
-    // Metadata from before KIP-858 has the placeholder MIGRATING instead of a directory id. The log then belongs
-    // wherever it was found, unless an offline directory could hold another copy.
+    // Metadata from before KIP-858 has the placeholder MIGRATING instead of a replica's directory id. MIGRATING matches
+    // any log directory, but only if all are online: an offline directory could hold another copy of the replica.
     const isComplete = logs.dirs.filter(({ isOnline }) => isOnline).length === setup.dataDirs.length
     return home === dirId || (home === DIRECTORY.MIGRATING && isComplete)
   }

@@ -70,8 +70,8 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Tells the controller to which log directory a replica is about to move. When a move is cancelled, the caller passes
-   * the replica's former directory instead.
+   * Tells the controller that a replica is about to move to `directory`. To cancel a move, pass the replica's original
+   * directory.
    */
   assign({ topicId, index, directory }: Assignment): void {
     this.#queued.set(`${topicId} ${index}`, { topicId, index, directory })
@@ -93,8 +93,8 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Removes those of the `sent` assignments that the metadata image already has. The controller writes no record for
-   * such an assignment, so `apply` would never remove it.
+   * Removes each `sent` assignment from the queue if the metadata image already has it. The controller writes no record
+   * for an unchanged assignment, so `apply` would never remove it from the queue.
    */
   #dropIfInImage(sent: readonly [string, Assignment][]): void {
     const { nodeId, image } = this.#options

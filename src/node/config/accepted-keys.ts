@@ -31,8 +31,8 @@ const isAssertionAlgorithm = (name: string) =>
 let table: ConfigTable | undefined
 
 /**
- * Returns the broker keys of Apache Kafka 4.4 that have no effect here. Their values are checked, and DescribeConfigs
- * shows them. The table is built at its first use, since most nodes never need it.
+ * Returns the broker configs of Apache Kafka 4.4 that have no effect in Odradek. Their values are validated, and
+ * DescribeConfigs shows them. The table is built on first use, since most nodes never need it.
  */
 export function acceptedKeys(): ConfigTable {
   table ??= configTable({

@@ -18,8 +18,8 @@ const PORT_STEP = 100
 
 export interface MachineNodes {
   /**
-   * `start --processes` runs several nodes on one machine. This is the node that the user has configured, and it runs
-   * in the main process. The other nodes derive their configurations from it.
+   * The node that the user has configured, which runs in the main process. `start --processes` derives the
+   * configurations of this machine's other nodes from it.
    */
   readonly first: NodeSetup
   /** The start options of the other nodes on this machine. They are brokers without the controller role. */

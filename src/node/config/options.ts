@@ -51,15 +51,12 @@ export interface NodeSetup {
   /** The schemas that the schema registry registers when the node starts. */
   readonly schemas?: readonly StartSchema[] | undefined
   /**
-   * The copy of topics and group offsets, written by `odradek dump`, that the node loads at startup. The code in
-   * `src/instruments` loads it in the `beforeServing` hook.
+   * The topics and group offsets to load at startup, as saved by `odradek dump`. The `beforeServing` hook in
+   * `src/instruments` loads them.
    */
   readonly dump?: Dump | undefined
   readonly clusterId: string | undefined
-  /**
-   * The cluster id to assign to a new node if `clusterId` is not set. If neither `clusterId` nor `freshClusterId` is
-   * set, the node generates a random cluster id.
-   */
+  /** The cluster id for a new node if `clusterId` is not set. The default is a random id. */
   readonly freshClusterId?: string | undefined
   readonly dataDirs: readonly string[]
   /** Whether the data directory is temporary. A temporary directory is removed when the node stops. */

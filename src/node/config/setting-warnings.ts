@@ -8,8 +8,8 @@ import { isProviderSetting } from './providers.ts'
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * The maximum edit distance between an unknown config key and a known key for a "did you mean" warning. This strict
- * limit applies where the unknown key could be intentional, for example as a setting for a plug-in.
+ * An unknown config key may be intentional, for example as a setting for a plug-in. Such a key gets a "did you mean"
+ * warning only if its edit distance from a known key is at most this number.
  */
 const MAX_TYPO_EDITS = 2
 
@@ -63,8 +63,8 @@ export function settingWarnings(
 }
 
 /**
- * Returns whether the setting applies a known key to one listener (`listener.name.<listener>.<key>`), although that key
- * has no effect when it is set for a listener.
+ * Returns whether `name` has the form `listener.name.<listener>.<key>`, where `<key>` is a known key that has no effect
+ * when set for a single listener.
  */
 function isIgnoredForListener(name: string, value: string, keyOf: (name: string) => ConfigKey | undefined): boolean {
   return [LISTENER_PREFIX, OF_LISTENER].some((prefix) => {

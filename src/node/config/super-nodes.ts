@@ -8,8 +8,8 @@ import type { BrokerConfig } from './config.ts'
 import { isBroker, type NodeListeners } from './listeners.ts'
 
 /**
- * Warns if super.users lacks the principal of this node. Until a node has read the ACLs it accepts only super users, so
- * the nodes of such a cluster reject each other and never start.
+ * Warns if super.users lacks the principal of this node. A node accepts only super users until it has read the ACLs. So
+ * nodes that are not super users reject each other and never start.
  */
 export function warnUnlessSuper(
   config: BrokerConfig,
@@ -18,7 +18,8 @@ export function warnUnlessSuper(
 ): void {
   if (config['authorizer.class.name'] === '') return
   const superUsers = superUsersOf(config['super.users'])
-  // With OAUTHBEARER this node learns its own user name only from its first token, so that name cannot be checked here.
+  // With OAUTHBEARER this node does not know its own user name until it gets a token, so the name cannot be looked up
+  // in super.users.
   const userAt = (listener: string | undefined, login: OwnCredentials | undefined) =>
     login === undefined ? (tls?.ownUser(listener) ?? ANONYMOUS.name) : (login.user ?? [])
   const users = [

@@ -127,7 +127,7 @@ class WatchedBroker {
 
   #refused(askedMs: number): void {
     this.#refusedSinceMs ??= askedMs
-    // A crashed broker should have been fenced by now, which would have ended these connection attempts. So assume that
+    // A crashed broker should be fenced within REFUSAL_COUNTS_MS. If connections are refused for longer, assume that
     // the broker is alive but unreachable, and ignore refusals until a connection succeeds.
     if (askedMs - this.#refusedSinceMs > REFUSAL_COUNTS_MS) this.#wasReached = false
     else this.#options.onRefused(this.broker, askedMs)

@@ -41,8 +41,8 @@ export async function replicaSizes(options: ReplicaSizesOptions): Promise<Replic
 /** Returns the address to which the DescribeLogDirs request for a broker's replica sizes is sent. */
 function addressOf({ endpoints }: BrokerImage, { listener, config }: ReplicaSizesOptions): HostPort | undefined {
   if (listener !== '') return endpoints.find(({ name }) => name === listener)
-  // A node without the broker role has no TLS or SASL settings for connecting to brokers, so it needs a plaintext
-  // listener. If inter.broker.listener.name is unset, use the broker's first plaintext listener.
+  // This node is only a controller, and has no TLS or SASL settings for connecting to brokers. So choose one of the
+  // broker's plaintext listeners.
   const wanted = config['inter.broker.listener.name']?.toUpperCase()
   const plaintext = endpoints.filter(({ securityProtocol }) => securityProtocol === PLAINTEXT)
   return wanted === undefined ? plaintext[0] : plaintext.find(({ name }) => name === wanted)

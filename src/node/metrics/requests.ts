@@ -76,8 +76,8 @@ export class RequestMetrics {
 const newCounts = (request: string): Counts => ({ request, byVersion: [], times: new DurationHistogram() })
 
 /**
- * Requests with an API version above this are left out of the counts by version, but are still timed. No API has such a
- * version, but a client could send any number.
+ * The highest API version that gets its own request counter. Without a limit, a client could create thousands of
+ * counters by sending invalid versions.
  */
 const MAX_VERSION = 100
 

@@ -4,8 +4,8 @@ import type { LogManager } from '../../log/log-manager.ts'
 import type { NetServer } from '../../net/server.ts'
 
 /**
- * Measures the fraction of time that the event loop has been idle since the previous measurement. This value is
- * reported as the idle ratio of both Kafka's request handler threads and its network threads.
+ * Measures the fraction of time that the event loop has been idle since the previous measurement. The result is
+ * reported in two Kafka metrics: RequestHandlerAvgIdlePercent and NetworkProcessorAvgIdlePercent.
  */
 export class EventLoopIdle {
   #last: EventLoopUtilization = performance.eventLoopUtilization()

@@ -41,8 +41,8 @@ export function refuseSingleNode(dir: string): void {
 }
 
 /**
- * Returns the names in a directory, or an empty list if it cannot be read. The node later creates a missing directory,
- * or reports the error, when it opens the directory.
+ * Returns the names in a directory, or an empty list if it cannot be read. Read errors are ignored here, because the
+ * node handles them later, when it opens the directory.
  */
 function namesIn(dir: string): string[] {
   try {
@@ -53,10 +53,10 @@ function namesIn(dir: string): string[] {
 }
 
 /**
- * Waits until the lock on each data directory has either expired or proved to have a live holder. A lock from another
- * machine expires when its file has not changed for some seconds. The caller takes the locks afterwards.
+ * Waits until it is known whether each data directory is locked by a running process. A lock from another machine
+ * expires when its file has not changed for some seconds. The caller takes the locks afterwards.
  *
- * @throws LogDirError before waiting, if a directory holds the data of a whole local cluster (`node-1`, `node-2`, ...)
+ * @throws LogDirError if a directory holds the data of a whole local cluster (`node-1`, `node-2`, ...)
  */
 export async function awaitDataDirs(dirs: readonly string[], logger: Logger): Promise<void> {
   dirs.forEach(refuseShared)

@@ -85,8 +85,8 @@ class Trial {
   #exit: Exit | undefined
   #isJudged = false
   /**
-   * Suspends the chaos run after Ctrl+C, so that the run prints nothing more while the process ends. The run awaits
-   * this promise, which is normally already resolved. `interrupt` replaces the promise with one that never settles.
+   * A promise that the chaos run awaits. It is normally already resolved. After Ctrl+C it is replaced by a promise that
+   * never settles, so that the run prints nothing more.
    */
   #unlessInterrupted: Promise<void> = Promise.resolve()
 

@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
-/** Each node caches at most this many bytes of recent batches. A reader that lags further is served from the files. */
+/** Each node caches at most this many bytes of recent batches. Older batches are read from the segment files. */
 export const CHAOS_TAIL_BYTES = 2 * 1024 * 1024
 /**
  * A garbage collection is forced only after the heap and the off-heap buffers together have grown by at least this many

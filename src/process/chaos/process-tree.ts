@@ -62,8 +62,7 @@ function unixTree(pid: number): ProcessTree {
         try {
           process.kill(-group, name)
         } catch {
-          // Ignore a failure to send the signal. The process group has ended in the meantime, or it belongs to another
-          // user.
+          // Ignore a failure to send the signal. The process group no longer exists, or it belongs to another user.
         }
       }
     },

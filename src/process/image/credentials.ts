@@ -1,5 +1,5 @@
-// Other Kafka Docker images have their own conventions for key stores, password files and SASL users. This file
-// translates them into config keys.
+// The Kafka Docker images of Apache, Confluent and Bitnami have their own conventions for key stores, password files
+// and SASL users. This file translates these conventions into broker settings.
 import { posix } from 'node:path'
 import { securityProtocolOf, usesSasl, usesTls } from '../../net/listener.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
@@ -43,8 +43,8 @@ export function imageCredentials(environment: Environment, setting: Setting, fil
 }
 
 /**
- * Returns the TLS store settings for the environment variables of Apache's and Confluent's Docker images. Those
- * variables name files in one directory, and each password is in a file of its own.
+ * Translates environment variables of Apache's and Confluent's Docker images into key store and trust store settings.
+ * Each variable names a file in /etc/kafka/secrets that holds a store or a password.
  */
 function confluentStores(environment: Environment, files: ContainerFiles): Settings {
   const settings: Settings = {}

@@ -73,9 +73,8 @@ function withDataDir<T extends StartOptions>(options: T, { volume, files, isStar
   const { dataDir, warnings } = given === undefined ? defaultDataDir(volume, files) : { dataDir: given, warnings: [] }
   const dirs = entriesOf(dataDir)
   refuseZooKeeperData(dirs, files)
-  // Ignore CLUSTER_ID if the data directory is already formatted and the node was launched by a script that imitates
-  // another Kafka image's start script. Testcontainers for Go sets CLUSTER_ID, but formats the directory with a
-  // different, random id.
+  // Testcontainers for Go sets CLUSTER_ID, formats the data directory with a different id, and then runs a start script
+  // of the image. So ignore CLUSTER_ID if a start script has launched the node and the directory is already formatted.
   const hasOwnId = isStartedByScript && dirs.some((dir) => hasData(dir, files))
   return {
     ...withFallbacks(options, given === undefined ? { 'log.dirs': dataDir } : {}),
@@ -118,8 +117,8 @@ function defaultAddresses(config: BrokerConfig): string {
 }
 
 /**
- * Binds the web console to all network interfaces if only its port is configured, since a published Docker port does
- * not reach loopback. The console then requires a login.
+ * If the web console is configured with a port but no host, binds the console to all network interfaces, which makes a
+ * login required. Docker does not forward published ports to the container's loopback interface.
  */
 function withConsoleDefault<T extends StartOptions>(options: T): T {
   const key = 'odradek.console.listener'
@@ -128,15 +127,15 @@ function withConsoleDefault<T extends StartOptions>(options: T): T {
 }
 
 /**
- * Applies the Docker image's defaults to a schema registry for which only a port is configured. The registry then
- * listens on all network interfaces, because a published Docker port does not reach loopback.
+ * If the schema registry is configured with a port but no host, binds the registry to all network interfaces. Docker
+ * does not forward published ports to the container's loopback interface.
  */
 function withRegistryDefaults<T extends StartOptions>(options: T): T {
   const key = 'odradek.schema.registry.listener'
   const { values } = resolveConfig(options)
   if (!/^\d+$/.test(values[key] ?? '')) return options
-  // By default, the registry requires no login if anyone can write to Kafka without one. A login would not protect the
-  // schemas then, because anyone could change them directly in the `_schemas` topic.
+  // If Kafka accepts anonymous writes, the registry requires no login by default. A login would not protect the
+  // schemas, because anyone could change them directly in the `_schemas` topic.
   const isOpen =
     values['authorizer.class.name'] === '' &&
     isWildcard(options.host ?? '') &&

@@ -1,7 +1,7 @@
 import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs'
 import { readReferredFile } from '../../node/config/config-files.ts'
 
-/** Read access to the container's file system, which is used to work out the default settings in the Docker image. */
+/** A read-only view of a Docker container's file system. The broker uses it to choose default settings. */
 export interface ContainerFiles {
   exists(path: string): boolean
   isWritable(path: string): boolean

@@ -5,8 +5,8 @@ import { entriesOf, type Setting } from './variables.ts'
 export interface DerivedListeners {
   readonly settings: Readonly<Record<string, string>>
   /**
-   * The ports on which the broker must listen in addition to 9092. It listens on several ports when it cannot tell to
-   * which of them Docker forwards the advertised port.
+   * The ports on which the broker must listen in addition to 9092. They are needed because the broker cannot see
+   * Docker's port mapping.
    */
   readonly extraPorts?: readonly number[]
 }

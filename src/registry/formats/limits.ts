@@ -9,8 +9,8 @@ export const MAX_REFERENCES = 200
 /** The maximum nesting depth of a schema or a value. */
 export const MAX_DEPTH = 200
 /**
- * The maximum number of declarations in a schema and its references together. Types, fields and enum constants count in
- * Avro and Protobuf, and subschemas count in JSON Schema.
+ * The maximum number of declarations in a schema and its references together. In Avro and Protobuf, a declaration is a
+ * type, a field or an enum constant. In JSON Schema, it is a subschema.
  */
 export const MAX_DECLARATIONS = 10_000
 /**
@@ -33,7 +33,7 @@ export const MAX_INCOMPATIBILITIES = 20
 
 /**
  * The maximum recursion depth while comparing schemas or processing a value. It is higher than the nesting limit for
- * schema text, because following named types and `$ref` adds levels.
+ * schema text, because each reference to a named type and each `$ref` adds levels.
  */
 const MAX_RECURSION = 3 * MAX_DEPTH
 

@@ -56,9 +56,8 @@ export function wholeOf(json: Json | undefined): number | bigint | undefined {
 }
 
 /**
- * Returns whether a JSON number keeps all its digits when it is converted to a double and printed again with as many
- * digits. The result is true for 0.1. It is also true for 0.10000000000000001, which is how C prints the double 0.1. It
- * is false for 1234567890123456.78.
+ * Returns whether a JSON number can be converted to a double and back without changing any of its digits. This is true
+ * for 0.1, and for 0.10000000000000001 (the double 0.1 printed with 17 digits). It is false for 1234567890123456.78.
  */
 export function fitsDouble(number: JsonNumber): boolean {
   if (typeof number === 'number') return true

@@ -126,9 +126,8 @@ export class RecordCodec {
         try {
           if (!latest.has(subject)) latest.set(subject, await this.#latest(subject))
           const bytes = await this.#encode(latest.get(subject)!, textOf(record[part]), message)
-          // The new bytes begin with their own schema id, so any header that carries a schema id for this key or value
-          // is removed. Otherwise readers would take the id from the header, and mistake the id in the bytes for a part
-          // of the payload.
+          // `bytes` begins with a schema id, so remove any header that also gives a schema id for `part`. Otherwise
+          // readers would take the id from the header, and mistake the id in `bytes` for payload.
           record = { ...record, [part]: bytes, headers: record.headers.filter(({ key }) => key !== schemaHeader(part)) }
         } catch (cause) {
           if (!(cause instanceof ValueError)) throw cause

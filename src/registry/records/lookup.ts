@@ -2,8 +2,8 @@ import type { IndexCounting, SchemaSource } from '../formats/schema.ts'
 
 export interface StoredSchema extends SchemaSource {
   /**
-   * How this schema's producers number nested Protobuf message types. A record names its type by these numbers.
-   * Undefined if the numbering is unknown, differs between clients, or makes no difference.
+   * Whether producers count the types generated for Protobuf `map` fields when they compute message indexes for this
+   * schema. Undefined if the answer is unknown, differs between clients, or makes no difference.
    */
   readonly messageIndexes?: IndexCounting | undefined
 }

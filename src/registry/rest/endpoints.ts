@@ -53,8 +53,8 @@ function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Ve
 async function formatted(state: RegistryState, version: Version, { query, jobs, descriptors }: Call): Promise<Version> {
   if (version.schemaType !== 'PROTOBUF' || query.get('format')?.toLowerCase() !== 'serialized') return version
   const schema = descriptors.get(version) ?? (await jobs.run('serialize', { schema: textsIn(state, version) }))
-  // The cache uses the `version` object as its key, and so can keep a deleted version in memory. The memory of the
-  // version therefore counts towards the size of the cache entry.
+  // Include `version` in the size of the cache entry. As the entry's key, it stays in memory even if the version is
+  // deleted from the registry.
   descriptors.set(version, schema, schema.length + memoryOfVersion(version.stored))
   return { ...version, schema }
 }
@@ -62,8 +62,8 @@ async function formatted(state: RegistryState, version: Version, { query, jobs, 
 type Shown = Registered & Partial<Pick<Version, 'deleted' | 'messageIndexes'>>
 
 /**
- * Returns the JSON of a schema for a response. Only Odradek has the field `messageIndexes`. It tells Odradek's
- * command-line tools how producers number the schema's nested Protobuf messages.
+ * Returns the JSON of a schema for a response. `messageIndexes` is Odradek's addition to Confluent's API. It says
+ * whether producers count the types generated for Protobuf `map` fields when they compute message indexes.
  */
 const schemaJson = (found: Shown): JsonObject => ({ ...contentJson(found), messageIndexes: found.messageIndexes })
 
@@ -120,9 +120,8 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
   })
-  // Save how this client numbers Protobuf message types, which is needed to decode its records (see index-counting.ts).
-  // Registering a schema saves this too, but some producers only look their schema up. The response does not wait for
-  // the save.
+  // Protobuf clients differ in how they number message types (see index-counting.ts). Save this client's numbering, so
+  // that its records can be decoded even if it never registers a schema. The response does not wait for the save.
   if (note(state).records.length > 0) call.store.write(note).catch(() => {})
   return versionJson(await formatted(state, found, call))
 }

@@ -63,8 +63,8 @@ export class FetchSessionClient {
   accept({ errorCode, sessionId }: { errorCode: number; sessionId: number }): ErrorCode {
     if (errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND) this.#restart(NO_SESSION)
     else if (errorCode !== ErrorCode.NONE) this.#restart(this.#id)
-    // The leader had no room for a new session, or it closed the existing session because no partitions were left in
-    // it.
+    // A response has no session id if the leader had no room for a new session, or if the leader closed a session that
+    // had no partitions left.
     else if (sessionId === NO_SESSION) this.#restart(NO_SESSION)
     else {
       this.#epoch = nextSessionEpoch(this.#epoch)

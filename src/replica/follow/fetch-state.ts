@@ -90,9 +90,8 @@ export class FetchState<Target extends FetchTarget = Partition> {
   }
 
   /**
-   * Moves the start of an empty log back to the base offset of the first fetched batch. This is needed after
-   * DeleteRecords: the leader's log may then start in the middle of a batch, but the leader still sends the whole
-   * batch. The leader's log start offset is applied afterwards.
+   * Moves the start of an empty log back to the base offset of the first fetched batch. After DeleteRecords, the
+   * leader's log may start in the middle of a batch, but the leader still sends the whole batch.
    */
   #makeRoomFor(records: Buffer): void {
     const { log } = this.partition

@@ -116,7 +116,7 @@ export class FetcherManager {
 
 /**
  * Returns whether a replica may fetch from its leader. A replica that has lost records from the middle of its log must
- * not fetch, because fetching would let it join the ISR.
+ * not fetch, or it could join the ISR and become leader without those records.
  */
 const canFetch = ({ state, leader, log }: Partition): boolean =>
   state === 'follower' && leader !== NO_LEADER && log.holeOffset === undefined

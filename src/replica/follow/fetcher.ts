@@ -130,10 +130,7 @@ export class Fetcher {
     })
   }
 
-  /**
-   * Ends replication of a partition, and ignores its entry in a pending response. Returns false if this fetcher did not
-   * have the partition.
-   */
+  /** Stops replicating a partition. Returns false if this fetcher was not replicating it. */
   remove(partition: Partition): boolean {
     return this.#states.delete(partition.key)
   }
@@ -173,8 +170,8 @@ export class Fetcher {
   }
 
   /**
-   * Returns the shortest time after which a partition that cannot be fetched now may become ready. `wanted` holds the
-   * partitions that can be fetched now. If `wanted` holds all partitions, the result is infinite.
+   * `wanted` holds the partitions that can be fetched now. Returns how long to wait until one of the other partitions
+   * may be ready, or infinity if there are no others.
    */
   #untilReadyMs(wanted: ReadonlyMap<string, AskedPartition>, nowMs: number): number {
     let waitMs = Number.POSITIVE_INFINITY
@@ -205,9 +202,8 @@ export class Fetcher {
 
   async #fetchOnce(wanted: ReadonlyMap<string, AskedPartition>, waitMs: number): Promise<void> {
     let response: FetchResponse
-    // The first Fetch request on a connection does not long-poll, and serves only to open the fetch session. The set of
-    // partitions to fetch may change while the connection is being established, and a long poll would delay the request
-    // for the changed set.
+    // The first Fetch request on a connection does not long-poll. Partitions may be added while the connection is being
+    // opened, and a long poll would delay fetching them.
     const maxWaitMs = this.#link === undefined ? 0 : Math.min(this.#context.config['replica.fetch.wait.max.ms'], waitMs)
     this.#interrupter.fetchStarted(maxWaitMs > 0 && this.maxLag === 0)
     try {
@@ -354,9 +350,8 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // An Odradek leader repairs a follower by making it fetch the whole log again (ADR 14). The response does not say
-    // that it is a repair, so guess. A repair is plausible if the log is compacted (missed tombstones) or starts above
-    // 0 (lost segments).
+    // A leader makes a follower fetch the whole log again if the follower may have missed tombstones or lost its oldest
+    // segments (ADR 14). The Fetch response does not mark this as a repair, so `isRefetched` is a guess.
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
     // A repair that truncates the log to offset 0 must not be reported as a log divergence.
     if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))

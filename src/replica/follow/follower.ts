@@ -17,8 +17,8 @@ export interface FollowerLog {
 }
 
 /**
- * Says how a follower's log must be truncated before the next fetch: not at all, to an offset, or completely, to
- * restart at a new offset.
+ * Says how a follower's log must be truncated before the next fetch. `cut` truncates the log to an offset. `restart`
+ * empties the log and gives it a new start offset.
  */
 export type Truncation = { kind: 'none' } | { kind: 'cut'; to: Offset } | { kind: 'restart'; at: Offset }
 
@@ -49,8 +49,8 @@ export function truncationForDivergence(
   if (leader.epoch < 0) return { kind: 'cut', to: Math.min(leader.endOffset, log.logEndOffset) }
   const own = log.endOffsetForEpoch(leader.epoch)
   if (own.endOffset < 0) return { kind: 'cut', to: Math.min(leader.endOffset, log.logEndOffset) }
-  // The follower has no records of the epoch in the response. It truncates to the end of the closest earlier epoch that
-  // it does have, and the next fetch compares the logs again.
+  // The follower has no records of the epoch that the leader has reported. The follower truncates to the end of the
+  // closest earlier epoch in its own log. The next fetch compares the two logs again.
   if (own.epoch !== leader.epoch) return { kind: 'cut', to: Math.min(own.endOffset, log.logEndOffset) }
   return { kind: 'cut', to: Math.min(leader.endOffset, own.endOffset, log.logEndOffset) }
 }

@@ -30,8 +30,8 @@ export class RemoteReplica {
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
   /**
-   * Identifies the leader's latest removal of tombstones at the time when this follower last fetched with an empty log.
-   * The follower had no records to delete, so it does not need the tombstones removed up to then.
+   * Set to the leader's `log.purge` whenever this follower fetches with an empty log. An empty follower has no records
+   * to delete, so it does not need the tombstones that the leader has already purged.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY

@@ -15,12 +15,8 @@ import { divergence } from '../serve/fetch-read.ts'
 const COPY_BYTES = 1024 * 1024
 
 /**
- * A replica being copied to another log directory (KIP-113). Its log follows the partition's current log as a follower
- * follows its leader, with the same truncation by leader epoch.
- *
- * A move starts in the state `copying`. It becomes `assigned` when the copy has caught up and the controller has been
- * asked to assign the new directory. It is `ended` once the controller has agreed and the copy has replaced the current
- * log. It also ends if it is cancelled, if a log directory fails, or if the partition is deleted.
+ * The copy of a replica that is moving to another log directory (KIP-113). The copy replicates the partition's current
+ * log in the same way that a follower replicates its leader.
  */
 export class FutureReplica implements FutureCopy, FetchTarget {
   /** The number of attempts to replace the current log with this copy that failed because a file was still open. */
@@ -29,6 +25,12 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   readonly log: Log
   /** Id of the target directory; undefined if the directory has none. */
   readonly directory: string | undefined
+  /**
+   * The stage of the move:
+   * - `copying`: the copy is catching up with the partition's current log.
+   * - `assigned`: the copy has caught up, and the controller has been asked to assign the replica to the new directory.
+   * - `ended`: the copy has replaced the current log, or the move was cancelled or has failed.
+   */
   #stage: 'copying' | 'assigned' | 'ended' = 'copying'
   #state: FetchState<FutureReplica> | undefined
   /**
@@ -43,8 +45,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.partition = partition
     this.log = log
     this.directory = directory
-    // If the copy has lost a range of records, it is truncated at the first missing offset, and all records from that
-    // offset on are copied again.
+    // The log in the target directory may have a hole, for example because a segment file was removed. If so, copy
+    // everything again from the start of the hole.
     this.#truncatedTo = log.holeOffset ?? Number.POSITIVE_INFINITY
     // When an interrupted move of a compacted log resumes, discard the partial copy in the target directory. During the
     // interruption, compaction may have removed tombstones or transaction markers from the source log. The copy would
@@ -199,8 +201,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   }
 
   /**
-   * Gives the copy the high watermark and the log start offset of the partition's current log, but not beyond the
-   * copy's own end.
+   * Updates the copy's high watermark and log start offset from the partition's current log. Neither offset moves past
+   * the end of the copy.
    */
   #followOffsets(): void {
     const { log } = this.partition

@@ -118,8 +118,8 @@ export class ReplicaMoves {
   }
 
   /**
-   * Ends a move that did not complete. If the target directory has already been reported to the controller, this method
-   * reports that the replica is still in its old directory. It does so even if the old directory has failed.
+   * Ends a move that did not complete. If the controller was already told that the replica is in the target directory,
+   * this method assigns the replica back to its old directory, even if the old directory has failed.
    */
   #end(move: FutureReplica): void {
     const { partition, isAssigned } = move
@@ -168,8 +168,8 @@ export class ReplicaMoves {
       await this.#pause(config['replica.fetch.backoff.ms'])
       return
     }
-    // Pending appends are written first, so that they can be copied. Otherwise the copy of a partition that gets
-    // records in every turn of the event loop would never catch up.
+    // Write pending appends first, so that they can be copied. Otherwise the future replica would never catch up if
+    // records arrive in every turn of the event loop.
     if (this.#isAgreed(move)) writer.flush()
     const { logStartOffset } = move
     const bytes = await move.copy()

@@ -11,14 +11,14 @@ const SHARE_OF_FREE = 1 / 8
  */
 export const MIN_CONSUMER_BYTES = 256 * 1024
 /**
- * The size that a follower's Fetch response may have even when memory is short. It is the default of
- * replica.fetch.response.max.bytes. Followers get this much because writes with acks=all wait for them. The total stays
- * bounded, since each other broker has only `num.replica.fetchers` fetchers.
+ * The size that a follower's Fetch response may have even when memory is short. It is large because writes with
+ * acks=all wait for followers. Memory use stays bounded, since each broker runs a limited number of fetchers. The value
+ * equals the default of replica.fetch.response.max.bytes.
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
- * When memory is short, the size limit of a Fetch v0 to v2 response is never lowered below this value. These versions
- * cut off a message at the limit. So a low limit would make clients wrongly report that their fetch size is too small.
+ * The size that a response to Fetch v0-2 may have even when memory is short. In these versions, a client that receives
+ * only part of a large message reports that its own fetch size is too small.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 

@@ -29,8 +29,8 @@ const SINCE = {
   /** From this Fetch version on, clients understand KAFKA_STORAGE_ERROR. */
   storageError: 6,
   /**
-   * From this Fetch version on, batches are sent as they are stored, including batches that are compressed with zstd.
-   * For older versions, batches are converted to an older message format.
+   * From this Fetch version on, batches are sent as they are stored. For older versions, batches are converted to an
+   * older message format.
    */
   storedBytes: 4,
   /** From this Fetch version on, consumers may read from followers (KIP-392). */
@@ -59,9 +59,9 @@ export interface ReadOutcome {
    */
   isUrgent: boolean
   /**
-   * Remembers the reads from disk, so that a fetch that waits for min_bytes need not read the same records again just
-   * to count them. For each partition, `bytes` is the size of the records read, and `upTo` is the offset up to which
-   * the client was allowed to read.
+   * For each partition that was read from disk, `bytes` is the size of the records read, and `upTo` is the offset up to
+   * which the client was allowed to read. A fetch that waits for min_bytes uses these sizes instead of reading the
+   * records again.
    */
   fromDisk: Map<FetchPartition, { bytes: number; upTo: Offset }> | undefined
 }
@@ -73,8 +73,8 @@ export const isThrottled = (manager: ReplicaManager, partition: Partition, reque
 export const isFollower = (request: FetchRequest): boolean => request.replicaId >= 0
 
 /**
- * Returns whether the client may read only from the leader. That is the case for followers, and for consumers below
- * Fetch v11.
+ * Returns whether the request must be served by the partition's leader. That is the case for requests from followers,
+ * and from consumers below Fetch v11.
  */
 export const leaderOnly = (request: FetchRequest): boolean =>
   isFollower(request) || request.apiVersion < SINCE.anyReplica
@@ -245,8 +245,8 @@ class ReadPass {
     const request = this.#request
     const code = partition.check(asked.currentLeaderEpoch, leaderOnly(request))
     if (code !== ErrorCode.NONE || !isFollower(request)) return code
-    // A follower that this leader's metadata does not list as a replica is refused. If its request has a leader epoch,
-    // the error is UNKNOWN_LEADER_EPOCH, because this leader's metadata may be outdated.
+    // Refuse the follower if this leader's metadata does not list it as a replica. If the request has a leader epoch,
+    // the error is UNKNOWN_LEADER_EPOCH, because the metadata may be outdated.
     if (partition.leaderState?.remote(request.replicaId) === undefined) {
       return asked.currentLeaderEpoch < 0 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_LEADER_EPOCH
     }
@@ -331,8 +331,8 @@ class ReadPass {
       const { truncations } = partition
       const arrived = (slice: Slice): FetchPartitionResult => {
         // Discard the records if the log was truncated during the read. This broker may have become a follower and
-        // refilled the same offsets with a new leader's records. The leader epoch check and the bound `upTo` date from
-        // before the read, and do not hold for those records.
+        // refilled the same offsets with a new leader's records. The checks made before the read do not cover those
+        // records.
         if (partition.truncations !== truncations) {
           giveBack(slice.records)
           return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -367,8 +367,8 @@ class ReadPass {
     empty: FetchPartitionResult,
   ): FetchPartitionResult | undefined {
     if (!this.#mayMissDeletions(partition, asked)) return undefined
-    // The check below looks for offset gaps in the batches, so it needs them in memory. If the check became necessary
-    // only during the read, the batches may not have been loaded. Then send nothing, and let the follower fetch again.
+    // `missesDeletions` needs the batches in memory. They may still be on disk if `#mayMissDeletions` was false when
+    // the log read began. In that case send nothing, and let the follower fetch again.
     if (records.some(isFileRange)) return empty
     return missesDeletions(asked, buffersOf(records))
       ? { ...empty, divergingEpoch: divergenceAtStart(asked) }

@@ -155,14 +155,15 @@ class ParkedFetch implements DelayedOperation<Partition> {
     if (known !== undefined && this.#countedTo[place]! < known.upTo)
       return this.#add(place, known.bytes, known.upTo) || this.#isEnough(place)
     const room = this.#asked[place]!.partitionMaxBytes - this.#counted[place]!
+    // Measure the new records, to see whether the waiting fetch has reached min_bytes.
     const slice = partition.log.read({
       offset: this.#countedTo[place]!,
       maxBytes: room,
       upTo,
       minOneBatch: false,
     })
-    // This read only measures the new records, to see whether the waiting fetch has reached min_bytes. A promise means
-    // that the read needs the disk. That is too costly for a measurement, so answer the fetch now.
+    // `log.read` returns a promise if it needs the disk. Reading the disk just to count bytes is too costly, so answer
+    // the fetch now.
     if (slice instanceof Promise) {
       slice.catch(() => {})
       return true

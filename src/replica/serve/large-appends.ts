@@ -33,8 +33,8 @@ export class RequestWork {
 export class UnfinishedCheck {
   readonly start: () => Check
   /**
-   * True if the batch proved too large to validate in one turn of the event loop. False if its validation has not
-   * started, because other batches had used up the time or bytes allowed for that turn.
+   * True if the batch proved too large to validate in one go. False if its validation was postponed because the broker
+   * was busy validating other batches.
    */
   readonly isLarge: boolean
 
@@ -56,8 +56,8 @@ export class LargeAppends {
   readonly #appends = new OrderedTasks<Partition>()
   readonly #queues = new OrderedTasks<RequestWork | 'waiting' | 'large'>()
   /**
-   * The bytes and the time that the validation of batches has used in this turn of the event loop. It is undefined if
-   * no batch has been validated in this turn.
+   * The number of bytes validated in this turn of the event loop, and the time that this took. The field is undefined
+   * until the turn's first validation.
    */
   #turn: { bytes: number; ms: number } | undefined
   #reportedPackages = 0
@@ -117,8 +117,8 @@ export class LargeAppends {
    * undefined if the batch proves too large to validate in one go.
    */
   async #attemptLater(start: () => Check, request: RequestWork): Promise<CheckedRecords | undefined> {
-    // Each turn of the event loop has a budget for validation. If the budget is spent, wait for one turn only. Waiting
-    // for a turn with budget left could take forever, because new requests can spend it first.
+    // If the validation budget for this turn of the event loop is spent, validate in the next turn, regardless of its
+    // budget. Otherwise new requests could postpone this batch forever.
     if (this.#isTurnOver()) await this.#nextTurn()
     return this.#later(request, () => this.#attempt(start, request))
   }
@@ -166,8 +166,8 @@ export class LargeAppends {
   }
 
   /**
-   * Continues the validation of a batch until it has used `turnBytes` or `turnMs`. Returns the validated records, or
-   * undefined if the validation is not finished.
+   * Continues to validate a batch, and stops after `turnBytes` bytes or `turnMs` milliseconds. Returns the validated
+   * records, or undefined if the validation is not finished.
    */
   #advance(check: Check, request: RequestWork, { turnBytes, turnMs }: typeof SLICE): CheckedRecords | undefined {
     const endBytes = request.bytes + turnBytes

@@ -154,8 +154,8 @@ async function search(request: ListOffsetsRequest, entry: ListOffsetsEntry, part
 }
 
 /**
- * Throws if this broker is a new leader whose high watermark is still below the start of its epoch. A client could
- * otherwise get a lower latest offset than it got from the previous leader.
+ * Throws if this broker is a new leader and the high watermark has not yet reached the first offset of the current
+ * leader epoch. A consumer could otherwise see the partition's latest offset go backwards.
  */
 function refuseIfUnsettled(request: ListOffsetsRequest, partition: Partition): void {
   if (request.replicaId !== -1 || partition.knowsLatest) return
@@ -164,9 +164,9 @@ function refuseIfUnsettled(request: ListOffsetsRequest, partition: Partition): v
 }
 
 /**
- * Answers ListOffsets v0. It returns up to `maxNumOffsets` offsets, newest first: the log end offset and the base
- * offsets of the segments that were last modified at or before the timestamp. For consumers, offsets above the high
- * watermark are replaced by the high watermark.
+ * Answers ListOffsets v0. Returns the base offsets of up to `maxNumOffsets` segments that were last modified at or
+ * before the requested timestamp, newest first. The log end offset is treated as the base offset of a segment created
+ * just now. For consumers, the offsets are capped at the high watermark.
  */
 function oldStyle(
   manager: ReplicaManager,

@@ -37,8 +37,8 @@ export function missesDeletions({ fetchOffset }: FetchPartition, records: readon
 
 /**
  * Returns whether a follower outside of the ISR has lost the first segments of its log. The sign of such a loss is a
- * log start offset above the leader's. For a topic with retention the result is always false, because the follower may
- * just have removed old segments earlier than the leader did.
+ * log start offset above the leader's. Returns false if cleanup.policy includes `delete`, because retention could have
+ * removed those segments.
  */
 export function lacksLogStart(
   { leaderState, log, elr }: Partition,

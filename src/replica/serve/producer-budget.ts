@@ -24,7 +24,7 @@ export interface ProducerBudgetOptions {
   readonly logger: Logger
   partitions(): Iterable<Partition>
   /**
-   * Returns the most producer states that the broker may keep. A producer has one state for each partition that it
+   * Returns the broker's limit on the number of producer states. A producer has one state for each partition that it
    * writes to.
    */
   maxProducers(): number

@@ -75,8 +75,8 @@ class Acquisition {
   readonly #lockedUntilMs: number
   #count = 0
   /**
-   * The offset range in which the most recently acquired records had their first delivery. The records of such a range
-   * are redelivered together.
+   * Records that were first delivered together form a set, which is also redelivered together. This field holds the
+   * offset range of the most recently acquired set.
    */
   #delivery: OffsetRange | undefined
 
@@ -94,10 +94,7 @@ class Acquisition {
     this.#lockedUntilMs = lockedUntilMs
   }
 
-  /**
-   * Acquires up to `maxCount` records of the range. Records that were released after an earlier delivery come before
-   * records that were never delivered.
-   */
+  /** Acquires up to `maxCount` records of the range, in offset order. */
   take(range: OffsetRange, maxCount: number): void {
     const records = this.#records
     const available = records.isolate(range).filter(isAvailable)
@@ -131,8 +128,9 @@ class Acquisition {
   }
 
   /**
-   * Acquires records that have repeatedly failed delivery, without mixing them with other records. Each attempt
-   * delivers half as many records as the previous one, and the last attempt delivers only one.
+   * Acquires records that have repeatedly failed delivery, without mixing them with other records. The number of
+   * records delivered together is halved after each failure. A record with only one delivery attempt left is delivered
+   * alone.
    */
   #takeSuspects(first: Run, available: readonly Run[], maxCount: number): void {
     const isLastAttempt = (run: Run) => this.#deliveryLimit > 2 && run.deliveryCount >= this.#deliveryLimit - 1

@@ -37,8 +37,8 @@ export interface Run {
   readonly pending: number | undefined
   /**
    * The offsets that were handed to a consumer together when these records were first delivered. For example, if
-   * offsets 0-9 were delivered and this object now covers only 5-9, `delivery` is still 0-9. All parts of one delivery
-   * share the same OffsetRange object, so they can be compared with `===`.
+   * offsets 0-9 were delivered and this object now covers only 5-9, `delivery` is still 0-9. Two `Run` objects come
+   * from the same delivery if their `delivery` fields are identical (`===`).
    */
   delivery: OffsetRange
 }
@@ -66,8 +66,8 @@ export class InFlightRecords {
   #endOffset: number
 
   /**
-   * Restores the state from the share coordinator's batches, which must be sorted and must not overlap. Offsets between
-   * the batches were locked when the last leader stopped, and become available again.
+   * Restores the delivery state from the offset ranges that the share coordinator has stored. The ranges must be sorted
+   * and must not overlap. Offsets in the gaps between the ranges become available for delivery.
    */
   constructor(startOffset: number, stored: readonly StateBatch[] = []) {
     this.#startOffset = startOffset
@@ -101,8 +101,8 @@ export class InFlightRecords {
   }
 
   setState(run: Run, deliveryState: number, pending?: number): void {
-    // Update the number of in-flight records per delivery state. The offset range `run` no longer counts if the start
-    // offset has moved past it, which can happen during a write to the share coordinator.
+    // Update the number of in-flight records per delivery state. Records below the start offset are not counted. The
+    // start offset can move past `run` while the state of `run` is being written to the share coordinator.
     const size = run.lastOffset < this.#startOffset ? 0 : sizeOf(run)
     this.#count(stateOf(run), -size)
     Object.assign(run, { deliveryState, pending })

@@ -7,8 +7,8 @@ import type { ReplicaManager } from '../replica-manager.ts'
 export interface ShareSettings {
   readonly lockMs: number
   /**
-   * The setting share.partition.max.record.locks, which limits the records in flight in a partition. Every offset
-   * counts, from the first record that is neither acknowledged nor archived to the last delivered record.
+   * The setting share.partition.max.record.locks, which limits the records in flight in a partition. The limit applies
+   * to the whole offset range from the share partition's start offset to the last delivered record.
    */
   readonly maxLocks: number
   readonly deliveryLimit: number

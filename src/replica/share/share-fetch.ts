@@ -99,9 +99,8 @@ export class ShareFetch {
   }
 
   /**
-   * Returns whether a result has an error that makes the fetch respond without waiting. An error counts only if this
-   * broker was serving the partition when the fetch began. Responding at once for a partition that another broker leads
-   * would make the client repeat its request in a tight loop.
+   * Returns whether a partition has failed since the fetch began. Such a failure ends the fetch at once. A failure
+   * known from the start does not, because the client would then retry in a tight loop.
    */
   readonly #isNewFailure = (result: SharedRecords, place: number): boolean =>
     result.failure !== undefined && this.#shares[place] instanceof SharePartition
@@ -136,8 +135,8 @@ export class ShareFetch {
   }
 
   /**
-   * Reserves a partition for this fetch if it has new records and no other fetch is reading it, and returns whether it
-   * did. This way new records wake only one of the waiting fetches.
+   * Tries to reserve a partition for this fetch, so that new records wake only one waiting fetch. Returns false if the
+   * partition has no new records or is already reserved.
    */
   #startReading(share: SharePartition): boolean {
     const readable = share.reader === undefined ? this.#readable(share) : undefined
@@ -165,8 +164,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // min_bytes counts the bytes that are available, read or not. If the read stopped early, the next batch was
-      // larger than the bytes still missing, so enough bytes are available.
+      // If the read stopped before the end of the available records, the next batch would have exceeded min_bytes. So
+      // enough bytes are available.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false

@@ -118,8 +118,8 @@ export class SharePartition {
     if (typeof startOffset !== 'number') return this.end(startOffset)
     if (this.ended) return
     const records = new InFlightRecords(startOffset, stored.stateBatches)
-    // If the start offset was computed from share.auto.offset.reset `latest` or `by_duration`, it is written to the
-    // share coordinator at once. Otherwise the next leader would compute a later start offset, and skip records.
+    // With share.auto.offset.reset `latest` or `by_duration`, store a newly computed start offset at once. Without this
+    // write, the next leader would compute a later start offset, and skip records.
     const problem = stored.startOffset < 0 && start !== 'earliest' ? await this.#write(records, []) : undefined
     if (problem) return this.#endLoading(problem)
     this.#records = records
@@ -143,10 +143,9 @@ export class SharePartition {
   }
 
   /**
-   * Asks the share coordinator whether an administrator has reset the group's offsets. If so, the state in this object
-   * is stale, and the object stops serving requests. No records are delivered until the answer arrives. Only an empty
-   * group can be reset, but this object can outlive the group's members: a hung member that was removed from the group
-   * still has an open share session, which keeps the object in memory.
+   * Asks the share coordinator whether an administrator has reset the group's offsets, and if so, stops serving this
+   * share partition. The check is needed because the open share session of a former member can keep outdated state in
+   * memory. No records are delivered during the check.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return

@@ -17,8 +17,8 @@ export class SharePartitions {
   readonly sessions: ShareSessions
   readonly context: ShareContext
   /**
-   * The share partitions by group id, then by partition. A share partition is kept while its group has a session, or
-   * while a write of its state to the share coordinator is in progress.
+   * The share partitions by group id, then by partition. A share partition is kept while its group has a share session
+   * on this broker, or while its state is being written to the share coordinator.
    */
   readonly #groups = new Map<string, Map<string, SharePartition>>()
   readonly #owner: SharePartitionOwner = {

@@ -120,8 +120,8 @@ export class ShareSessions {
     }
     const fits =
       partitions.size <= Math.min(SESSION_LIMITS.partitionsOfSession, SESSION_LIMITS.partitionsOfBroker - ofOthers)
-    // A session that exceeds a limit is emptied at once. Otherwise its partitions would count towards the broker's
-    // limit until the session is closed, and leave less room for other sessions.
+    // If the session has too many partitions, empty it now. Otherwise its partitions would count towards the
+    // broker-wide partition limit until the session is closed.
     if (!fits) partitions.clear()
     this.#partitionCount = ofOthers + partitions.size
     if (!fits) return undefined

@@ -15,8 +15,8 @@ export async function firstOffsetOf(
 ): Promise<number | Failure> {
   const named = { earliest: SPECIAL_TIMESTAMP.EARLIEST, latest: SPECIAL_TIMESTAMP.LATEST }
   const timestamp = typeof start === 'number' ? Math.max(0, Math.round(replicas.clock.wallMs() - start)) : named[start]
-  // A numeric `start` is a duration: the group begins with the first record that is at most that old. If all records
-  // are older, the group begins at this high watermark, and so gets the records that arrive from now on.
+  // A numeric `start` is a maximum record age in milliseconds. If all records are older, the group begins at the high
+  // watermark.
   const { highWatermark } = partition
   const entry = { topic: partition.topic, partition: partition.index, currentLeaderEpoch: -1, timestamp }
   const { errorCode, offset } = (await replicas.listOffsets(AS_CONSUMER, [entry]))[0]!

@@ -7,8 +7,8 @@ import { OAUTHBEARER, type TokenCredentials, type TokenOrigin } from './settings
 import { unsecuredToken } from './unsecured.ts'
 
 /**
- * New logins reuse a token for this fraction of the token's lifetime. Connections re-authenticate only after this
- * fraction has passed, so re-authentication always gets a new token.
+ * The fraction of a token's lifetime during which the token is reused for logins. Connections re-authenticate later
+ * than that, so re-authentication gets a new token.
  */
 const REUSED_PART = 0.5
 /**

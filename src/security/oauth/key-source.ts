@@ -54,8 +54,7 @@ export class KeySource<Keys> {
     if (clock.monotonicMs() >= this.#nextReadMs) {
       const reading = this.#read()
       await new Promise<void>((resolve) => {
-        // If the last attempt to read the signing keys failed, authentication uses the cached keys and does not wait
-        // for the new attempt.
+        // The signing keys are now being reloaded. If the previous load failed, use the cached keys without waiting.
         const waitMs = this.#failures === 0 ? MAX_REFRESH_WAIT_MS : 0
         const timer = this.#keys === undefined ? undefined : timers.after(waitMs, resolve)
         void reading.then(resolve).then(() => timer?.cancel())
@@ -66,8 +65,8 @@ export class KeySource<Keys> {
   }
 
   /**
-   * Reloads the key set after a token has named an unknown key id, since the issuer may have published that key in the
-   * meantime. These reloads are rate-limited.
+   * Reloads the key set after a token has named an unknown key id, because the issuer may have published a new key.
+   * These reloads are rate-limited.
    */
   async afterUnknownKey(): Promise<Keys> {
     const nowMs = this.#ports.clock.monotonicMs()

@@ -17,10 +17,7 @@ export const TAG = {
   BMP_STRING: 0x1e,
   SEQUENCE: 0x30,
   SET: 0x31,
-  /**
-   * The base tag bytes for ASN.1 fields that are identified by a number, such as [0]. The tag of such a field is its
-   * number added to `IMPLICIT` or to `EXPLICIT`.
-   */
+  /** The tag byte of an ASN.1 field with the context-specific tag [n] is `IMPLICIT + n` or `EXPLICIT + n`. */
   IMPLICIT: 0x80,
   EXPLICIT: 0xa0,
 } as const

@@ -61,8 +61,8 @@ const PKCS12_CIPHERS: Readonly<Record<string, Cipher>> = {
 }
 
 /**
- * The hash functions of PBES1, an old password-based encryption scheme that is used here with DES. `openssl pkcs8` used
- * it by default before version 1.1.
+ * The hash functions of PBES1, an old password-based encryption scheme. PBES1 was the default of `openssl pkcs8` before
+ * OpenSSL 1.1.
  */
 const PBES1_HASHES: Readonly<Record<string, string>> = {
   '1.2.840.113549.1.5.3': 'md5',

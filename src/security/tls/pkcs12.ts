@@ -52,9 +52,9 @@ export function readPkcs12(bytes: Buffer, access: StoreAccess): StoreContent {
   }
   const parsed = certificates.map((bag) => ({ ...bag, certificate: certificateOf(bag) }))
   const identities = keys.map((bag) => {
-    // A store can hold several certificates for one key or issuer, and `identityIn` takes the first match. So move back
-    // the certificates of other key entries (rank 1). Put those imported as trusted last (rank 2), because they may be
-    // outdated.
+    // Sort the certificates, because `identityIn` takes the first match and several may match. Certificates that belong
+    // to a different private key go later (rank 1). Certificates imported as trusted go last (rank 2), because they may
+    // be outdated.
     const rank = (other: Bag) => (other.isTrusted ? 2 : other.hasKeyId && other.alias !== bag.alias ? 1 : 0)
     const ordered = parsed.toSorted((one, other) => rank(one) - rank(other)).map(({ certificate }) => certificate)
     return identityIn(ordered, keyOf(bag, access), keyName(bag.alias))

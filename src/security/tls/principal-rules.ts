@@ -39,9 +39,8 @@ function rule(source: string, replacement: string, letterCase: string): Principa
   }
   return (subject) => {
     if (!pattern.matches(subject)) return undefined
-    // As in Apache Kafka, the pattern is used twice. The check above requires the pattern to match the whole subject.
-    // The replacement below searches the subject again and replaces every match, even a match of only part of the
-    // subject.
+    // As in Apache Kafka, `replaceAll` searches the certificate's subject again, and replaces every match. Unlike the
+    // match above, such a match may cover only part of the subject.
     const name = pattern.replaceAll(subject, (match) => expand(replacement, match))
     return letterCase === 'L' ? name.toLowerCase() : letterCase === 'U' ? name.toUpperCase() : name
   }

@@ -21,8 +21,8 @@ export function problemOfKeyType({ identities: [identity] }: Stores): string | u
 }
 
 /**
- * Returns whether a peer's trust store accepts our certificate, which is the first one in the key store of `ours`. It
- * also returns true if we have no certificate, or if the peer has no trust store.
+ * Returns whether a peer's trust store accepts the first certificate in the key store of `ours`. Returns true if `ours`
+ * has no certificate, or if the peer has no trust store.
  */
 export function isTrustedBy(ours: Stores, { trusted }: Stores): boolean {
   const chain = ours.identities[0]?.chain

@@ -58,8 +58,7 @@ export function parseKey(der: Buffer, name: string): KeyObject {
 
 /**
  * Finds the certificate chain of a private key in a flat list of certificates. The chain begins with the certificate
- * that matches the key. The search for issuers starts after that certificate in the list, because tools write the
- * issuers there.
+ * that matches the key.
  */
 export function identityIn(certificates: readonly X509Certificate[], key: KeyObject, name: string): Identity {
   const at = certificates.findIndex((certificate) => certificate.checkPrivateKey(key))
@@ -67,6 +66,7 @@ export function identityIn(certificates: readonly X509Certificate[], key: KeyObj
   return {
     name,
     key,
+    // Tools write a certificate's issuers after the certificate, so search that part of the list first.
     chain: chainFrom(certificates[at]!, [...certificates.slice(at + 1), ...certificates.slice(0, at)]),
   }
 }

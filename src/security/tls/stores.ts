@@ -18,8 +18,8 @@ const STORE_TYPES = ['JKS', 'PKCS12', 'PEM']
 /** Matches the key types that serve only for key exchange, and so cannot sign a TLS handshake. */
 const CANNOT_SIGN = /^(x25519|x448|dh|ml-kem.*)$/
 /**
- * Matches the content of a store, as PEM, raw bytes or Base64. An operator may configure the content by mistake where a
- * path is expected. Error messages must not quote such a value, because it may contain a private key.
+ * Detects that a path setting mistakenly holds a store's content (PEM, raw bytes or Base64) instead of its path. Error
+ * messages must not quote such a value, because it may contain a private key.
  */
 const STORE_CONTENT = /-----BEGIN |\0|^(MI|\/u3\+7Q)[A-Za-z\d+/]{100}/
 
@@ -135,8 +135,8 @@ export class StoreReader {
 }
 
 /**
- * Returns an error message if the settings of a store are invalid or contradict each other, or else undefined.
- * `textKey` is the configuration key that holds the store as PEM text, if such a key is set.
+ * Validates the settings of a key store or trust store. Returns an error message, or undefined if they are valid. If
+ * the store is configured as PEM text, `textKey` is the name of the setting that holds the text.
  */
 function problemOfKeys(config: TlsConfig, kind: StoreAccess['kind'], textKey: string | undefined): string | undefined {
   const [typeKey, pathKey, passwordKey] = [`ssl.${kind}.type`, `ssl.${kind}.location`, `ssl.${kind}.password`] as const

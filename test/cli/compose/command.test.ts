@@ -95,15 +95,12 @@ t.test(
   },
 )
 
-t.test(
-  'converting a Compose file to Odradek numbers the brokers from 1 if they had left the choice of their ids to ZooKeeper',
-  async (t) => {
-    const environment = { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_BROKER_ID: -1 }
-    const { services } = await servicesOf(t, { a: broker(environment), b: broker(environment) })
-    t.has(services.b.environment, { KAFKA_NODE_ID: 2, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:9093,2@b:9093' })
-    t.notOk('KAFKA_BROKER_ID' in services.b.environment)
-  },
-)
+t.test('brokers that have no configured id get the ids 1, 2 and so on when a Compose file is converted', async (t) => {
+  const environment = { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_BROKER_ID: -1 }
+  const { services } = await servicesOf(t, { a: broker(environment), b: broker(environment) })
+  t.has(services.b.environment, { KAFKA_NODE_ID: 2, KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:9093,2@b:9093' })
+  t.notOk('KAFKA_BROKER_ID' in services.b.environment)
+})
 
 t.test(
   'odradek compose keeps a ZooKeeper service that a program other than Kafka uses, and keeps a schema registry service that uses TLS',

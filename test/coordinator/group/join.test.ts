@@ -301,7 +301,7 @@ t.test(
     const { ids } = await g.stable('a')
     // The existing member sends heartbeats but does not rejoin, so the rebalance cannot complete.
     const { memberId } = { memberId: ids[0]! }
-    // A new member joins with a rebalance timeout of two hours. It stands for a client that then loses its connection.
+    // Simulate a client that joins with a rebalance timeout of two hours and then loses its connection.
     const lost = g.join(3, { rebalanceTimeoutMs: 7_200_000 }, 'lost')
     for (let ms = 0; ms < 300_000; ms += 5000) {
       t.match(await g.now(g.heartbeat(3, { memberId })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })

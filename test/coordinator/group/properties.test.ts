@@ -68,8 +68,8 @@ class TestClients {
     const { g } = this
     switch (step.do) {
       case 'wait':
-        // The requests that wait for an uncommitted append would time out during a long wait, so the test commits all
-        // appends first. Other tests cover timeouts.
+        // Before advancing the clock a long way, commit all pending appends. Otherwise the requests that wait for them
+        // would time out, which other tests cover.
         if (step.ms > 3000) this.#release()
         await g.time.run(step.ms)
         break

@@ -47,7 +47,7 @@ t.test(
         const map = new TimelineMap<string, number>(timeline)
         /**
          * The expected content of `map` before each uncommitted batch of changes, oldest batch first. A revert must
-         * restore the oldest entry.
+         * reset `map` to `befores[0]`.
          */
         const befores: Map<string, number>[] = []
         let now = new Map<string, number>()

@@ -18,7 +18,7 @@ const accepted = (firstOffset: number, lastOffset = firstOffset): StateBatch => 
 
 /**
  * Writes a state batch to a share partition that already stores `count` batches, and returns the response. The broker's
- * other share partitions store `ofOthers` batches.
+ * other share partitions store a total of `ofOthers` batches.
  */
 function write(batch: StateBatch, count: number, ofOthers: number) {
   const value = { ...EPOCHS, stateBatches: Array.from({ length: count }, (_, place) => accepted(2 * place + 2)) }

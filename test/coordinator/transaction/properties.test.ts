@@ -99,8 +99,8 @@ async function take(world: World, clients: readonly Client[], step: Step): Promi
 }
 
 /**
- * Sends EndTxn to commit a transaction, and then loses the PrepareCommit record in a failover. This exposes a
- * coordinator that writes transaction markers before that record is replicated.
+ * Sends EndTxn to commit a transaction, and then loses the PrepareCommit record in a failover. This tests that the
+ * coordinator writes no transaction markers until that record is replicated.
  */
 async function commitInDoubt(
   world: World,
@@ -139,8 +139,8 @@ const statesOf = (world: World) => IDS.map((id) => world.coordinator.describe(id
  */
 async function checkFencing(world: World, state: TransactionDescription): Promise<void> {
   const { transactionalId, producerId } = state
-  // The loop leaves out the epoch just below the current epoch, because the current producer may still repeat a request
-  // with that older epoch.
+  // Skip the epoch just below the current one. The coordinator may accept it, because a producer can retry the request
+  // that bumped its epoch.
   for (let producerEpoch = 0; producerEpoch < state.producerEpoch - 1; producerEpoch++) {
     const request = { transactionalId, producerId, producerEpoch, clientVersion: world.serverVersion }
     const partitions = [{ topic: 'orders', partition: 0 }]

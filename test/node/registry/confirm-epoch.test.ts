@@ -2,8 +2,8 @@ import t from 'tap'
 import { confirmEpoch, type EpochAnswer } from '../../../src/node/registry/confirm-epoch.ts'
 
 /**
- * Returns whether the followers confirm that the leader epoch of broker 1, the leader, is still current. A follower
- * that has no entry in `answers` is treated as down.
+ * Returns whether the followers confirm that broker 1 is still the leader. A follower that has no entry in `answers` is
+ * treated as down.
  */
 const confirms = (isr: number[], elr: number[], minIsr: number, answers: Record<number, EpochAnswer>) =>
   confirmEpoch(

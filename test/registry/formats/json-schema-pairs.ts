@@ -113,8 +113,8 @@ function acceptor(schema: object): (value: Json) => boolean {
 }
 
 /**
- * Makes random changes to JSON schemas to test the compatibility check. The `wrong` field of the result lists each
- * change that the check accepted, although the changed schema rejects a value that the original schema allows.
+ * Makes random changes to JSON schemas to test the compatibility check. `wrong` in the result lists the changes that
+ * the check accepted by mistake: the new schema rejects a value that the old schema allows.
  */
 export function checkChanges(seed: number, pairs: number): { compatible: number; values: number; wrong: string[] } {
   const generate = new Generator(seed)

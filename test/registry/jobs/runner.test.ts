@@ -46,8 +46,8 @@ t.test(
 )
 
 t.test('a schema is refused if its stored text would be too large to parse again', async (t) => {
-  // This schema is below the size limit as it is sent. The registry stores a reformatted text, in which each field is
-  // indented for 30 levels of nested messages. That indentation makes the stored text exceed the limit.
+  // This schema is below the size limit, but the registry reformats it before storing it. The fields are nested 30
+  // levels deep, so their indentation makes the reformatted text exceed the limit.
   const fields = Array.from({ length: 1000 }, (_, at) => `int32 ${`f${at}`.padEnd(930, 'x')}=${at + 1};`).join('')
   const nested = texts('PROTOBUF', `syntax="proto3";${'message M{'.repeat(30)}${fields}${'}'.repeat(30)}`)
   await t.rejects(print(nested), { code: 42209, message: /bytes when printed; the limit is 1000000/ })

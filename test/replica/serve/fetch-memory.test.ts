@@ -90,8 +90,6 @@ t.test(
     w.createTopic('t')
     for (let i = 0; i < 3; i++) await w.produce(batchOf(1000))
     w.replicas.fetchMemory.take(MAX_FETCHED_BYTES)
-    // Although the memory for fetches is used up, the response must not be cut short. If the response ended within its
-    // first message, old clients would report that the message is too large.
     const { records } = await w.fetchOne({}, { apiVersion: 2, maxBytes: 2147483647 })
     t.ok(size(records) > 2000)
   },

@@ -521,8 +521,8 @@ t.test('with any limits and offsets, a fetch returns an unchanged, contiguous ra
           const got = Buffer.concat(records)
           left = Math.max(0, left - got.length)
           if (got.length > 0) first = false
-          // If the size limit cuts off the last batch within its header, a read from disk omits that fragment of the
-          // batch. The result is then slightly shorter than `expected`.
+          // The size limit may fall inside a batch header. A read from disk omits such an incomplete header, so the
+          // result can be slightly shorter than `expected`.
           const short = expected - got.length
           const isExact = short === 0 || (cold && short > 0 && short < BATCH_OVERHEAD && got.length >= head)
           return errorCode === 0 && isExact && got.equals(all.subarray(0, got.length))

@@ -26,8 +26,8 @@ export class CompactedLog {
   /** The records that each open transaction has written, keyed by producer id. */
   readonly #open = new Map<number, Write[]>()
   /**
-   * For each log, the offset at which its contents were last checked. A reopened log is a new object, so it starts
-   * without an entry.
+   * The high watermark that each log had when it was last checked. A reopened log is a new object, so it starts without
+   * an entry.
    */
   readonly #comparedAt = new WeakMap<Log, number>()
   #end = 0
@@ -57,8 +57,8 @@ export class CompactedLog {
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
     const stable = stableWithout([])
-    // A transaction normally stays open until its marker is below the high watermark. But a replica that has loaded a
-    // producer snapshot may count later markers too, as in Apache Kafka. Collect those markers to allow for this.
+    // Collect the transaction markers above the high watermark. A replica that has loaded a producer snapshot may
+    // already treat their transactions as ended, as in Apache Kafka.
     const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
       // Accept a range of last stable offsets. The lower bound assumes that only markers below the high watermark end a

@@ -38,8 +38,8 @@ export class PartitionChecker implements Checker {
   /** The last epoch in which a node led a partition, keyed by node and partition. */
   readonly #led = new Map<string, number>()
   /**
-   * Records when a node left a partition's ISR after a power loss. The value is the first leader epoch in which the
-   * node was seen outside the ISR. The key consists of the node, its count of power losses, and the partition.
+   * The first leader epoch in which a node was seen outside a partition's ISR after a power loss. The key consists of
+   * the node, its count of power losses, and the partition.
    */
   readonly #left = new Map<string, number>()
 

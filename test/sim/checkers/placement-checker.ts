@@ -49,8 +49,8 @@ export class PlacementChecker implements Checker {
 
   #checkRename(node: SimNode, from: string, to: string): void {
     const name = parseDirName(path.posix.basename(to))
-    // A node may rename an empty log to `-stray` even if the log is correctly placed. A log that was created just
-    // before a power loss may have lost its topic id, so that the node no longer recognizes the log.
+    // Renaming an empty log to `-stray` is always allowed. A power loss just after the log was created can erase its
+    // topic id, and the node then cannot recognize the log.
     if (name?.kind !== 'stray' || !holdsRecords(node, from)) return
     const partition = node.components?.loader.image.topics.byName.get(name.topic)?.partitions.get(name.partition)
     const home = partition?.directories[partition.replicas.indexOf(node.id)]

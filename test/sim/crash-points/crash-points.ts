@@ -8,8 +8,8 @@ import { checkRecovered, type Expectation } from './partition-model.ts'
 
 const STEPS = 40
 /**
- * Before each disk operation, a crash is simulated with a chance of one in this number. Not every operation is tried,
- * since crashes at consecutive operations leave nearly the same disk contents.
+ * On average, one crash is simulated per this many disk operations. Simulating more would add little, since crashes at
+ * consecutive operations leave nearly the same disk contents.
  */
 const TRIED_ONE_IN = 3
 
@@ -26,8 +26,8 @@ interface CrashPoint {
 }
 
 /**
- * Runs a random workload, and simulates crashes before its disk operations. For each crash it copies the disk, removes
- * the data that a kill or a power failure could lose, and recovers the logs from the copy.
+ * Runs a random workload, and simulates a crash just before randomly chosen disk operations. Each simulation copies the
+ * disk, removes the data that a kill or a power failure could lose, and recovers the logs from the copy.
  */
 export async function runCrashPoints(seed: number): Promise<CrashPointsOutcome> {
   const random = new SeededRandom(seed)
@@ -93,9 +93,8 @@ async function recover(
 const losePower = (disk: MemoryDisk, random: SeededRandom): void => disk.losePower((limit) => random.below(limit))
 
 /**
- * Simulates a second crash, to test that the files written by log recovery survive that crash. The function shuts the
- * recovered logs down cleanly and opens them again. Then it rolls each non-empty active segment, flushes the logs, and
- * simulates a power failure. Returns the logs as recovered after that failure.
+ * Tests that the files written by log recovery survive a power failure. Restarts the recovered logs cleanly, rolls and
+ * flushes them, and then simulates the power failure. Returns the reopened logs.
  */
 async function crashAgain(
   recovered: LogManager,

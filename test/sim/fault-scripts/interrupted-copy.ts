@@ -25,8 +25,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const end = compactedReplicaOf(absent)!.log.logEndOffset
   absent.kill('written')
   yield () => (compactedReplicaOf(restarted)?.log.compactedTo ?? 0) > end + OFFSETS_MISSED
-  // Restart the next leader, so that it forgets which tombstones compaction has removed. It must then assume that the
-  // follower `absent` has missed some, and will make that follower refetch the whole log (ADR 14).
+  // Restart the node that will become leader, so that it forgets which tombstones compaction has removed. As leader, it
+  // will assume that the follower `absent` has missed tombstones, and make it refetch the whole log (ADR 14).
   restarted.kill('written')
   restarted.boot()
   yield () => restarted.state === 'starting'
@@ -35,8 +35,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const onCrash = () => {
     hasCrashed = true
   }
-  // Force a leader election by pausing the leader. Unlike a restart, a pause lets that node remember which tombstones
-  // compaction has removed. The last step of this script depends on that.
+  // Force a leader election by pausing the leader. A restart would make this node forget which tombstones compaction
+  // has removed. The node needs that knowledge when it becomes leader again at the end of this script.
   leader.pause()
   crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
   absent.boot()
@@ -45,8 +45,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   yield () => hasCrashed || isInSync(absent)
   if (!hasCrashed) return
   yield () => isInSync(leader)
-  // Give the leadership back to the first leader. It knows which tombstones were really removed, so it may let the
-  // crashed follower keep its log. Another full refetch would hide a half-deleted log.
+  // The follower `absent` has crashed while deleting its log. The current leader would make it refetch the whole log,
+  // which would hide the damage. So switch back to the original leader, which may let the follower keep its log.
   restarted.stop(STOP_LIMIT_MS)
   yield () => compactedReplicaOf(leader)?.isLeader === true
   absent.boot()

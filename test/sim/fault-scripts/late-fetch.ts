@@ -15,9 +15,8 @@ const RETURN_MS = 3000
 
 /**
  * This script tests that a stale Fetch request cannot bring a follower into the ISR (KIP-903). It delays a follower's
- * last fetch. Meanwhile the follower loses power and part of its log, registers again, and leaves the ISR. No records
- * are written, so the end offset in the delayed fetch still makes the follower look caught up. The old broker epoch in
- * that fetch must keep the follower out of the ISR.
+ * fetch. Meanwhile the follower crashes, loses part of its log, registers again, and leaves the ISR. The delayed fetch
+ * makes the follower look caught up, but carries an old broker epoch. That epoch must keep the follower out of the ISR.
  */
 export const lateFetch: FaultScript = function* (context) {
   const roles = pickPartition(context)
@@ -33,8 +32,8 @@ export const lateFetch: FaultScript = function* (context) {
   world.extraLatencyMs.set(link, byMs)
   yield context.after(FETCH_WAIT_MS)
   follower.kill('synced')
-  // The extra latency from the follower to the leader is doubled, so that messages from the follower's restarted
-  // process arrive after the messages from its killed process.
+  // Raise the latency before the follower restarts, so that the new process's messages reach the leader after those of
+  // the killed process.
   world.extraLatencyMs.set(link, 2 * byMs)
   yield context.after(1 + context.random.below(100))
   follower.boot()

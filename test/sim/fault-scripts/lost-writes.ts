@@ -37,8 +37,8 @@ interface Roles {
 }
 
 /**
- * Picks a partition for the script. None of its replicas is on the active controller's node, because the script must
- * not disconnect that node.
+ * Picks a partition that has no replica on the active controller's node. The script kills the nodes of all replicas,
+ * and the controller must keep running.
  */
 function pickReplicas(context: ScriptContext): Roles | undefined {
   const { world, random, controller } = context
@@ -59,10 +59,9 @@ function pickReplicas(context: ScriptContext): Roles | undefined {
 }
 
 /**
- * Returns whether each partition on the node `restarted` has an in-sync replica on a node other than `restarted` and
- * `third`. The script restarts both `restarted` and `third` uncleanly, so a partition with no other in-sync replica
- * would be left without an eligible leader replica. Like Apache Kafka, the controller would then elect the partition's
- * last known leader, even if that node has lost records.
+ * Returns whether each partition on `restarted` has an in-sync replica on a node other than `restarted` and `third`.
+ * The script kills those two nodes. A partition without such a replica could be left with no eligible leader replica.
+ * The controller would then elect the last known leader, which may have lost records.
  */
 function hasOtherCopies({ controller }: ScriptContext, restarted: SimNode, third: SimNode): boolean {
   const topics = controller?.components?.loader.image.topics.byId

@@ -35,8 +35,8 @@ export class Deliveries {
     must(count <= DELIVERY_LIMIT, 'a record is delivered too often', () => `${name} exceeds ${DELIVERY_LIMIT}`)
     state.highestCount = Math.max(state.highestCount, count)
     const { committed } = state
-    // A broker must respect an acknowledgement only if it was confirmed before the request was sent. A former leader
-    // is exempt, because it does not know the acknowledgements that the new leader has received.
+    // Check the delivery only against an acknowledgement that was confirmed before the ShareFetch request was sent.
+    // Skip the check if the broker may have lost its leadership, since it would not know of later acknowledgements.
     if (committed === undefined || askedMs === undefined || askedMs < committed.atMs) return
     const earlier = () => `${name} was acknowledged as ${JSON.stringify(committed)}`
     must(committed.type === ACKNOWLEDGEMENT.RELEASE, 'a finished record returns', earlier)

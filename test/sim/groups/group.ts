@@ -50,8 +50,8 @@ export class SimulatedGroup {
     const owned = this.#members.map(({ active }) => active)
     const isComplete = new Set(owned.flat()).size === items
     const busy = owned.filter(({ length }) => length > 0).length
-    // In a share group, every member must have an assignment. Other groups need only as many members with an assignment
-    // as an average topic has partitions, because the range assignor may leave the remaining members idle.
+    // In a share group, every member must have an assignment. In other groups, the range assignor may leave members
+    // idle if there are more members than partitions per topic.
     const isSpread =
       busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]

@@ -24,8 +24,7 @@ const REMOVED: readonly number[] = [
   ErrorCode.FENCED_MEMBER_EPOCH,
   ErrorCode.FENCED_INSTANCE_ID,
   ErrorCode.UNRELEASED_INSTANCE_ID,
-  // GROUP_ID_NOT_FOUND is expected although the group exists, because a former coordinator may return this error while
-  // it does not know that it was replaced.
+  // A former coordinator may return this error even though the group exists.
   ErrorCode.GROUP_ID_NOT_FOUND,
 ]
 
@@ -46,8 +45,8 @@ export class Member {
   #assigned = NOTHING
   #owned = NOTHING
   /**
-   * The partitions or tasks that the member last told the coordinator it owns. The field is undefined if the heartbeat
-   * with that information may not have reached the coordinator.
+   * The owned partitions or tasks, as last reported to the coordinator. The field is undefined if the last heartbeat
+   * may not have reached the coordinator.
    */
   #reported: Assignment | undefined
   #leaseEndMs = 0
@@ -100,8 +99,8 @@ export class Member {
     this.#assigned = assignment ?? this.#assigned
     const { protocol, onChange } = this.#options
     const isNew = JSON.stringify(this.#assigned) !== JSON.stringify(this.#owned)
-    // The member takes several heartbeats to give up a revoked partition. The coordinator must not give that partition
-    // to another member in the meantime.
+    // Simulate a slow member, which keeps a revoked partition for a random number of heartbeats. This tests that the
+    // coordinator does not reassign the partition too early.
     const givesUp = this.#owned.active.some((item) => !this.#assigned.active.includes(item))
     const takes = isNew && (!givesUp || this.process.client.random.below(4) === 0)
     if (protocol.isExclusive && (takes || this.#leaseEndMs - sentMs < LEASE_MS / 2)) {

@@ -44,9 +44,9 @@ export async function fetchOffset(
   const { errorCode, position, epoch } = await process.askCoordinator('group', groupId, async (address) => {
     const body = { groups, requireStable: true }
     const answer = await process.client.request(address, API_KEY.OFFSET_FETCH, body, { version: 9 })
-    // As in Apache Kafka, a broker that was paused or cut off may not know that it is no longer the coordinator, and
-    // may return an old offset. A real consumer avoids such a broker by joining the group first, but this client joins
-    // no group. Instead it looks into the simulated broker's metadata, and asks again if that metadata is out of date.
+    // As in Apache Kafka, a former coordinator that was paused or cut off may return an outdated committed offset. Real
+    // consumers avoid this by joining the group first. This client joins no group, so it retries if the simulated
+    // broker has missed a change of coordinators.
     if (coordinators.isOutdated(address)) return { errorCode: ErrorCode.NOT_COORDINATOR, ...NOTHING }
     const group = answer.groups[0]!
     // The response has no topics if it reports an error for the whole group.
@@ -66,8 +66,8 @@ const contentFor = ({ topic, partition }: ProcessorOptions['source'], offset: nu
   `from ${topic}-${partition}@${offset}`
 
 /**
- * Reads a partition, writes an output record for each input record, and commits its position in the same transaction
- * (KIP-98). A new process continues at the committed offset.
+ * Reads a partition, and writes an output record for each input record. The output records and the consumer's offset
+ * are committed in the same transaction (KIP-98). Reading starts at the group's committed offset.
  */
 export async function processRecords(
   world: World,

@@ -99,8 +99,8 @@ export class TransactionalClient {
       return this.#process.client.request(address, API_KEY.INIT_PRODUCER_ID, body, { version: versions.initProducerId })
     })
     if (answer.errorCode !== ErrorCode.NONE) {
-      // A request to bump the epoch may be refused if the producer has been fenced. A retry may also be refused if the
-      // coordinator has changed since the first attempt, because the new coordinator does not recognize the retry.
+      // A request to bump the epoch may be refused if the producer has been fenced. A retry may also be refused,
+      // because it may reach a new coordinator that cannot tell that the request is a retry.
       const isExpected = body.producerId !== -1n && (tries > 1 || mayBeFenced())
       this.#check(isExpected, 'InitProducerId', answer.errorCode)
       throw new FencedError(errorName(answer.errorCode as ErrorCode))
@@ -210,8 +210,8 @@ export class TransactionalClient {
       const codes = answer.resultsByTopicV3AndBelow.flatMap(({ resultsByPartition }) =>
         resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode),
       )
-      // The coordinator adds either all partitions or none. OPERATION_NOT_ATTEMPTED is skipped, because it only means
-      // that another partition had an error.
+      // Return the error of a partition that caused the request to fail. OPERATION_NOT_ATTEMPTED only means that
+      // another partition had an error.
       return { errorCode: codes.find((code) => !NOT_A_CAUSE.has(code)) ?? ErrorCode.NONE }
     })
     if (errorCode !== ErrorCode.NONE) this.#fail('AddPartitionsToTxn', errorCode)
@@ -224,9 +224,8 @@ export class TransactionalClient {
   }
 
   /**
-   * Throws for an error code that ends the transaction. Only fencing errors are tolerated, and only if the producer may
-   * have been replaced or the transaction may have timed out. They throw an AbortableError. Anything else fails the
-   * simulation.
+   * Throws an AbortableError for a legitimate fencing error, and fails the simulation for any other error. Fencing is
+   * legitimate if the producer may have been replaced, or if its transaction may have timed out.
    */
   #fail(what: string, code: number): never {
     this.#check(this.#mayBeFenced() && FENCED.has(code), what, code)

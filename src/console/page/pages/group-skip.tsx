@@ -16,8 +16,8 @@ export function SkipRecord({ group, place }: { group: Group; place: string }) {
   const [topic = '', partition] = place.split(':')
   const { committed } = group.partitions.find((one) => one.topic === topic && String(one.partition) === partition) ?? {}
   const loaded = useLoad<NextRecords>(withQuery('group/next-records', { id, topic, partition }))
-  // This dialog makes the group skip a record by committing the offset after it. The loaded data may be out of date, so
-  // offer only a record that the group has not consumed yet. Otherwise the commit could move the group backwards.
+  // The group may have consumed some of these records since they were loaded. Ignore those, because skipping one of
+  // them could move the group's committed offset backwards.
   const record = loaded.data?.records.find(({ offset }) => offset >= (committed ?? 0))
   const run = async () => {
     const { partition, offset } = record!

@@ -16,8 +16,8 @@ const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
 const series = new Map<string, Sample[]>()
 
 /**
- * Merges the history that the brokers report (`past`) and the newest value into a plot's samples, and returns the
- * samples. The samples are kept in the browser, so they survive the failure of a broker.
+ * Adds `past` (the history from the brokers) and the newest value to a plot, and returns all of the plot's samples. The
+ * samples are kept in the browser, so they survive the failure of a broker.
  */
 function sampled(
   id: string,

@@ -90,8 +90,8 @@ function remarksOfState(loaded: Loaded<State>): Remark[] {
   if (lacksController(state)) remarks.push({ tone: 'bad', text: 'There is no active controller.', page: 'cluster' })
   const others = troubles.filter(({ kind }) => !['broker-down', 'controller-down', 'no-quorum'].includes(kind))
   const toneOf = (some: typeof others) => (some.some(({ severity }) => severity === 'error') ? 'bad' : 'warn')
-  // Keep the status line short. Show a count such as "3 problems with partitions" in place of the descriptions if there
-  // are too many problems, or if the line already has several remarks.
+  // Keep the status line short. If describing each problem would make the line too long, show only a count, such as "3
+  // problems with partitions".
   if (others.length > SHOWN_TROUBLES || (others.length > 0 && remarks.length > 1))
     remarks.push({
       tone: toneOf(others),

@@ -117,8 +117,8 @@ export function recordOf(draft: Draft, initial: Draft, isTombstone: boolean): ob
     const isUnchanged = original !== undefined && text === initial[part].text && format === initial[part].format
     const hasSchemaOf = (name: string) => original?.decoded?.subjects.includes(name) === true
     if (part === 'value' && isTombstone) return { value: null }
-    // Reuse the stored bytes if the user has changed nothing. If a schema registry subject is selected, the stored
-    // bytes must also have been encoded with one of that subject's schemas.
+    // Reuse the stored bytes if the user has changed nothing. If a schema registry subject is selected, reuse them only
+    // if they were encoded with a schema of that subject.
     if (isUnchanged && (subject === undefined || hasSchemaOf(subject))) return bytesOf(part, original)
     if (part === 'key' && text === '') return {}
     if (format === 'base64') return { [part]: text.trim(), [`${part}Encoding`]: 'base64' }

@@ -67,8 +67,8 @@ export function Replay({ topic, records, label, style = '', onWritten }: ReplayP
 }
 
 function ReplayFields({ topic, records }: Pick<ReplayProps, 'topic' | 'records'>) {
-  // If the records are in a dead-letter topic, a header of the first record may name the original topic, which is then
-  // the preselected target. The records in a list lack their headers, so the first record is loaded in full.
+  // The items of `records` lack their headers, so load the first record in full. In a dead-letter topic, a header may
+  // name the original topic, which the dialog then preselects as the target.
   const [first] = useState(records[0]!)
   const whole = useLoad<ShownRecord>(withQuery(topicPath(topic, '/record'), { place: placeOf(first) }), { once: true })
   const origin = useOrigin(topic, whole.data ?? (whole.error && first))

@@ -9,8 +9,8 @@ import { contentOf } from './bytes.ts'
 import { isUncommitted } from './search.ts'
 
 /**
- * The headers that hold the original topic of a record in a dead-letter topic, as written by Spring for Apache Kafka,
- * Kafka Connect, Kafka Streams and Quarkus.
+ * Spring for Apache Kafka, Kafka Connect, Kafka Streams and Quarkus can send a failed record to a dead-letter topic.
+ * They store the name of the record's original topic in one of these headers.
  */
 const ORIGIN_HEADERS = [
   'kafka_dlt-original-topic',
@@ -33,8 +33,8 @@ interface Origin {
 }
 
 /**
- * Returns the topic to which a record should be written again: the original topic for a record of a dead-letter topic,
- * and otherwise the record's own topic. Returns undefined while data is loading.
+ * Suggests a target topic when the user wants to produce an existing record again. The suggestion is the record's own
+ * topic or, for a dead-letter record, its original topic. Returns undefined while data is loading.
  */
 export function useOrigin(topic: string, record: ShownRecord | undefined): Origin | undefined {
   const { data, error } = useLoad<TopicSummary[]>('topics', { once: true })

@@ -31,7 +31,7 @@ export class FieldSearch {
   /** The parts of a record (`key`, `value` or `header`) that the filter looks at. */
   readonly sources = new Set<Comparison['source']>()
   /**
-   * Maps each field that the filter has looked up to whether any record contained it. A field that is never found may
+   * For each field that the filter has searched for, whether any record contained it. A field that is never found may
    * be misspelt in the filter.
    */
   readonly found = new Map<string, boolean>()

@@ -101,8 +101,8 @@ class Parser {
   #field(): Pick<Comparison, 'field' | 'source' | 'path'> {
     const start = this.#at
     const path: (string | number)[] = [this.#name()]
-    // Take the first segment of the field's path as it was written, including any quotes. An unquoted `key` or `header`
-    // selects that part of the record, whereas a quoted "key" is an ordinary field of the record's value.
+    // Keep any quotes around the path's first segment, because they change its meaning. For example, `key` is the
+    // record's key, but `"key"` is a field in the record's value.
     const prefix = this.#text.slice(start, this.#at)
     if (prefix === 'header' && this.#text[this.#at] !== '.') throw this.#expected('a dot and the name of a header')
     for (;;) {

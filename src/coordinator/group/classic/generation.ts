@@ -5,8 +5,8 @@ import type { ClassicMember } from './member.ts'
 /** The session timeout that applies to a new member until its first rebalance completes. */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 300_000
 
-// These functions return the names of a group's timers. Group and member ids may contain slashes, so a name that has
-// both ids also includes the length of the group id, to stay unambiguous.
+// These functions return the names of a group's timers. Ids may contain slashes, so `sessionTimer` includes the length
+// of the group id to keep its names unique.
 export const joinTimer = (group: ClassicGroup): string => `join/${group.groupId}`
 export const syncTimer = (group: ClassicGroup): string => `sync/${group.groupId}`
 export const sessionTimer = (group: ClassicGroup, memberId: string): string =>

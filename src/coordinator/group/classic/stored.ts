@@ -3,8 +3,8 @@ import { ClassicGroup } from './group.ts'
 import { type ClassicMember, metadataOf, NO_BYTES } from './member.ts'
 
 /**
- * Returns the GroupMetadata record of a group. New assignments are passed in `assignments`, because the members
- * themselves get them only when the record is committed.
+ * Returns the GroupMetadata record of a group. New assignments are passed separately, because they are stored in
+ * `group` only after the record is committed.
  */
 export function groupRecord(group: ClassicGroup, assignments?: ReadonlyMap<string, Buffer>): GroupRecord {
   const value: StoredGroup = {

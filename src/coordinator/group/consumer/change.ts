@@ -58,8 +58,8 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
   }
 
   /**
-   * Returns the number of members per regular expression, assignor or classic protocol, with this change applied. For
-   * example, `tally('assignors')` maps each assignor's name to the number of members that request it.
+   * Returns member counts for the group as it will be after this change. For example, `tally('assignors')` maps each
+   * assignor's name to the number of members that request that assignor.
    */
   tally(name: TallyName): ReadonlyMap<string, number> {
     if (this.members.changes.size === 0) return this.group.index[name]

@@ -161,8 +161,8 @@ export function syncAsClassic(
     return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
   }
   const { epoch, state, assigned } = member.current
-  // A member with an outdated epoch must rejoin, unless the member still has to give up partitions. Such a member needs
-  // this SyncGroup to succeed, because the response tells the member which partitions it keeps.
+  // A member with an outdated epoch must rejoin. The exception is a member that still has to give up partitions: it
+  // needs the SyncGroup response to learn which partitions it keeps.
   if (epoch < group.header.get().assignmentEpoch && state !== MEMBER_STATE.UNREVOKED) {
     return refuse(demandJoin(shard, group.groupId, member))
   }

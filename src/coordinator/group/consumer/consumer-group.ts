@@ -50,8 +50,8 @@ export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
   }
 
   /**
-   * The index of the members' subscriptions and partitions. It is built on first use, so that loading the group does
-   * not have to maintain it.
+   * The index of the members' subscriptions and partitions. It is built on first use, to avoid updating it for every
+   * record while the group is loaded from __consumer_offsets.
    */
   get index(): MemberIndex {
     this.#index ??= new MemberIndex(this.members.values())

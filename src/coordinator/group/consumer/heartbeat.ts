@@ -43,8 +43,8 @@ export type HeartbeatOutcome = Outcome<GroupRecord, Answer | Refusal>
 const refused = (response: Refusal): HeartbeatOutcome => ({ records: [], response })
 
 /**
- * Handles a heartbeat of a member that joins or stays: stores its subscription, computes a target assignment if one is
- * due, and moves the member towards its target.
+ * Handles the heartbeat of a member that is not leaving the group. Stores the member's subscription, computes a new
+ * target assignment if needed, and reconciles the member's assignment with the target.
  */
 export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatCommand): HeartbeatOutcome {
   const { groupId, memberId, instanceId, topicPartitions: owned } = command
@@ -100,9 +100,8 @@ export function leaveConsumerGroup(shard: GroupShard, command: HeartbeatCommand)
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [member], `left: member ${memberId}`), response }
   const change = new GroupChange(shard.env, group)
-  // The member that takes over this instance id starts at epoch 0. An offset commit must not have an epoch older than
-  // the epoch at which the partition was assigned. Mark the partitions as assigned at epoch 0, so that every epoch of
-  // the new member passes this check.
+  // A member that takes over this instance id will start at epoch 0. Mark the partitions as assigned at epoch 0,
+  // because an offset commit is refused if its epoch is older than the partition's assignment epoch.
   const assigned = withEpoch(withoutEpochs(member.current.assigned), 0)
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_PARTITIONS })
   return { records: change.records, response }
@@ -130,9 +129,8 @@ function openGroup(shard: GroupShard, { groupId, memberEpoch }: HeartbeatCommand
 }
 
 /**
- * Starts the session timers for the members of a classic group that was converted to a consumer group. This function
- * need not answer their waiting JoinGroup and SyncGroup requests: those fail later, when the coordinator applies the
- * record that deletes the classic group.
+ * Starts the members' session timers after a classic group was converted to a consumer group. Pending JoinGroup and
+ * SyncGroup requests need no answer here, because they fail when the coordinator deletes the classic group.
  */
 function adoptClassicMembers(shard: GroupShard, { group }: GroupChange): void {
   for (const member of group.members.values()) renewSession(shard, group.groupId, member)

@@ -7,9 +7,9 @@ const RUN_MS = 1000
 export const LARGE_SEARCH_WAIT_MS = 20
 
 /**
- * Makes the consumer groups on a broker take turns at matching topics against large regular expressions. Matching runs
- * in short time slices, and gets the compiled expressions from a shared cache. If the slices of several groups
- * alternated, their large expressions would keep evicting each other and being compiled again.
+ * Lets only one consumer group at a time match topics against large regular expressions. All groups share one cache of
+ * compiled expressions. If several groups matched at once, they would keep evicting each other's expressions from that
+ * cache.
  */
 export class LargeSearches {
   #groupId: string | undefined

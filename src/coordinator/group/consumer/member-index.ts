@@ -3,8 +3,8 @@ import { TopicLists } from '../modern/topic-lists.ts'
 import type { CurrentAssignment, Member, MemberMetadata } from './member.ts'
 
 /**
- * A MemberIndex keeps the number of members per subscribed regular expression, per requested assignor, and per
- * supported classic protocol. These functions extract those three kinds of value from a member's metadata.
+ * Each function returns the keys under which a MemberIndex counts a group member. For example, `assignors` returns the
+ * name of the assignor that the member requests.
  */
 export const KEYS_OF = {
   regexes: ({ topicRegex }) => (topicRegex === '' ? [] : [topicRegex]),
@@ -15,8 +15,8 @@ export const KEYS_OF = {
 export type TallyName = keyof typeof KEYS_OF
 
 /**
- * Keeps totals of the subscriptions and partitions of all members of a group, so that handling a heartbeat does not
- * need a loop over the members.
+ * Tracks what the members of a group subscribe to and which partitions are in use, so that handling a heartbeat does
+ * not need a loop over the members.
  */
 export class MemberIndex {
   readonly topicLists = new TopicLists()

@@ -11,9 +11,8 @@ import { LARGE_SEARCH_WAIT_MS } from './large-searches.ts'
 /** A search for matching topics pauses after this time, so that other clients are served. */
 const SLICE_MS = 2
 /**
- * Sets the pause between two searches for topics that match a group's regular expressions. The pause is this factor
- * times the duration of the last search, but at most MAX_PAUSE_MS. Apache Kafka always pauses for the maximum, and so
- * finds new topics later.
+ * A group with regular expressions searches for matching topics repeatedly. The pause after a search is at least
+ * PAUSE_FACTOR times the search's duration, capped at MAX_PAUSE_MS. Apache Kafka always pauses for MAX_PAUSE_MS.
  */
 const PAUSE_FACTOR = 100
 const MAX_PAUSE_MS = 10_000
@@ -84,8 +83,7 @@ function isDue({ env, group }: GroupChange, regexCount: number): boolean {
   const ageMs = Math.abs(env.nowMs() - last.endedMs)
   if (ageMs < Math.min(last.tookMs * PAUSE_FACTOR, MAX_PAUSE_MS)) return false
   if (regexCount !== group.regexes.size || last.topicCreations !== env.counters.topicCreations) return true
-  // Topics are matched against the regular expressions again at regular intervals, since a change of ACLs may have
-  // changed which topics the group may see.
+  // Search again periodically, because changed ACLs may hide or reveal topics.
   return ageMs > env.config['group.consumer.regex.refresh.interval.ms']
 }
 
@@ -136,10 +134,9 @@ function storeMatches(
 }
 
 /**
- * Returns whether a member that uses `regex` has a topic in its target assignment that it no longer subscribes to. This
- * happens when the member switches to an expression that matches nothing. The group then needs a new epoch to reassign
- * the topic's partitions. This differs from Apache Kafka, which starts no new epoch and so gives the partitions to no
- * other member.
+ * Returns whether a member that uses `regex` is still assigned a topic that it no longer subscribes to. This happens
+ * after a switch to an expression that matches nothing. Unlike Apache Kafka, this broker then starts a new group epoch,
+ * so that other members can take over the topic.
  */
 function hasFormerTopics(change: GroupChange, regex: string): boolean {
   const { group } = change

@@ -5,8 +5,8 @@ import type { GroupRecord, OffsetRecord, StoredOffset } from '../records.ts'
 
 const BYTES = {
   /**
-   * The memory overhead of a string in bytes. It excludes the characters, and includes the string's entries in an array
-   * and in an index.
+   * The memory, in bytes, that a string uses in addition to its characters. This includes the array and map entries
+   * that refer to the string.
    */
   string: 64,
   character: 2,

@@ -1,6 +1,6 @@
 /**
- * Counts the estimated memory of state that is not stored in log records. A meter can be attached to a parent meter,
- * whose total then includes its bytes.
+ * Counts the estimated memory of state that is not stored in log records. If a meter has a parent, the bytes are
+ * counted in both meters.
  */
 export class Meter {
   #bytes = 0

@@ -34,8 +34,8 @@ export class StoredBytes {
     const latest = new Map(records.map((record) => [keyOf(record), record]))
     let bytes = 0
     for (const [key, record] of latest) {
-      // Exempt the record of a member's current assignment, so that a member can give up partitions even at the memory
-      // limit. Its partitions were already checked against the limit as part of the target assignment.
+      // Do not count a member's current assignment, so that the member can give up partitions even at the memory limit.
+      // The assigned partitions were already counted in the group's target assignment.
       if ('part' in record && record.part === 'member assignment') continue
       bytes += bytesOfRecord(record) - (this.#byKey.get(key) ?? 0)
     }

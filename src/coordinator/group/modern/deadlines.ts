@@ -52,8 +52,8 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
-        // An error code means that uncommitted writes may have been rolled back. They may include the member's leave or
-        // its timely response, so check the member's deadline again.
+        // A failed write can roll back the record that says that the member has left or has met the deadline. So check
+        // the deadline again.
         if (code !== ErrorCode.NONE && !shard.env.timers.has(name)) shard.env.timers.schedule(name, RETRY_MS, expire)
         return undefined
       },

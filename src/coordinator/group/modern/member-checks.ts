@@ -67,9 +67,8 @@ export function checkRoom<T extends GroupTypes>(
 }
 
 /**
- * Returns the static member that a joining member would replace, which is the current holder of its instance id. An
- * active member may also join again under its own member id, after a lost response or FENCED_MEMBER_EPOCH. Such a
- * member replaces nobody, so the result is undefined.
+ * Returns the static member that a joining member would replace: the one with the same instance id. Returns undefined
+ * if an active member is merely rejoining under its own member id, for example after FENCED_MEMBER_EPOCH.
  */
 export function predecessorOf<T extends GroupTypes>(
   group: ModernGroup<T>,

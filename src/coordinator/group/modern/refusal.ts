@@ -1,8 +1,7 @@
 import type { ErrorCode } from '../../../../protocol/errors.ts'
 
 /**
- * Error messages are cut at this length, since they repeat ids and regular expressions of the request, which may be
- * very long.
+ * Error messages are cut at this length, since they may quote very long ids or regular expressions from the request.
  */
 const MAX_MESSAGE_CHARACTERS = 2000
 

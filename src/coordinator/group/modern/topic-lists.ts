@@ -29,8 +29,8 @@ export class TopicLists {
    */
   #length = 0
   /**
-   * A cache of all topic names to which any member subscribes. `has` builds it on demand, because only the expiry and
-   * deletion of offsets need it. It is discarded whenever a list of topics is stored or dropped.
+   * A cache of all topic names to which any member subscribes. It is built on demand, because only the expiry and
+   * deletion of offsets need it.
    */
   #names: Set<string> | undefined
 
@@ -85,7 +85,7 @@ export class TopicLists {
    * Returns an error if replacing a member's topic list `old` with `names` would make the group subscribe to more than
    * MAX_TOPIC_NAMES topic names.
    *
-   * @param matched number of topic names that the group has from regular expressions
+   * @param matched the number of topics that match the group's regular expressions
    */
   checkRoom(old: TopicList, names: TopicList, matched = 0): Refusal | undefined {
     if (this.#entryOf(names).members > 0) return undefined

@@ -39,8 +39,8 @@ export class OffsetStore {
     let growth = 0
     for (const { groupId, topic, partition, value } of records) {
       const old = isInTransaction ? undefined : this.get(groupId, topic, partition)
-      // Replacing a committed offset with one that takes less memory counts as 0 bytes, not as a saving. Otherwise a
-      // request could get past the memory limit by repeating one partition, and having its saving counted each time.
+      // Never count a negative growth. Otherwise a request could get past the memory limit by listing one partition
+      // many times, because the size of the old offset would be subtracted each time.
       if (value)
         growth += Math.max(
           0,

@@ -89,8 +89,8 @@ export class PendingOffsets {
   }
 
   /**
-   * Yields the offsets that open transactions have committed for a group. A partition appears once for each transaction
-   * that has committed an offset for it.
+   * Yields the offsets that were committed for a group in transactions that are still open. A partition appears once
+   * for each such transaction that has an offset for it.
    */
   *of(groupId: string): Iterable<CommittedOffset> {
     for (const [key, producerIds] of this.#producerIds.get(groupId)?.entries() ?? [])

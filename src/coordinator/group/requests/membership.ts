@@ -186,8 +186,8 @@ function joinOrCreateGroup(
   }
   const group = new ClassicGroup(groupId, shard.env.nowMs())
   shard.addClassic(group)
-  // A new group normally needs a record in `__consumer_offsets` before a member can join. Skip that write if the group
-  // id already has committed offsets, which count as an empty classic group.
+  // A group id that has only committed offsets already counts as an empty classic group, so no record is needed to
+  // create the group.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The JoinGroup response is held back until the record that creates the group has been committed.
   let early: JoinAnswer | undefined

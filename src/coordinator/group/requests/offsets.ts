@@ -38,8 +38,8 @@ export class OffsetRequests {
   ): Promise<typeof OffsetCommitResponse.Input> {
     const accepted: OffsetToCommit[] = []
     /**
-     * Holds one verdict for each requested partition. A refused partition has its error `code`. Any other partition has
-     * `place`, the index of its offset in the array `accepted`.
+     * Holds one verdict for each requested partition. A verdict is either an error code or an index into the array
+     * `accepted`.
      */
     const verdicts = request.topics.map((topic) => {
       const named = nameTopic(this.#deps.topics, topic.name, topic.topicId, apiVersion)

@@ -24,8 +24,8 @@ export interface ShareHeartbeatCommand extends ShareGroupHeartbeatRequest {
   readonly clientId: string
   readonly clientHost: string
   /**
-   * Whether this heartbeat may initialize share state for new partitions. It is false while another change of the
-   * group's state in the share coordinator is under way.
+   * Whether this heartbeat may initialize share state for new partitions. It is false while another operation is
+   * changing the group's share state.
    */
   readonly mayInitialize: boolean
 }

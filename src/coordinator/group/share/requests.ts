@@ -88,9 +88,9 @@ export class ShareRequests {
         ...key,
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
-      // Mark a topic as initialized only if the share state of all these partitions was created. Otherwise a retry
-      // would treat the rest as partitions added to a known topic. Such partitions start at offset 0, regardless of
-      // share.auto.offset.reset.
+      // Mark a topic as initialized only if the share state was created for all of its partitions in `starts`.
+      // Otherwise a retry would take the failed partitions for newly added ones, and start them at offset 0 regardless
+      // of share.auto.offset.reset.
       await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })
   }

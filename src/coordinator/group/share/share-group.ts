@@ -80,8 +80,7 @@ export class ShareGroup extends ModernGroup<ShareTypes> implements Group {
 
   /**
    * Returns the protocol type and group state for a ListGroups response. The group is Stable if it has members and
-   * Empty otherwise, because clients know no other states of a share group. Joins and leaves count only once their
-   * records are committed.
+   * Empty otherwise, because clients know no other states of a share group. Uncommitted membership changes are ignored.
    */
   override listed() {
     const [member] = this.members.committedEntries()

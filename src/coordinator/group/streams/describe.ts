@@ -11,7 +11,7 @@ import type { Topology } from './topology.ts'
 export type DescribedStreamsGroup = (typeof StreamsGroupDescribeResponse.Input)['groups'][number]
 
 /**
- * Describes the committed state of a streams group. A member's assignment leaves out the tasks that it is giving up.
+ * Describes the committed state of a streams group. Tasks that a member is giving up are not listed in its assignment.
  */
 export function describeStreamsGroup(topics: TopicDirectory, group: StreamsGroup): DescribedStreamsGroup {
   const members = [...group.members.committedEntries()].map(([memberId, member]) => {

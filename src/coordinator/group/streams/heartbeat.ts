@@ -106,8 +106,8 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),
     ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
-    // The version number of the group's list of interactive query endpoints. If this heartbeat creates the group,
-    // `group` is only a temporary object. The stored group will start at version 0, so report 0.
+    // This epoch counts the changes to the group's interactive query endpoints. Report 0 if this heartbeat creates the
+    // group, because `group` is then a temporary object whose count is not kept.
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
     partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
   }
@@ -127,8 +127,8 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   const { groupId, memberId, memberEpoch } = command
   const group = shard.streams(groupId)
   if (!group) return { records: [], response: notFound('streams', groupId, shard.group(groupId)) }
-  // Accept a request to shut down the application even from an unknown member. A member that has failed may have lost
-  // its session before it sends the request.
+  // Accept a request to shut down the application even from an unknown member, because the sender's session may have
+  // expired just before the request.
   if (command.shutdownApplication && !group.isUnused) group.shutdownRequester ??= memberId
   const member = findMember(group, command)
   if (isRefusal(member)) return { records: [], response: member }
@@ -136,8 +136,8 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [memberId], `left: member ${memberId}`), response }
   const change = new StreamsChange(shard.env, group)
-  // This static member keeps its tasks, and will rejoin at member epoch 0. Reset the tasks' assignment epochs to 0 too.
-  // Otherwise its offset commits after rejoining could be rejected as older than the assignment (KIP-1251).
+  // A static member that leaves temporarily keeps its tasks, and rejoins at epoch 0. Reset the tasks' assignment epochs
+  // to 0 too, because offset commits with an epoch below the assignment epoch are rejected (KIP-1251).
   const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_TASKS })
   return { records: change.records, response }

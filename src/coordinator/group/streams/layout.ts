@@ -136,13 +136,13 @@ function copartition(subtopologies: readonly Subtopology[], counts: Counts, coun
   const read = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
   const repartitioned = new Set(namesOf(read))
   const fixed = new Set(namesOf(read.filter(({ partitions }) => partitions > 0)))
-  // The partition counts that are set explicitly on repartition topics. As in Apache Kafka, they are collected from the
-  // whole topology, not per copartition group.
+  // The explicit partition counts of all repartition topics. Like Apache Kafka, the check below compares these counts
+  // across the whole topology, not just within one copartition group.
   const fixedCounts = new Set([...fixed].map(countOf))
   for (const topics of subtopologies.flatMap(copartitionGroupsOf)) {
     const sources = topics.filter((name) => !repartitioned.has(name))
-    // All topics of a copartition group need the same partition count. The group's source topics set that count. In a
-    // group without source topics, the explicitly sized repartition topics set it.
+    // All topics of a copartition group need the same partition count. The count comes from the group's source topics
+    // or, if there are none, from the repartition topics that have an explicit count.
     const demanded = sources.length > 0 ? new Set(sources.map(countOf)) : fixedCounts
     if (demanded.size > 1) {
       const listed = (sources.length > 0 ? sources : topics).sort().map((name) => `${name}=${countOf(name)}`)

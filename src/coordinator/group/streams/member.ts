@@ -80,8 +80,8 @@ export interface CurrentAssignment extends Progress {
 
 export interface StreamsEpoch extends GroupEpoch {
   /**
-   * The topology epoch if all topics of the topology exist and have suitable partition counts. Otherwise the value is
-   * -1.
+   * The epoch of the group's topology, or -1 if a topic of the topology is missing or has an unsuitable partition
+   * count.
    */
   readonly validatedTopologyEpoch: number
   /**
@@ -90,8 +90,8 @@ export interface StreamsEpoch extends GroupEpoch {
    */
   readonly lastAssignmentConfigs: KeyValue[]
   /**
-   * Apache Kafka can store a description of a group's topology (KIP-1331), and notes the described topology's epoch
-   * here. This broker preserves the field but does not use it.
+   * Apache Kafka uses this field for the topology epoch of a stored topology description (KIP-1331). This broker
+   * preserves the field but does not use it.
    */
   readonly storedDescriptionTopologyEpoch: number
   readonly failedDescriptionTopologyEpoch: number

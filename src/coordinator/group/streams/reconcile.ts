@@ -86,8 +86,8 @@ function towardsTarget(change: StreamsChange, member: Member, report: Report): C
 }
 
 /**
- * Returns whether a member may take a task. The members of a process share a state directory for each task, so only one
- * of them may have the task.
+ * Returns whether a member may take a task. Members that run in the same Kafka Streams process cannot hold the same
+ * task, because they would share its state directory.
  */
 function isFree(index: TaskIndex, { metadata, current }: Member, role: Role, id: string, partition: number): boolean {
   if (role === 'activeTasks' && index.isActive(id, partition)) return false

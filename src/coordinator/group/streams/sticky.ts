@@ -45,8 +45,8 @@ interface Task {
 interface Process {
   readonly workers: Worker[]
   /**
-   * An array that contains only this process. Every task that is assigned to this process alone shares the array as its
-   * `Task.processes`, which saves allocating one array per task.
+   * An array that contains only this process. It is reused as `Task.processes` for all tasks that run only in this
+   * process, to avoid allocating one array per task.
    */
   readonly alone: Process[]
   load: number
@@ -79,9 +79,8 @@ export function assignSticky(
   const stateful = standbys === 0 ? [] : tasks.filter(({ isStateful }) => isStateful).reverse()
 
   const active = new Placement('activeTasks', workers, tasks.length)
-  // The loops below let each member keep its tasks until it has its fair share. Its remaining tasks go to other
-  // members. Loop in partition order rather than subtopology order, so that the tasks a member keeps are spread over
-  // the subtopologies.
+  // Each member keeps its current tasks, up to its fair share. Tasks are visited in partition order, so that a member
+  // keeps tasks from different subtopologies.
   const byPartition = inPartitionOrder(tasks)
   for (const task of byPartition) if (task.runner) active.keep(task, 1, [task.runner])
   for (const task of byPartition) if (task.copies !== NONE) active.keep(task, 1, holdersOf(task))

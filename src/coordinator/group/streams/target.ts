@@ -46,8 +46,8 @@ export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
     const group = shard.streams(groupId)
     if (!group?.topology || group.isUnused) return NOTHING
     const { metadataHash, layout } = group.topology.configure(env.topics)
-    // Do not assign tasks if the metadata of the topology's topics has changed since the group last stored its hash. In
-    // that case, the next heartbeat starts a new group epoch and computes the assignment.
+    // Do not assign tasks if the metadata of the topology's topics has changed during the current group epoch. The next
+    // heartbeat will start a new group epoch and compute the assignment.
     if (isRefusal(layout) || metadataHash !== group.header.get().metadataHash) return NOTHING
     const change = new StreamsChange(env, group)
     maybeAssign(change, group.topology, layout)

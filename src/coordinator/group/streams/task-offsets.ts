@@ -8,8 +8,8 @@ import { TOPOLOGY_LIMITS } from './subtopology.ts'
 import type { Topology } from './topology.ts'
 
 /**
- * For each Kafka Streams task, the sum of the offsets of its changelog partitions. The keys are the task's subtopology
- * id and then its partition number.
+ * For each Kafka Streams task, the sum of the offsets of its changelog partitions. The outer key is the task's
+ * subtopology id, and the inner key is its partition number.
  */
 export type TaskOffsets = ReadonlyMap<string, ReadonlyMap<number, bigint>>
 

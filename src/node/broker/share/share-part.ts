@@ -17,8 +17,8 @@ import { shareSettings } from './settings.ts'
 import { ShareStateClient } from './state-client.ts'
 
 /**
- * How long the leader of a `__share_group_state` partition waits for its followers to delete the obsolete records that
- * the leader has deleted. A follower that misses this deadline deletes the records after its next fetch.
+ * The timeout for deleting obsolete records from all replicas of a `__share_group_state` partition. A follower that
+ * misses the timeout still deletes the records after its next fetch.
  */
 const PRUNE_TIMEOUT_MS = 30_000
 
@@ -35,7 +35,8 @@ export interface SharePartOptions {
 }
 
 /**
- * The components of a broker for share groups (KIP-932). The members of the groups are kept by the group coordinator.
+ * The broker components that serve share groups (KIP-932). Group membership is not handled here, but in the group
+ * coordinator.
  */
 export class SharePart {
   readonly coordinator: ShareCoordinator

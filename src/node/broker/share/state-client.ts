@@ -181,8 +181,8 @@ function nextBatch(waiting: readonly Waiting[]): [batch: Waiting[], rest: Waitin
 }
 
 /**
- * Merges two queued writes of the same share partition into one write, or returns undefined if they cannot be merged.
- * The group members that wait for the two writes are then answered after one round trip instead of two.
+ * Merges two queued writes of one share partition's state, to save a round trip to the share coordinator. Returns
+ * undefined if the writes cannot be merged.
  */
 function mergeWrites(earlier: Waiting, later: Waiting): Waiting | undefined {
   if (later.name !== 'write') return undefined

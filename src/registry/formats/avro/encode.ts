@@ -178,8 +178,8 @@ class Encoder {
   #union(union: UnionType, value: Json, isDefault: boolean): Misfit | undefined {
     this.#budget.spend(union.branches.length >> 2)
     const plain = union.branches.map((type, index) => ({ type, index, value, isNamed: false }))
-    // A JSON string such as "2026-01-31" or "NaN" can fit several branches of the union. Prefer a plain string branch,
-    // by giving the date, time and float branches rank 1, which is tried last.
+    // A JSON string such as "2026-01-31" or "NaN" can fit several branches of the union. Try the date, time and float
+    // branches last, so that a plain string branch is preferred.
     const rank = (type: AvroType) => Number(isTime(type) || (isFloat(type) && !isDefault))
     if (typeof value === 'string') plain.sort((a, b) => rank(a.type) - rank(b.type))
     const [only, ...others] = isObject(value) && !isDefault ? Object.entries(value) : []

@@ -12,8 +12,8 @@ import {
 } from './types.ts'
 
 /**
- * Prints a schema with its attributes in the order of Apache Avro's `Schema.toString`, as other registries return it.
- * Unlike the Parsing Canonical Form, it keeps defaults, documentation and properties.
+ * Prints a schema as JSON. Like other registries, this function orders the attributes as Apache Avro's
+ * `Schema.toString` does. Unlike the Parsing Canonical Form, the output keeps defaults, documentation and properties.
  *
  * @param declared the names of the types to print in full. Other named types are declared in referenced schemas.
  * @param referenced the names of all types that the referenced schemas declare
@@ -93,8 +93,8 @@ export function printAvro(
  */
 function relative(name: string, namespace: string, noNamespace = ''): string {
   if (namespaceOf(name) === namespace) return simpleName(name)
-  // A name that has no namespace could be misread as belonging to the enclosing namespace. For aliases, the caller
-  // prevents this by passing '.' as `noNamespace`, which turns `Foo` into `.Foo`.
+  // An Avro parser puts a name without a dot into the enclosing namespace. To prevent this, pass '.' as `noNamespace`,
+  // which turns `Foo` into `.Foo`.
   return name.includes('.') ? name : noNamespace + name
 }
 

@@ -28,20 +28,20 @@ const JSON_KINDS: Record<AvroType['kind'], string> = {
 export const jsonKindOf = (type: AvroType): string => JSON_KINDS[type.kind]
 
 /**
- * Returns whether a union has several branches of the same JSON kind, such as `int` and `long`, which are both numbers.
- * There are only six JSON kinds, so a union with more than six branches always does. A value of such a union is written
- * as `{"branch": value}`, as in Avro's JSON encoding.
+ * Returns whether a union has several branches of the same JSON kind (`int` and `long` are both numbers, for example).
+ * A value of such a union is written as `{"branch": value}`, as in Avro's JSON encoding.
  */
 export const isAmbiguous = ({ branches }: UnionType): boolean =>
+  // There are only six JSON kinds, so among seven or more branches, two must have the same kind.
   branches.length > 6 || new Set(branches.map(jsonKindOf)).size < branches.length
 
 /**
  * Returns whether a value must be wrapped as `{"branch": value}`, because it could be mistaken for a value of another
- * branch. A float such as "NaN" and a date printed as text look like strings. A map or a record can look like a wrapped
- * value.
+ * branch. For example, the float NaN is printed as the string "NaN".
  */
 export function needsName(union: UnionType, branch: AvroType, value: Json): boolean {
   if (isAmbiguous(union)) return true
+  // A map or a record may need its branch name if it has the form `{"branch": value}` itself.
   if (typeof value !== 'string') return jsonKindOf(branch) === 'object' && isWrapped(union, value)
   if (isFloat(branch)) return FLOAT_WORDS.includes(value)
   const time = timeTypeOf(branch)
@@ -50,7 +50,7 @@ export function needsName(union: UnionType, branch: AvroType, value: Json): bool
 }
 
 /**
- * Returns whether a JSON value has the form `{"branch": value}` and needs that branch name to be unambiguous. For
+ * Returns whether a JSON value has the form `{"branch": value}` and would be ambiguous without the branch name. For
  * example, `{"long": 5}` needs the name in the union `["int", "long"]`, but not in `["null", "long"]`.
  */
 export function isWrapped(union: UnionType, value: Json): boolean {

@@ -41,8 +41,9 @@ export const standsAlone = (node: Node): boolean =>
   !(node.allOf ?? node.anyOf ?? node.oneOf ?? node.condition ?? node.dependentSchemas ?? node.contains)
 
 /**
- * Breaks a JSON Schema into alternatives, called cases: one for each JSON type and each choice of `anyOf` and `oneOf`
- * branches. Every value that the schema allows is in some case. A case may also include values that the schema rejects.
+ * Breaks a JSON Schema into alternatives, called cases. A case has one JSON type, and takes one branch of each `anyOf`
+ * and `oneOf`. Every value that the schema allows is in some case. A case may also include values that the schema
+ * rejects.
  */
 export class Cases {
   readonly #budget: Budget

@@ -64,8 +64,8 @@ export class Sameness {
       return this.#sameKeys(a, b) && [...a].every(([name, node]) => this.holds(node, b.get(name)))
     if (Array.isArray(a) && Array.isArray(b))
       return a.length === b.length && a.every((item, at) => this.#equal(item, b[at]))
-    // `holds` is typed for subschemas (`Node`), but it only tests two objects for equality, key by key. So it also
-    // works for any other plain objects that get here.
+    // `a` and `b` may be plain objects that are not subschemas (`Node`). The casts are safe, because `holds` only
+    // compares two objects key by key.
     return this.holds(a as Node, b as Node)
   }
 }

@@ -44,8 +44,8 @@ class Documents {
   readonly #budget = declarationBudget()
   readonly #nodes = new Map<JsonObject, Node>()
   /**
-   * The subschemas that a `$ref` can point to. The key is a URL, a URL with an anchor, or the name under which the
-   * schema references another registered schema.
+   * The subschemas that a `$ref` can point to. Each key is a URL, a URL with an anchor, or the `name` of a schema
+   * reference in the registry.
    */
   readonly #resources = new Map<string, Resource>()
   readonly #references: Reference[] = []

@@ -19,9 +19,8 @@ const STRINGS: Node = { types: ['string'] }
 
 /**
  * Tries to prove that the reader's schema accepts every value that the writer's schema allows. Returns an
- * incompatibility wherever the proof fails. An empty result therefore means that the schemas are compatible. However, a
- * few compatible schemas are reported too, such as a reader's schema whose `pattern` matches more strings than the
- * writer's `pattern`.
+ * incompatibility wherever the proof fails. The proof can fail even for compatible schemas, for example if the reader's
+ * `pattern` matches more strings than the writer's.
  */
 export function inclusionProblems(reader: Node, writer: Node, budget: Budget): Problems {
   return below('$', new Inclusion(budget, new Validator(budget)).problems(reader, [writer]))
@@ -127,8 +126,8 @@ class Inclusion {
   #branches(branches: readonly Node[], writer: Case, keyword: 'anyOf' | 'oneOf'): Problems {
     let nearest: Problems | undefined
     const isDeep = (problems: Problems | undefined) => problems?.every(({ path }) => path !== '') === true
-    // A shortcut: if the writer's schema itself requires one of the reader's branches, all written values match that
-    // branch, so look no further. For `oneOf`, the loop still checks that no second branch matches.
+    // A shortcut: if the writer's schema requires one of the branches of the reader's `anyOf` or `oneOf`, every written
+    // value matches that branch, so try only that branch.
     const kept = branches.find((branch) => this.#isAmong(branch, writer.parts))
     for (const branch of kept === undefined ? branches : [kept]) {
       this.#budget.spend()
@@ -227,8 +226,8 @@ class Inclusion {
     const patterns = reader.patternProperties ?? new Map<string, Node>()
     const rest = reader.additionalProperties ?? reader.unevaluatedProperties ?? ANYTHING
     const accepts = (node: Node, pattern?: string) => {
-      // The writer's schema consists of parts that all apply, as in `allOf`. So the reader is compatible if any one
-      // part allows only property values that the reader accepts. Collect each part's subschemas for those values.
+      // For each part of the writer's schema, collect the subschemas that may apply to unlisted properties. All parts
+      // apply together, as in `allOf`, so it is enough if one part is compatible with the reader.
       const choices = writer.parts.map((part) => {
         if (pattern !== undefined && part.patternProperties?.has(pattern)) return [part.patternProperties.get(pattern)!]
         const possible = [...(part.patternProperties ?? [])].filter(

@@ -19,8 +19,9 @@ const ATOM =
   /\[(?:\\.|[^\]\\])*\]|\\(?:[pPu]\{[^}]*\}|u[dD][89abAB]\w\w\\u\w{4}|u[\da-fA-F]{4}|x[\da-fA-F]{2}|c[A-Za-z]|.)|./suy
 
 /**
- * Returns the source and the flags with which JavaScript reads a pattern. JSON Schema asks for Unicode mode, but many
- * patterns have escapes such as `\-` that only the older mode allows.
+ * Converts a pattern to the source and flags for a RegExp. JSON Schema asks for Unicode mode, but many patterns have
+ * escapes such as `\-` that are valid only in non-Unicode mode.
+ *
  * @throws SyntaxError if the pattern is invalid in both modes
  */
 export function syntaxOf(pattern: string): { source: string; flags: string } {
@@ -163,8 +164,8 @@ const repetitionOf =
     for (let count = 0; count < least && newest.size > 0; count++) newest = part(newest, text, budget)
     budget.spend(1 + newest.size * STEPS_PER_POSITION)
     const ends = new Set(newest)
-    // `ends` collects every position in the text at which the repeated pattern can end. Try one more repetition only
-    // from the positions that the previous round added. All other positions have been tried already.
+    // `ends` collects the text positions at which the repetition can end. Each iteration continues only from the newly
+    // found positions, because the others have been tried already.
     for (let count = least; count < most && newest.size > 0; count++) {
       newest = new Set([...part(newest, text, budget)].filter((end) => !ends.has(end)))
       for (const end of newest) ends.add(end)

@@ -30,8 +30,8 @@ export function jsonSample(root: Node): Json {
       case 'object': {
         const isRequired = (name: string) => nodes.some(({ required }) => required?.has(name))
         const properties = nodes.flatMap((each) => [...(each.properties ?? [])])
-        // The example leaves out an optional property whose schema refers back to the object that contains it, since
-        // the example would otherwise never end.
+        // Leave out an optional property that has the same schema as its parent object, since the example would
+        // otherwise nest without end.
         const leadsBack = (part: Node) => applying(part).some((each) => each.properties && nodes.includes(each))
         const kept = properties.filter(([name, part]) => !isLast && (isRequired(name) || !leadsBack(part)))
         return objectOf(kept.map(([name, part]) => [name, inner(part)]))

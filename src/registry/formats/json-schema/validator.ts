@@ -30,9 +30,9 @@ type Evaluated = Set<string | number> | undefined
 const misfit = (problem: string): Misfit => ({ path: '', problem })
 
 /**
- * Validates JSON values against a JSON Schema. Schemas come from clients and must not block the broker, so this class
- * limits its steps, which Ajv and similar libraries cannot do (ADR 17). The keyword `format` is not checked, which is
- * the specification's default.
+ * Validates JSON values against a JSON Schema. Unlike libraries such as Ajv, this class limits the work of validation,
+ * so that a client's schema cannot block the broker (ADR 17). The keyword `format` is not checked, which is the
+ * specification's default.
  */
 export class Validator {
   readonly #budget: Budget

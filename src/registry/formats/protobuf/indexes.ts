@@ -70,16 +70,15 @@ export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]):
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {
     if (nestedMessages.length === proto.nestedType.length) return nestedMessages[index] ? [nestedMessages[index]] : []
     const positions = proto.nestedType.flatMap((each, position) => (isMapEntry(each) ? [] : [position]))
-    // `index` is a nested message's position among its siblings. Serializers differ in how many of the hidden types of
-    // `map` fields they count as earlier siblings. Accept any number from none to all, since the Go serializer may
-    // reorder the types.
+    // Protobuf generates a hidden nested type for each map field. `index` may count none, some or all of the hidden
+    // types that precede a message. The Go serializer may count only some, because it may reorder the types.
     return nestedMessages.filter((_, withoutEntries) => withoutEntries <= index && index <= positions[withoutEntries]!)
   }
   let candidates = file.messages[first!] ? [file.messages[first!]!] : []
   for (const index of rest) {
     candidates = candidates.flatMap((parent) => childrenAt(parent, index))
-    // Limit the number of message types to try on the payload. Keep both ends of the list, because they hold the types
-    // that the most common serializers would mean by the payload's message indexes.
+    // Limit the number of candidate message types. Drop those in the middle of the list: with the most common
+    // serializers, the correct type is at one end.
     candidates.splice(MAX_CANDIDATES / 2, Math.max(0, candidates.length - MAX_CANDIDATES))
   }
   return candidates

@@ -11,8 +11,8 @@ import type { Names } from './names.ts'
 const invalid = (place: string, problem: string) => new DeclarationError(place, `${place}: ${problem}`)
 
 /**
- * Replaces the type names in a parsed `.proto` file with fully qualified names. It also rejects errors that would make
- * the file unusable.
+ * Replaces the type names in a parsed `.proto` file with fully qualified names. Throws if the file has an error that
+ * makes it unusable.
  */
 export function linkFile(file: FileDescriptorProto, names: Names): void {
   new Linker(file, names).link()

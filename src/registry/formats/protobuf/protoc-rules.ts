@@ -1,5 +1,5 @@
-// This file checks those rules of the compiler protoc that do not matter for reading and writing records. They apply
-// only to new schemas, so that a schema which is already stored stays usable.
+// This file checks rules that the compiler protoc enforces but that do not matter for reading and writing records. Only
+// new schemas are checked, so that stored schemas stay usable.
 import type { DescEnum, DescExtension, DescField, DescFile, DescMessage } from '@bufbuild/protobuf'
 import type { FieldDescriptorProto } from '@bufbuild/protobuf/wkt'
 import { DeclarationError, jsonNameOf, Label, SCALAR_NAMES, Type } from './descriptors.ts'

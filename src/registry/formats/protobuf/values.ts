@@ -10,8 +10,8 @@ import { pb } from './library.ts'
 import { checkWire } from './wire.ts'
 
 /**
- * Finds the message types that a Protobuf payload is a valid encoding of. A payload starts with indexes that give its
- * type's position in the schema. Serializers count positions differently, so several types may have to be tried.
+ * Finds the message types for which a Protobuf payload is valid. The payload starts with indexes that identify its
+ * type. Not all serializers number the types in the same way, so several types may have to be tried.
  */
 export function checkPayload(file: DescFile, registry: Registry, payload: Buffer) {
   const { indexes, bytes } = readIndexes(payload)
@@ -42,8 +42,8 @@ export function messageOfPayload(file: DescFile, registry: Registry, payload: Bu
   const types = (exact.length > 0 ? exact : fitting).map(({ type }) => type)
   const isCounted = (type: DescMessage) =>
     counting !== undefined && String(indexesOf(type, counting)) === String(indexes)
-  // The bytes may be valid for several message types. Then choose the type that the payload's message indexes refer to
-  // under `counting`, the producer's way of numbering nested types.
+  // If the bytes are valid for several message types, `counting` decides between them. It says how the producer numbers
+  // nested types.
   const type = types.length === 1 ? types[0] : types.find(isCounted)
   if (type !== undefined) return { type, bytes }
   throw new ValueError(

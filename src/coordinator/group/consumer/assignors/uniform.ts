@@ -73,9 +73,9 @@ function assignByQuota(topics: readonly Topic[], loads: readonly number[]): void
 }
 
 /**
- * Assigns the partitions when the members subscribe to different topics. Each unowned partition goes to the subscriber
- * with the fewest partitions. Topics with the most partitions per subscriber go first, so that the lighter topics can
- * then even out the members' loads.
+ * Assigns the partitions when the members' subscriptions differ. Each unowned partition goes to the subscriber with the
+ * fewest partitions. Topics with few partitions per subscriber are assigned last, so that they can even out the
+ * members' loads.
  */
 function assignByLoad(topics: readonly Topic[], loads: number[]): void {
   const share = ({ owners, subscribers }: Topic) => owners.length / subscribers.length
@@ -134,8 +134,8 @@ function* leastLoaded(members: readonly number[], loads: readonly number[]): Gen
 }
 
 /**
- * Repeatedly yields the member with the lowest rank, and then adds 1 to that member's rank. The rank is called `level`,
- * and `levelOf` gives its initial value.
+ * Repeatedly yields the member with the lowest level. A member's level is a counter that starts at `levelOf(member)`
+ * and rises by 1 each time the member is yielded.
  */
 function* byLevel(
   members: readonly number[],
