@@ -68,11 +68,11 @@ export class Crc32cFolder {
     // The `#fold` call below also reads DEGREE bytes at CHUNK_AT. Zero those bytes, so that they do not affect the
     // result.
     memory.fill(0, CHUNK_AT, CHUNK_AT + DEGREE)
-    // The result is the last DEGREE bytes of the input, XORed with bytes from the end of the last chunk.
+    // Copy the last DEGREE bytes of the input, and XOR the already processed bytes into that copy.
     bytes.copy(memory, RESULT_AT, cleared)
     this.#fold(RESULT_AT, RESULT_AT + DEGREE, HISTORY_AT)
-    // The XORs have turned all earlier input into zeros. Leading zeros can be omitted, because they do not change a CRC
-    // that starts from 0. To start from 0, the caller passes the initial checksum 0xffffffff, which CRC-32C inverts.
+    // The result omits the leading bytes that were turned into zeros, because leading zeros do not change a CRC that
+    // starts from 0. To start from 0, the caller passes the initial checksum 0xffffffff, which CRC-32C inverts.
     return memory.subarray(RESULT_AT, RESULT_AT + DEGREE)
   }
 }

@@ -270,8 +270,8 @@ export interface OffsetTrend {
   readonly topic: string
   readonly partition: number
   /**
-   * The changes of the high watermark or committed offset, oldest first. `sample` is the Unix time in units of
-   * TREND_STEP_MS. `offset` is null if the partition or the committed offset had disappeared from this broker.
+   * One entry for each change of the offset, oldest first. `sample` is the Unix time in units of TREND_STEP_MS.
+   * `offset` is null if this broker no longer had the partition or the committed offset at that time.
    */
   readonly changes: readonly (readonly [sample: number, offset: number | null])[]
 }

@@ -185,9 +185,8 @@ const DECISIONS = readdirSync('docs/adr').map((name) => `ADR ${Number.parseInt(n
 const NO_REFERENCES = ['V8', 'S3']
 
 /**
- * Returns the broken references in a file. `ADR 14`, for example, is broken unless docs/adr has that decision record. A
- * capital letter followed by a number must be the id of a test scenario. Outside test/scenarios, an id also counts as
- * broken unless it follows the word `scenario`, as in `scenario F1`.
+ * Returns a file's broken references to decision records (such as `ADR 14`) and test scenarios (such as `scenario F1`).
+ * Only files in test/scenarios may omit the word `scenario`.
  */
 function unknownReferences(path: string, source: string): string[] {
   const citesScenario = (id: string, before: string) =>

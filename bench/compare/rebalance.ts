@@ -18,7 +18,7 @@ export async function rebalanceMs(address: string, groupId: string, count: numbe
   const [first, ...others] = members
   await until(TIMEOUT_MS, 'the group had no coordinator', () => first!.askForId(), Boolean)
   // A new group's first rebalance does not wait for all members, so let one member complete it before the measurement.
-  // Pass REBALANCES as `round`, because the loop below never uses that value.
+  // Each rebalance needs a different argument, and the loop below uses 0 to REBALANCES - 1.
   await first!.rebalance(REBALANCES)
   for (const member of others) await member.askForId()
   const times: number[] = []

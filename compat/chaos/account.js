@@ -22,16 +22,15 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // 'gave up' means that the application did not retry a failed write. The report must list the writes that a broker
-    // refused. It may omit unanswered writes, because they may never have reached a broker.
+    // 'gave up' means that the application did not retry a failed write. `odradek chaos` can miss an unanswered write,
+    // because that write may never have reached a broker.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // 'skipped' means that no broker sent the record to the consumer. The report may list any record that the
-    // application never received. It must list such a record if the record was written between a restart of the
-    // application and the next partition assignment.
+    // 'skipped' means that no broker sent the record to the consumer. `odradek chaos` must report an unread record if
+    // it was written between an application restart and the next partition assignment.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
-    // The sample application writes one invoice per order, so a duplicate invoice suggests that an order was processed
-    // twice. The report may omit an order that is itself duplicated in the topic `orders`.
+    // 'twice' means that the application wrote two invoices for one order. `odradek chaos` need not report this if the
+    // order itself is duplicated in the topic `orders`.
     twice: { certain: without(billedAgain, extraCopies(ordered)), possible: billedAgain },
   }
 }

@@ -103,8 +103,8 @@ function checkBlockEnd(block: Buffer, maxBytes: number): void {
   if (lastMatch === undefined) return
   if (size - lastMatch.end < LAST_LITERALS)
     throw undecodable('lz4', `a block has fewer than ${LAST_LITERALS} literals after its last match`)
-  // The LZ4 format forbids a match that starts in a block's last 12 bytes. For compatibility with the library liblz4,
-  // measure from the maximum block size instead of the block's actual size.
+  // The LZ4 format forbids a match that starts in a block's last 12 bytes. Like liblz4, apply this rule as if the block
+  // had the maximum size.
   if (maxBytes - lastMatch.start < LAST_MATCH_DISTANCE)
     throw undecodable('lz4', `a match begins in the last ${LAST_MATCH_DISTANCE} bytes of a full block`)
 }

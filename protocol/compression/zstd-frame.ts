@@ -34,11 +34,11 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Chooses the size of the output buffer so that this decoder refuses the same frames as the Java client. The buffer
- * matters because libzstd validates a frame's window size only if the output does not fit in the buffer.
+ * Returns the output buffer size for a frame. libzstd validates a frame's window size only if the output does not fit
+ * in the buffer. Using the Java client's buffer size therefore makes Odradek refuse the same frames as that client.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
-  // A single-segment frame declares no window size, so a large output buffer is safe.
+  // A single-segment frame has no window size to validate, so its buffer can be larger than the Java client's.
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES
 
 /** Returns whether the headers in `data` describe one frame that ends exactly where `data` ends. */

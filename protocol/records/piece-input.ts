@@ -5,8 +5,8 @@ import { Cursor } from './varint.ts'
 /** The maximum number of decompressed bytes that `PieceInput` reads before it pauses to let other work run. */
 const MAX_STEP_BYTES = 256 * 1024
 /**
- * The minimum byte count that `PieceInput` yields to report its decompression work. Even a tiny buffer counts as this
- * many bytes, because every call of the codec takes time.
+ * `PieceInput` measures its work in decompressed bytes. Even a tiny buffer counts as this many bytes, because every
+ * call of the codec takes time.
  */
 const MIN_STEP_BYTES = 512
 const EMPTY: Buffer = Buffer.alloc(0)

@@ -27,9 +27,8 @@ export function* walkMessages(entry: BatchView, visit: RecordVisitor, verify: bo
   if (!entry.isCompressed) return yield* new MessageWalk(entry, entry.bytes, false).run(visit)
   const wrapped = wrappedBytes(entry)
   const walk = () => new MessageWalk(entry, wrapped, verify)
-  // With magic 0, the messages inside a compressed wrapper already have absolute offsets. Their offsets also stay
-  // unchanged if the wrapper's own offset is 0, because no base offset can be derived from that. librdkafka before
-  // 0.9.2 wrote such wrappers.
+  // The messages inside a compressed wrapper already have absolute offsets in two cases: with magic 0, and with magic 1
+  // if the wrapper's own offset is 0. librdkafka before 0.9.2 wrote wrappers with the offset 0.
   if (entry.magic === 0 || entry.lastOffset === 0) return yield* walk().run(visit)
   // With magic 1 the inner messages have relative offsets, and their compressed wrapper has the absolute offset of the
   // last message. A first pass finds the last relative offset, from which the base offset follows.

@@ -12,8 +12,8 @@ export const SESSION_LIMITS = {
    */
   unknownOfSession: 1000,
   /**
-   * A share session may keep partitions that the broker does not know only if the broker's other sessions together hold
-   * fewer partitions than this.
+   * A share session may not keep unknown partitions once the broker's other sessions hold this many partitions in
+   * total, whether known or unknown.
    */
   unknownOfBroker: 50_000,
 } as const

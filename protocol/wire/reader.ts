@@ -51,7 +51,7 @@ export class Reader {
   limits: ElementLimits | undefined
   /**
    * A large request is decoded piece by piece, for example one topic at a time. This field counts the array elements
-   * that precede the current piece. Setting it to Infinity turns off the limit on elements per piece.
+   * that precede the current piece. If the field is Infinity, `limits.pieceElements` is not enforced.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0

@@ -60,7 +60,7 @@ function check(components: readonly Component[]): void {
 }
 
 function matches(entity: QuotaEntity, components: readonly Component[], strict: boolean): boolean {
-  // With `strict`, the filter needs one component for each part of the entity, such as its user and its client id.
+  // With `strict`, an entity matches only if the filter names all of the entity's types, such as user and client id.
   if (strict && entity.size !== components.length) return false
   return components.every(({ entityType, matchType, match }) => {
     const name = entity.get(entityType)

@@ -75,8 +75,8 @@ export function inParts(respond: Respond, services: Services): Respond {
     const asked = dividedArray(handler, request)
     if (!asked?.length) return respond(decoded)
     const division = DIVISIONS[handler.request.name]!
-    // A request is small if it names few items, such as topics, and all its arrays together have few elements. Small
-    // requests are not split.
+    // Small requests are not split. `asked` holds the request's topics, groups or similar items. `body.elements` counts
+    // the elements of all arrays in the request.
     const isSmall =
       asked.length <= Math.max(division[2], MAX_UNDIVIDED) && incoming.body.elements <= REQUEST_LIMITS.pieceElements
     // Large requests are not split while a test has injected faults. Fault injection must edit the response as an

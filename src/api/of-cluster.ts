@@ -7,8 +7,8 @@ import type { DecodedRequest } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * For these APIs, a sender can be exempt from quotas if its software name in ApiVersions is `odradek-node`. A client
- * could fake that name, but gains little: these APIs neither carry records nor change topics.
+ * APIs for which a sender can gain exemption from quotas by claiming to be a cluster node. A client gains little from a
+ * false claim, because these APIs neither carry records nor change topics.
  */
 const ALSO_OF_NODES: readonly number[] = [
   API_KEY.API_VERSIONS,

@@ -80,8 +80,8 @@ export class AdjustableTime implements Clock, Timers {
    * created.
    */
   ageMs(timestampMs: number): number {
-    // A timestamp ahead of the real time is assumed to come from this adjusted clock. The age is then simply the
-    // adjusted time minus the timestamp.
+    // A record timestamp ahead of the real time is assumed to come from this adjusted clock, so it needs no correction
+    // for clock jumps.
     const realMs = this.#clock.wallMs()
     // Producers use the real time, so clock jumps made before a record was created must not add to its age. For
     // example, a record produced just after a one-hour jump is new, not an hour old.

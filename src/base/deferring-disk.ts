@@ -14,9 +14,8 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether the new directory `dir` and its files may be kept in memory for up to DEFER_MS. This method is
-   * called again when that time is over. The directory is then written to the disk if the result is true, and discarded
-   * otherwise.
+   * Returns whether `dir` may be kept in memory for now. If this method returns false for a directory that has spent
+   * DEFER_MS in memory, the directory is discarded instead of being written to disk.
    */
   mayDefer(dir: string): boolean
 }

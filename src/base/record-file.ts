@@ -68,8 +68,8 @@ function parseRecords(text: string, place: string, hint = '', convert = withText
     // The error is ignored. The slower parser below fails on the same text, and reports the line and column.
   }
   const fail = (problem: string) => new RecordJsonError(`${place} ${problem}${hint}`)
-  // `parseExactJson` keeps the original text of each number. `convert` uses that text to turn keys, values and header
-  // values into strings. Numbers elsewhere, such as a timestamp, become ordinary numbers.
+  // A number in a record's key, value or headers keeps its original text. Other numbers, such as a timestamp, become
+  // JavaScript numbers.
   return withNumbers(convert(parseExactJson(text, { maxDepth: MAX_DEPTH, fail })), Number)
 }
 

@@ -4,10 +4,7 @@ interface Window {
   sum: number
 }
 
-/**
- * Sums values over several recent time windows, like Kafka's SampledStat. A window starts when its first value is
- * recorded, and expires `count * windowMs` ms after its last value.
- */
+/** Sums values over roughly the last `count` time windows of `windowMs` each, like Kafka's SampledStat. */
 export class WindowedRate {
   readonly #windowMs: number
   readonly #count: number
@@ -45,9 +42,8 @@ export class WindowedRate {
   }
 
   /**
-   * Returns the time by which to divide `sum()` to get a rate: the time since the oldest window began. As in Kafka's
-   * Rate class, `windowMs` is added until the result is at least `(count - 1) * windowMs`. Otherwise the first few
-   * values would give a very high rate.
+   * Returns the age of the oldest window, for computing a rate. As in Kafka's Rate class, the age is padded with whole
+   * windows until it covers `count - 1` windows. Otherwise the first few values would give a very high rate.
    */
   paddedSpanMs(nowMs: number): number {
     const elapsedMs = this.#elapsedMs(nowMs)

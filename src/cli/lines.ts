@@ -4,7 +4,7 @@ const LF = 0x0a
 const CR = 0x0d
 /** The longest input line allowed. It equals the default of socket.request.max.bytes, which limits a whole request. */
 const MAX_LINE_BYTES = 100 * 1024 * 1024
-/** If this many bytes of input contain a CR but no LF, the lines of the input are assumed to end with CR alone. */
+/** How far to search the input for its first LF. If none is found but a CR is, the lines are taken to end with CR. */
 const FIRST_LINE_BYTES = 16 * 1024 * 1024
 /** The number of bytes at the start of the input that are examined to detect its encoding. */
 const SAMPLE_BYTES = 4096

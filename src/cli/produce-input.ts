@@ -48,8 +48,8 @@ export class TextLines implements LineParser {
   readonly #skipsBlankLines: boolean
   #lineNumber = 0
   /**
-   * The number of the last input line that became a record or was skipped. Empty lines after that line become records
-   * only when a non-empty line follows.
+   * The line number up to which the input has been handled. Empty lines are held back, and become records only when a
+   * non-empty line follows.
    */
   #lastRecord = 0
   #withoutKey = 0

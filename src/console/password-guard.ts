@@ -19,7 +19,7 @@ const OTHERS = ''
  */
 export function passwordGuard(realm: string, password: string, clock: Pick<Clock, 'monotonicMs'>): Guard {
   /**
-   * Maps a client address to the hashes of its wrong logins (user name and password). A repeated login counts as one
+   * Maps a client address to the hashes of the wrong credentials that it has sent. Identical credentials count as one
    * guess, so a browser tab that keeps sending an old password does not lock the user out.
    */
   const guesses = new Map<string, Set<string>>()

@@ -70,8 +70,7 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition
   const assigned = directories[replicas.indexOf(broker.id)]!
-  // A stale copy is harmless if the replica can catch up from a leader. `directory` also counts as safe if it is the
-  // replica's assigned directory, or if the assigned directory is still online.
+  // If the partition has a leader, the replica can catch up, so even outdated data in `directory` is harmless.
   if (leader !== NO_LEADER || assigned === directory || isOnlineDirectory(broker, assigned)) return false
   return assigned !== DIRECTORY.LOST && [...isr, ...elr, ...lastKnownElr].includes(broker.id)
 }

@@ -322,8 +322,8 @@ export class Controller {
   ): BrokerImage | undefined {
     const former = this.image.cluster.brokers.get(brokerId)
     if (former === undefined || former.incarnationId === incarnationId) return undefined
-    // Brokers lock their log directories. So if the new process has all the directories of the former process, the
-    // former process can no longer write to them.
+    // A broker process locks its log directories. So if the registering process has all the directories of `former`,
+    // the process that registered as `former` can no longer write to them.
     const isSame = former.logDirs.length > 0 && former.logDirs.every((id) => logDirs.includes(id))
     return isSame && this.#sessions.isLive(former, nowMs) ? former : undefined
   }

@@ -70,8 +70,7 @@ function uniqueTopics({ topics }: CreateTopicsRequest): { topic: NewTopic; twice
 }
 
 /**
- * If the disk is case-insensitive, one request may not create both `orders` and `Orders`, so this function refuses the
- * second name. One request may create both `a.b` and `a_b`, as in Apache Kafka.
+ * On a case-insensitive disk, refuses a topic name such as `Orders` if the same request has already created `orders`.
  *
  * @param created the names that the request has created so far, by their lower-case form
  */

@@ -184,8 +184,8 @@ function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly Pro
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
-  // A newly elected quorum leader does not know whether a voter is running until that voter has fetched. Voters that
-  // are also brokers are exempt from this check, because `isClear` checks them.
+  // A newly elected quorum leader does not know whether a voter is running until that voter has fetched. `isClear`
+  // handles the voters that are also brokers.
   const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
   return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
 }

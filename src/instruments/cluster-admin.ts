@@ -19,8 +19,8 @@ const MARKERS_WITHIN_MS = 1000
 export async function replaceTopics(view: ClusterView, topics: readonly TopicToCreate[]): Promise<void> {
   const before = topics.map(({ name }) => view.findTopic(name)?.id)
   await Promise.all(view.brokers.map(abortTransactions))
-  // Wait for the abort markers, because a late marker could land in a new topic of the same name. The wait has a time
-  // limit, since a partition without a leader cannot receive a marker.
+  // Let the aborted transactions write their markers first, or a late marker could land in a recreated topic. The wait
+  // is limited, because a partition without a leader cannot receive a marker.
   await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
   await withController(view, async (broker) => {
     for (const { registry } of view.nodes()) registry?.expectDeletion()

@@ -31,7 +31,7 @@ type Sources = Pick<StartOptions, 'flags' | 'environment' | 'file' | 'host'>
 type Texts = Record<string, string>
 
 export interface LocalSecurity {
-  /** The broker start options that enable TLS or SASL. Each of them must replace the user's option of the same name. */
+  /** The options for starting a broker with TLS or SASL. Callers must let these options override the user's options. */
   readonly start: Required<Pick<StartOptions, 'flags'>> & Pick<StartOptions, 'validateToken' | 'scramUsers'>
   /** The value that clients must use for `security.protocol`. */
   readonly protocol: string

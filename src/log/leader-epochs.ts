@@ -74,9 +74,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Records that `epoch` begins at `startOffset`. Nothing changes if `epoch` is already the latest epoch and begins at
-   * or below `startOffset`. Otherwise, the entries that contradict the new entry are removed. An example is an earlier
-   * epoch that got no records and therefore also begins at `startOffset`.
+   * Records that `epoch` begins at `startOffset`, unless it is the latest epoch and has already begun there or earlier.
+   * Epochs and start offsets must both ascend, so entries with the same or a higher epoch or start offset are removed.
    */
   assign(epoch: number, startOffset: number): void {
     assert(epoch >= 0 && startOffset >= 0, () => `epoch ${epoch} cannot begin at ${startOffset}`)

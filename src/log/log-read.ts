@@ -170,8 +170,8 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   if (first === undefined) return undefined
   let latest = first
   if (typeof first.batch.exactMaxTimestamp === 'bigint') {
-    // Above 2^53, `segment.maxTimestamp` is based on rounded timestamps and may point to the wrong batch. So compare
-    // the exact timestamps of all batches from `first` onward.
+    // `segment.maxTimestamp` rounds timestamps above 2^53, so it may point to the wrong batch. Compare the exact
+    // timestamps of that batch and all later batches.
     yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
       if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
       return false

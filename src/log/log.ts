@@ -216,8 +216,8 @@ export class Log {
   }
 
   /**
-   * Accepts the loss of the records that are missing between this log's segments. The gaps then count as normal, even
-   * after a restart. Only a leader does this, because a leader cannot fetch the records from another replica.
+   * Accepts the loss of the records missing between segments. Their offsets are then treated like gaps left by
+   * compaction, even after a restart. Only a leader does this, because a follower can refetch the records.
    */
   acceptHoles(): void {
     if (this.holeOffset === undefined) return
@@ -390,8 +390,8 @@ export class Log {
    */
   appendAsFollower(
     records: Buffer,
-    // Set `isFilling` when importing into a new log. Gaps in the imported offsets then do not count as a sign that
-    // followers may have missed tombstones.
+    // Set `isFilling` when importing records into a new log. Otherwise the log assumes that any gap in the offsets may
+    // come from tombstones that compaction has removed.
     { leaderEpoch, isFilling }: { leaderEpoch: number; isFilling?: boolean },
   ): AppendInfo {
     const state = this.#state

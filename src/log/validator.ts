@@ -28,7 +28,8 @@ export interface ValidationContext {
   baseOffset: number
   leaderEpoch: number
   /**
-   * A callback that controls how the validation of the records is run. By default, the validation runs synchronously.
+   * Runs the validation of the records, and may abort the append if the validation is slow. By default, the validation
+   * runs to completion.
    */
   runCheck?: CheckRunner | undefined
 }

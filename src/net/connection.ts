@@ -120,8 +120,8 @@ export class Connection implements ClientConnection {
   #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
   #next: IncomingRequest | Token | undefined
   /**
-   * The number of bytes reserved for the next request in the server's memory budget. This field is set only while the
-   * request's header is being decoded.
+   * While a request's header is being decoded, the number of bytes that the request holds in the server's memory
+   * budget. Undefined at other times.
    */
   #admittedBytes: number | undefined
   readonly #inFlight: Slot[] = []

@@ -200,7 +200,8 @@ export class FrameReader {
    */
   #place(size: number, arrived: number): Buffer | undefined {
     if (arrived >= size / MAX_ALLOCATION_FACTOR) return this.#allocate(size)
-    // Most of the frame is still missing, so do not allocate memory. The buffer pool may have a free buffer to lend.
+    // Most of the frame is still missing and may never arrive. So borrow a free buffer from the pool if there is one,
+    // but allocate no new memory.
     const slab = this.#slabs?.takeAhead(size)
     this.#isAhead = slab !== undefined
     return slab

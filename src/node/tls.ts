@@ -133,8 +133,8 @@ export class NodeTls {
     const loaded = this.#loaded.get(name ?? '')
     const certificate = loaded?.stores.identities[0]?.chain[0].raw
     if (loaded === undefined || certificate === undefined) return undefined
-    // With ssl.client.auth=none, other nodes never ask for this node's certificate. This node's own value of that
-    // setting counts only if this node accepts connections on the listener.
+    // With ssl.client.auth=none, other nodes never ask for this node's certificate. If this node accepts connections on
+    // the listener too, assume that all nodes have the same ssl.client.auth.
     if (loaded.server !== undefined && loaded.config['ssl.client.auth'] === 'none') return undefined
     return loaded.rules(subjectOf(certificate))
   }

@@ -9,9 +9,8 @@ import { metadataLogDir } from './metadata-log.ts'
 import { encodeSnapshot, snapshotName } from './snapshot.ts'
 
 /**
- * The epoch of the snapshot files that `kafka-storage format` writes. The file bootstrap.checkpoint holds the records
- * with which the metadata log begins. With --standalone or --initial-controllers, a second file holds the initial
- * voters. Neither file is ever sent to other nodes.
+ * The epoch of the snapshot files that `kafka-storage format` writes, such as bootstrap.checkpoint. These files are
+ * never sent to other nodes.
  */
 
 const FORMAT_EPOCH = 0

@@ -84,8 +84,8 @@ export class MetadataLog implements LogView {
     if (latest && (latest.offset > this.log.logEndOffset || latest.epoch > this.log.latestEpoch)) {
       this.log.truncateFullyAndStartAt(latest.offset)
     } else if (latest && this.log.holeOffset !== undefined) {
-      // The log has a gap before the end offset of the latest snapshot. Start the log at that offset, so that the gap
-      // is never read.
+      // Some records are missing from the log, but the latest snapshot covers them. Move the start of the log to the
+      // end of that snapshot.
       this.startAt(latest.offset)
     }
     if (this.startOffset > (latest?.offset ?? 0)) {

@@ -371,7 +371,8 @@ export class RaftDriver {
     const files = this.#unsynced
     this.#unsynced = []
     try {
-      // Sync the log last, because an existing log is taken as proof that the files written by formatting are complete.
+      // Sync the log last. After a restart, the node assumes that its metadata directory is fully formatted if the log
+      // exists.
       await Promise.all([stateStore.settle(), ...files.map((file) => syncFile(environment.disk, file))])
       await Promise.all(dirsOf(files).map((dir) => environment.disk.syncDirAsync(dir)))
       await log.log.flush()

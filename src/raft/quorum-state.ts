@@ -66,8 +66,8 @@ export class QuorumState {
 
   constructor(options: RaftOptions) {
     this.options = options
-    // A voter that lost its log has to withhold its vote only if the number of voters is odd. With an even number, any
-    // two majorities share two voters, and one of those voters still has the committed records.
+    // With an even number of voters, a voter that lost its log can safely vote. Any two majorities then share at least
+    // two voters, so another shared voter still has the committed records.
     this.mayHaveLostLog = options.mayHaveLostLog === true && options.staticVoters.length % 2 === 1
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })

@@ -154,11 +154,11 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // A version without `keepsSpelling` may have been stored with altered numbers, such as `1` for `1.0`. `rounded`
-      // is the fingerprint of the client's schema with the same alterations.
+      // If `keepsSpelling` is false, the numbers in this version's schema may have been rounded to doubles. So also try
+      // the client's schema with its numbers rounded.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
-      // The stored text is reformatted for the comparison only if it differs from the client's schema. Reformatting can
-      // reorder the JSON keys of an Avro schema, and so could make equal texts differ.
+      // If this version already matches exactly, do not reformat its schema. Reformatting can reorder the JSON keys of
+      // an Avro schema, which would break the match.
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')
       if (found === exact || (found === rounded && !version.keepsSpelling)) return version

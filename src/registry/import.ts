@@ -90,9 +90,8 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // Odradek uses a schema's fingerprint as its GUID. A schema with a different GUID comes from another registry, which
-  // may have rewritten numbers such as `1.0` to `1`. Passing false as the second argument makes lookups tolerate such
-  // rewritten numbers.
+  // If a schema's GUID is not its fingerprint, the schema comes from a registry other than Odradek. Such a registry may
+  // have rounded the schema's numbers, so `keepsSpelling` (the second argument) is false.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   // The imported version keeps its original GUID.
   return { key, value: { ...value, guid, deleted } }

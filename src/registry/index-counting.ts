@@ -29,14 +29,14 @@ export function countingOf(schema: string, client = ''): ClientCounting {
   // Confluent's Go serializer numbers the message types by their order in its compiled descriptor. The `.proto` text
   // that it sends does not reveal that order, so the registry cannot tell which number stands for which type.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // The client has sent `.proto` text, and counts only the message types that this text declares. A type generated for
-  // a `map` field counts only if the text declares it with `option map_entry`.
+  // The client has sent `.proto` text, and counts only the message types declared there. A declared type for a `map`
+  // field can be recognized by `option map_entry`.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 
 /**
- * Returns the records to write to the `_schemas` topic in order to add `counting` to `version.countings`. The result is
- * empty if `counting` is already listed, or if the schema version is deleted or read-only.
+ * Returns the `_schemas` records that add `counting` to `version.countings`. The result is empty if `counting` is
+ * already listed, or if the schema version is deleted or read-only.
  *
  * @param counting how a client numbers the nested message types of a Protobuf schema
  */

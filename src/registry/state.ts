@@ -27,13 +27,13 @@ export interface Version extends Content {
    */
   readonly keepsSpelling: boolean
   /**
-   * Notes whether the clients that registered or looked up this version include the types generated for `map` fields
-   * when they number Protobuf message types. The list is empty if those types do not affect the numbering.
+   * Clients compute Protobuf message indexes in different ways (see `IndexCounting`). This list has the ways seen when
+   * clients registered or looked up this version. It is empty if all ways give the same indexes.
    */
   readonly countings: readonly ClientCounting[]
   /**
-   * Says whether producers include the types generated for `map` fields when they number Protobuf message types. Set
-   * only if all clients that registered or looked up this schema id are known to use the same numbering.
+   * How producers compute the Protobuf message indexes for this schema id. Set only if all clients that registered or
+   * looked up the id are known to compute the indexes in the same way.
    */
   messageIndexes?: IndexCounting | undefined
   /** True if this version has been soft-deleted. */

@@ -17,8 +17,8 @@ export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
   /**
-   * The cluster metadata at start-up. It is used to avoid creating an empty log for a replica whose log may be in an
-   * offline directory. The image is empty if all log directories were online at start-up.
+   * The cluster metadata at start-up, or `EMPTY_IMAGE` if all log directories were online. It is used to avoid creating
+   * an empty log for a replica whose log may be in an offline directory.
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager

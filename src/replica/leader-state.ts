@@ -64,15 +64,15 @@ export class LeaderState {
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
     const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
-    // Earlier compactions have removed tombstones below `log.purge.to`. Removing more tombstones while a follower is
-    // still below that offset could force the follower to copy the whole log again.
+    // Also wait for followers to reach `log.purge.to`, the offset below which tombstones may already have been removed.
     const needed = Math.max(end, log.purge.to)
     return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
   }
 
   /**
-   * Forgets which followers began with an empty log. Call this method when the leader epoch rises by more than one,
-   * because the followers may have fetched records from another leader in a skipped epoch.
+   * A follower that fetched with an empty log does not need the tombstones removed before that fetch. This method
+   * cancels that exemption. Call it if a leader epoch was skipped, because the follower may have fetched from another
+   * leader.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined

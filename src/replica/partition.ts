@@ -345,7 +345,7 @@ export class Partition {
     }
     for (const batch of stored) {
       if (batch.magic === 2) batch.setPartitionLeaderEpoch(leaderEpoch)
-      // The saved producer ids, sequence numbers and transactions mean nothing in this cluster.
+      // The batch comes from a dump or a test's snapshot, so its producer id and sequence number are not valid here.
       batch.clearProducer()
       this.log.appendAsFollower(batch.bytes, { leaderEpoch, isFilling: true })
     }

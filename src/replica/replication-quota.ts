@@ -33,9 +33,9 @@ export class MoveQuota {
 type Side = 'leader' | 'follower'
 
 /**
- * Limits the replication rate of the replicas that are listed as throttled in their topic's config (KIP-73). No records
- * are read for these replicas while the rate is above the limit. Otherwise whole batches of any size are read, so
- * replication makes progress even with a very low limit.
+ * Limits the replication rate of the replicas that are listed as throttled in their topic's config (KIP-73). These
+ * replicas pause while the rate is above the limit. The limit does not restrict the size of a batch, so even a very low
+ * limit allows progress.
  */
 class ReplicationQuota {
   readonly #side: Side

@@ -29,8 +29,8 @@ export interface WrittenPartition extends PartitionName {
 export interface VerifiedPartition {
   readonly errorCode: ErrorCode
   /**
-   * The token that the log requires for the first batch of a transaction. It is null if no token was issued. If it is
-   * undefined, the log does not require a token.
+   * A token that lets the producer begin a transaction in this partition's log. Null means that no token was issued.
+   * Undefined means that verification is disabled.
    */
   readonly verification: Verification | null | undefined
 }

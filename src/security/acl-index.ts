@@ -145,10 +145,7 @@ export class AclIndex implements MapIndex<Acl> {
     return decision
   }
 
-  /**
-   * Returns whether a resource of this type can be without ACLs. Returns false if the type has an ACL for the name `*`,
-   * because that ACL covers every resource.
-   */
+  /** Returns true unless a wildcard ACL (resource name `*`) covers every resource of this type. */
   allowsUnlistedResource(resourceType: number): boolean {
     return this.#types.get(resourceType)?.literal.has(WILDCARD) !== true
   }

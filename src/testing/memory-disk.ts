@@ -530,7 +530,7 @@ class FileNode {
    * @param lastChange The number of the last disk operation that survives, as counted by `MemoryDisk.changes`.
    */
   losePower(lastChange: number, below: Below): void {
-    // Undo the unsynced truncations that came after the last surviving disk operation.
+    // The power failure undoes each unsynced truncation that came after the disk operation number `lastChange`.
     const undone = this.#cuts.find(({ change }) => change > lastChange)
     if (undone !== undefined) {
       this.#cutAt = undone.cutAt

@@ -58,9 +58,8 @@ t.test(
     const random = new SeededRandom(1)
     const data = random.bytes(100_000)
     const around = (size: number) => Array.from({ length: 67 }, (_, at) => size - 33 + at)
-    // The sizes lie near three boundaries. At 32,768 bytes, crc32c switches to `Crc32cFolder`. That class splits its
-    // input into chunks of 32,768 bytes and a tail of 5,275 bytes. The other two boundaries are one chunk plus the
-    // tail, and two chunks plus the tail.
+    // Test the sizes at which crc32c changes its behaviour. From 32,768 bytes on, it uses `Crc32cFolder`, which splits
+    // the input into chunks of 32,768 bytes and a tail of 5,275 bytes.
     const sizes = [...around(32_768), ...around(5275 + 32_768), ...around(5275 + 65_536), 99_000]
     const wrong = sizes.filter((size) => {
       const [start, sofar] = [random.below(100), random.bytes(4).readUInt32LE()]

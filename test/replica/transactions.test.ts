@@ -213,7 +213,7 @@ t.test('a batch that arrives after the end of its transaction is refused', async
 })
 
 t.test(
-  "a leader repeats its AddPartitionsToTxn request if the end marker of the producer's previous transaction arrives while that request is in flight",
+  "a partition leader verifies a transactional write again if the producer's previous transaction ends during the verification",
   async (t) => {
     const w = await TransactionWorld.start()
     const sent = w.send(0, { producerEpoch: 1 })

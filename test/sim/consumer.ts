@@ -204,9 +204,9 @@ export class Consumer {
     const endBefore = Math.max(this.#knownEnd, this.position)
     const [errorCode, offset] = await this.#listOffset(leader, LATEST)
     if (errorCode !== ErrorCode.NONE) return errorCode
-    // If `onReset` is set, retention may delete the records of an open transaction, which advances the last stable
-    // offset. A new leader may still have those records, so with read_committed the end offset can decrease, as in
-    // Apache Kafka.
+    // `onReset` is set for topics with retention. Retention can advance the last stable offset by deleting an open
+    // transaction's records. A new leader may still have those records, so the read_committed end offset can decrease,
+    // as in Apache Kafka.
     const mayDecrease = this.#isolationLevel === READ_COMMITTED && this.#options.onReset !== undefined
     must(
       offset >= endBefore || mayDecrease,

@@ -54,8 +54,8 @@ export interface Aim {
 }
 
 /**
- * The activities during which the simulator tries to crash a node, in order to interrupt changes that affect several
- * files. A crash at a random moment would seldom do that, because most disk operations only append records.
+ * The activities during which the simulator tries to crash a node. A crash at a random moment would seldom interrupt a
+ * change to several files, because most disk operations only append records.
  */
 export const AIMS = {
   any: { begins: /./, span: 60 },

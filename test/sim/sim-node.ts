@@ -34,8 +34,8 @@ export const CLUSTER_ID = 'c2ltdWxhdG9yLWNsdXN0ZQ'
 type State = 'down' | 'starting' | 'up' | 'stopping'
 
 /**
- * The ways in which a node can crash. 'partial' is a power failure in which the disk loses a random part of its
- * unsynced changes. Without the node option `hasJournal`, 'partial' loses all unsynced file content.
+ * The ways in which a node can crash. 'partial' is a power failure. If the node has the option `hasJournal`, this
+ * failure loses a random part of the unsynced data. Otherwise it loses all unsynced file content.
  */
 export type Crash = CrashKind | 'partial'
 
@@ -187,8 +187,8 @@ export class SimNode {
     // have done so if `disk.hook` is injecting I/O errors.
     const newId = this.disk.hook === undefined ? this.idOf(dir) : id
     const needsNew = newId !== id && this.#isNeeded(newId)
-    // Restoring the old log directory would overwrite the new one. If each directory may hold the only copy of some
-    // records, postpone the repair, so that other nodes can replicate the new directory's records.
+    // Repairing a broken log directory overwrites any replacement that the node has created. If each of the two
+    // directories may hold the only copy of some records, wait for other nodes to replicate the replacement's records.
     if (needsNew && this.#isNeeded(id)) {
       this.#world.time.after(COPYING_MS, () => {
         this.repairDir()

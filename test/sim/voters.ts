@@ -29,8 +29,8 @@ export class Voters {
   readonly #world: World
   readonly #client: ClusterClient
   /**
-   * True in a run in which a voter loses its disk. It becomes false once that voter is removed from the quorum. Until
-   * then, other voter changes must wait, because they could leave the quorum without a working majority.
+   * True if this run destroys a voter's disk and has not yet removed that voter from the quorum. Other voter changes
+   * must wait, because they could leave the quorum without a working majority.
    */
   #awaitsLoss: boolean
 

@@ -220,8 +220,8 @@ export class Workload {
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
-    // Choose the kind of the partition's second producer, or `kinds.length` for no second producer. A simulation with
-    // transactions has no second producer, because a non-idempotent one could write duplicates and so fail the test.
+    // The index in `kinds` of the partition's second producer, or `kinds.length` if there is none. Simulations with
+    // transactions have no second producer, because duplicates from a non-idempotent producer would fail the test.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     // The first producer of a partition is always idempotent.
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]

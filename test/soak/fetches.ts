@@ -25,7 +25,7 @@ const SEGMENTS = { 'segment.bytes': '8000000' }
  * while the other two brokers take turns to fail.
  */
 const STEADY_BROKER = 3
-/** This many batches are too much data for a log's in-memory cache, and also for a socket's buffers. */
+/** Enough batches to exceed both a log's in-memory cache and a socket's buffers. */
 const MANY_BATCHES = 250
 /**
  * The number of additional sockets that a broker may have open at the end of the test without failing the check for

@@ -58,8 +58,8 @@ export class SoakPartition {
    */
   snapshotOffsets: readonly number[] = []
   /**
-   * The producer numbers its records from 0. This is the number of the last record that the test has read back and
-   * checked. Without idempotence, it can differ from the record's offset.
+   * The producer labels its records 0, 1, 2 and so on. This field holds the label of the last record that the test has
+   * read back and checked. Without idempotence, labels can differ from offsets.
    */
   verifiedNumber = -1
 

@@ -30,8 +30,8 @@ export interface FaultListeners {
   /** Called when `clear` removes a fault that has not affected any request. */
   onUnused(fault: Fault): void
   /**
-   * Waits until a fault has affected enough requests, on behalf of `Fault.hit`. Enforces the test's timeout, or logs a
-   * warning about a long wait if the test has set no timeout.
+   * Waits until a fault has affected as many requests as a test expects. Rejects when the test's timeout expires. If
+   * there is no timeout, a long wait causes a warning.
    */
   readonly wait: Wait
 }
@@ -94,8 +94,8 @@ export class InjectedFaults implements Faults {
 
   /** Returns whether a fault with this error code was added since the last `clear`, even if that fault has ended. */
   hasInjected(code: number): boolean {
-    // PRODUCER_FENCED and INVALID_PRODUCER_EPOCH count as one code. Injecting either can fence the producer, whose
-    // later requests may then fail with either code.
+    // Injecting PRODUCER_FENCED or INVALID_PRODUCER_EPOCH can fence a producer, whose later requests may then fail with
+    // either code. So if one of the two codes was injected, return true for both.
     return (FENCING.includes(code) ? FENCING : [code]).some((one) => this.#codes.has(one))
   }
 
@@ -157,8 +157,7 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   const answered = isAllOrNothing(handler, context)
     ? handler.refuse(parts.rest, ErrorCode.OPERATION_NOT_ATTEMPTED, context)
     : await pass(others, run, atOnce(handler, parts.rest), at)
-  // `refused` covers the partitions that the fault targets, and `answered` covers the rest. A Produce with acks=0 has
-  // no response that could carry the error, so the connection is closed instead.
+  // A Produce with acks=0 has no response that could carry an injected error, so the connection is closed instead.
   return refused instanceof CloseConnection ? refused : mergeResponses(refused, answered)
 }
 

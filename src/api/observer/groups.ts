@@ -14,7 +14,7 @@ const MINUTE_MS = 60_000
 /** A group is considered to be in a crash loop once a consumer has left and quickly rejoined this many times. */
 const CRASH_LOOP_RETURNS = 2
 /**
- * Dropouts of a group's members count as one incident if they are less than this time apart, as when a process crashes.
+ * One crash can make several members drop out of a group. Dropouts within this time of the first count as one incident.
  */
 const SAME_DROPOUT_MS = 5000
 /** Matches the messages with which the group coordinator removes a member that has missed a deadline. */
@@ -153,8 +153,8 @@ export class GroupHistories {
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {
-    // After a long pause, restart the grace period during which the group is not reported as stalled. A crash loop is
-    // an exception, because repeated grace periods could hide a stall forever.
+    // The group was idle for over a minute, so give it a new grace period before reporting it as stalled. A group in a
+    // crash loop gets no new grace period, or its stall might never be reported.
     if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
     group.returns = 0
   } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++

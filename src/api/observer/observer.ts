@@ -245,8 +245,8 @@ export class Observer {
     const { clock, timers } = this.#options
     const dueMs = clock.wallMs() + SAMPLE_MS
     this.#sampler = timers.after(SAMPLE_MS, () => {
-      // This timer fires late if a test makes the clock jump forward. The sample then gets the timestamp `dueMs`,
-      // because the partitions had reached their current offsets before the jump.
+      // This timer samples the partitions' offsets. If a test makes the clock jump forward, the timer fires late. Use
+      // `dueMs` as the timestamp then, because the offsets date from before the jump.
       const atMs = Math.min(dueMs, clock.wallMs())
       const age = (timestampMs: number) => ageMs(clock, timestampMs)
       for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)

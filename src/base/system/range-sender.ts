@@ -5,7 +5,9 @@ import { SystemFile } from './disk.ts'
 import { hasSendfile, sendfile, sendfileSync } from './sendfile.ts'
 import { afterRead, isShared } from './steps.ts'
 
-/** The maximum number of bytes that are sent with an ordinary read and write after sendfile has stopped early. */
+/**
+ * If sendfile sends fewer bytes than requested, up to this many bytes are sent next with an ordinary read and write.
+ */
 const COPIED_BYTES = 16 * 1024
 /**
  * The maximum number of bytes that are sent with one sendfile call. The value equals the default of
@@ -67,8 +69,7 @@ async function sendDirectly(fd: number | undefined, { file, isUrgent }: FileRang
   const isQuick = (isUrgent || !isShared()) && underlying.isCached(position, length)
   const sent = await underlying.whileOpen(async (fileFd) => {
     const quickly = isQuick ? sendfileSync(fd, fileFd, position, length) : -1
-    // If `sendfileSync` was not called or has failed, run sendfile on the thread pool. Only the asynchronous call
-    // reports an error code.
+    // Run sendfile on the thread pool if `sendfileSync` was skipped. Also do so if it failed, to get an error code.
     return quickly < 0 ? sendfile(fd, fileFd, position, length) : quickly
   })
   await new Promise<void>((resolve) => (isQuick ? setImmediate(resolve) : afterRead(sent, resolve)))

@@ -36,8 +36,8 @@ export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
  * @param isBulk true if the last response on this connection was large
  */
 export function noteReceived(connection: number, isBulk: boolean): void {
-  // If the previous data came from another connection, several clients are active. Ignore this if both connections get
-  // large responses, because splitting a large response only helps clients that wait for small ones.
+  // Data from two different connections means that several clients are active. Make an exception if both connections
+  // get large responses: splitting a large response only helps clients that wait for small ones.
   if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
   lastConnection = connection
   wasBulk = isBulk

@@ -102,8 +102,8 @@ export class GroupHistory {
     // group's clients. A lower estimate could wrongly blame the group for skipping records.
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
-      // No client is known to have fetched for this group. Clients with an unknown group may belong to this one, so
-      // estimate the group's start offset from their start offsets.
+      // No known member of the group has fetched from the partition. Estimate the group's start offset from the fetches
+      // of clients whose group is unknown.
       if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
       return Math.max(...own.map(({ start }) => start))
     })

@@ -60,8 +60,8 @@ export class PartitionHistory {
    */
   earlierReadTo = 0
   /**
-   * True if the recorder has missed some records from before the chaos run. It misses records that were deleted too
-   * early, are malformed, or do not fit in the recorder's memory.
+   * True if the recorder could not load all records that the partition held before the chaos run. Some were already
+   * deleted, were malformed, or did not fit in the recorder's memory.
    */
   hasUnknownRecords = false
   /**

@@ -54,8 +54,8 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
 
   const stateOf = (first: Attempt, { send, record }: Attempt): Failed['state'] => {
     if (FINAL_ERRORS.includes(fates.answerTo(send))) return 'invalid'
-    // The application may have replaced the failed record with a new one. Assume so if the earliest stored record with
-    // this key was sent after the failed write. The two records may have different values.
+    // If a later Produce request was the first to store this key, assume that the application replaced the failed
+    // record.
     if ((firstStored.get(keyInTopic(history, send, record)) ?? -1) > send && records.hasKey(record)) return 'replaced'
     const sentMs = sends.sentMs.get(send)
     // Find the first time that the application was killed after sending this request. `sentMs` is when the request

@@ -169,7 +169,8 @@ export class Outputs {
     const { failures, healedMs, hasShareConsumers } = this.#history
     const silentSinceMs = observedUntilMs(this.#history) - this.#rules.stallMs
     if (hasShareConsumers || healedMs === undefined || healedMs > silentSinceMs) return false
-    // A group member that stopped fetching after the first injected failure is probably stuck rather than gone.
+    // If a group member stopped fetching after the first injected failure, assume that it is stuck and did not stop on
+    // purpose.
     const isGone = ({ lastFetchMs, groupIds }: Client) =>
       lastFetchMs <= silentSinceMs && (groupIds.size === 0 || !failures.hadBegunBy(lastFetchMs))
     return this.#partitionsOf(topic).every(({ readers }) => [...readers.keys()].every(isGone))

@@ -44,8 +44,8 @@ export const nameOf = ({ clientId }: Client): string =>
   clientId === '' ? 'a client without an id' : `client ${clientId}`
 
 /**
- * Collects the faulty records that a chaos run finds. The records are grouped by client, by kind of fault, and by the
- * injected failure that caused the fault. Each group is reported as one problem.
+ * Collects the problems that a chaos run finds, such as lost records. Records are listed under one problem if the same
+ * injected failure affected them in the same way.
  */
 export class Report {
   readonly #history: History

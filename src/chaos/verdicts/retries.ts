@@ -150,8 +150,9 @@ class RetryFinder {
 
     const originals = attempts.filter(({ previous }) => previous === undefined)
     const originalsByStamp = groupBy(originals, stampOf)
-    // A record with the same content and timestamp as an earlier record is probably a retry. Set `isDoubtful` if the
-    // producer has been seen to send identical records in separate batches on purpose.
+    // A record with the same content and timestamp as an earlier record is probably a retry. But it may be a new record
+    // if the producer has deliberately sent identical records in separate batches, or if the application was killed
+    // between the two records.
     for (const retry of byStamp) {
       const alike = originalsByStamp.get(stampOf(retry))
       const isUnique = alike === undefined ? originals.length === 1 : alike[0]!.send === alike.at(-1)!.send

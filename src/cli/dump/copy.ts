@@ -131,8 +131,8 @@ class Fetcher {
   }
 
   /**
-   * Stores the error of a failed file write. Any earlier error is overwritten, because a retriable one would make the
-   * caller resume copying.
+   * Stores the error of a failed file write, which must end the dump. Overwrites any earlier error, because the caller
+   * would resume copying if it saw a retriable error.
    */
   #failForGood(error: Error): void {
     this.failure = error

@@ -26,8 +26,8 @@ const FILTERED_MS = 250
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * A client that polls for new records sends the end offset that it last saw in each partition. This constant limits how
- * many extra offsets it may send for partitions outside the search.
+ * A client that polls for new records sends a list with one offset per partition. The list's maximum length is the
+ * number of searched partitions plus this constant.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
@@ -108,7 +108,8 @@ async function searchWith(
   }
   await Promise.all(Array.from({ length: readers }, read))
   const records = page.finish()
-  // Put the unstarted partitions first in the cursor, so that the next request begins with them.
+  // If time ran out, some partitions are still waiting to be read. Put them first in the cursor, so that the next
+  // request begins with them.
   const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)
   return {
     records: await Promise.all(records.map((record) => shown(record, registry, VIEWS.line, wanted.headers))),

@@ -174,8 +174,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Writes a transactional batch. It checks that the log will accept the batch before it changes the in-memory state,
-   * because rolling that change back would also undo later writes of other clients.
+   * Writes a transactional batch, after checking that the log will accept it. Without the check, a refused batch would
+   * force a rollback, which would also undo other clients' writes.
    */
   #writeAlone(
     life: Life<State, Record>,

@@ -106,8 +106,7 @@ export async function replicasOutOfSync(
     return recorded ?? outOfSyncNow(topics, leader)
   })
   const onRunning = lagging.filter(({ replica }) => !down.includes(replica))
-  // Leaders do not report replicas that a reassignment is still adding. If a leader gave no report (`forMs` is 0), list
-  // the reassignments to identify such replicas.
+  // Only `outOfSyncNow`, which sets `forMs` to 0, can return a replica that a reassignment is still adding.
   const pending = onRunning.some(({ forMs }) => forMs === 0) ? await moves() : []
   const adding = new Map(pending.map((move) => [reassignmentKey(move), move.addingReplicas]))
   // A replica that a reassignment is still adding is expected to be out of the ISR, so do not report it.

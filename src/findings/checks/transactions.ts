@@ -43,8 +43,8 @@ export async function openTransactionsOf(survey: Survey): Promise<Finding[]> {
 }
 
 /**
- * Names a read_committed client that an open transaction blocks. If no such client is known and some broker does not
- * report its clients' isolation levels, names every group that reads the topic instead.
+ * Returns the name of a read_committed client that reads the partition. If none is known and some broker does not
+ * report isolation levels, returns all groups that read the topic.
  */
 function readersOf(survey: Survey, span: Span): string[] {
   const reader = survey.partitionHistory.get(partitionKey(span))?.committedReader

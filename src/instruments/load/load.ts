@@ -31,8 +31,8 @@ export interface LoadOptions {
   readonly system: System
   readonly dump: Dump
   /**
-   * The broker's data directory, in which a marker file records the progress of the import. If no directory is given,
-   * the import always runs, and the imported records are not synced to disk.
+   * The broker's data directory. A marker file in that directory keeps a finished import from running again. If no
+   * directory is given, no marker file is used, and the imported records are not synced to disk.
    */
   readonly dataDir?: string | undefined
   readonly logger: Logger

@@ -62,7 +62,7 @@ export class BatchReader {
   /**
    * Reads a segment, starting at byte `position`, and passes each batch to `visit`.
    *
-   * @param visit a generator that processes one batch and yields where it may pause. It returns false to end the read.
+   * @param visit a generator that processes one batch. It yields to allow a pause, and returns false to end the read.
    * @param write called after each buffer of batches has been visited, before the buffer is reused. It writes the
    *   batches that compaction keeps to the new segment, and returns the number of bytes written.
    * @returns whether the segment was read to its end

@@ -93,8 +93,8 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Removes each `sent` assignment from the queue if the metadata image already has it. The controller writes no record
-   * for an unchanged assignment, so `apply` would never remove it from the queue.
+   * Dequeues the `sent` assignments that are already in the metadata image. The controller writes no record for such an
+   * assignment, so waiting for a metadata update would leave the assignment queued forever.
    */
   #dropIfInImage(sent: readonly [string, Assignment][]): void {
     const { nodeId, image } = this.#options

@@ -127,8 +127,8 @@ class WatchedBroker {
 
   #refused(askedMs: number): void {
     this.#refusedSinceMs ??= askedMs
-    // A crashed broker should be fenced within REFUSAL_COUNTS_MS. If connections are refused for longer, assume that
-    // the broker is alive but unreachable, and ignore refusals until a connection succeeds.
+    // A refused connection suggests a crash, so `onRefused` tries to fence the broker. If the broker is still not
+    // fenced after REFUSAL_COUNTS_MS, assume that it is alive but unreachable.
     if (askedMs - this.#refusedSinceMs > REFUSAL_COUNTS_MS) this.#wasReached = false
     else this.#options.onRefused(this.broker, askedMs)
   }

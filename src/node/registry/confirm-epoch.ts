@@ -20,8 +20,8 @@ export function confirmEpoch(
   // The followers that might know a newer leader epoch than this node. Each is removed when it answers 'notNewer'.
   const unconfirmed = new Set(followers)
   const isEnough = () =>
-    // A newer leader can have acknowledged a write only if `unconfirmed` has at least `minIsr` replicas, and includes a
-    // replica that could be elected: a member of the ISR or of the eligible leader replicas (ELR).
+    // To acknowledge a write, a newer leader needs `minIsr` replicas that know its epoch. The newer leader must itself
+    // come from the ISR or the eligible leader replicas (ELR).
     unconfirmed.size < Math.min(minIsr, replicas.length) || ![...isr, ...elr].some((id) => unconfirmed.has(id))
   if (isEnough()) return Promise.resolve()
   return new Promise((resolve, reject) => {

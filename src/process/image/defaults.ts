@@ -117,8 +117,8 @@ function defaultAddresses(config: BrokerConfig): string {
 }
 
 /**
- * If the web console is configured with a port but no host, binds the console to all network interfaces, which makes a
- * login required. Docker does not forward published ports to the container's loopback interface.
+ * If the web console has a port but no host, binds the console to all network interfaces, because Docker does not
+ * forward published ports to the loopback interface. The console then requires a login.
  */
 function withConsoleDefault<T extends StartOptions>(options: T): T {
   const key = 'odradek.console.listener'

@@ -5,8 +5,8 @@ import { entriesOf, type Setting } from './variables.ts'
 export interface DerivedListeners {
   readonly settings: Readonly<Record<string, string>>
   /**
-   * The ports on which the broker must listen in addition to 9092. They are needed because the broker cannot see
-   * Docker's port mapping.
+   * The ports on which the broker must listen in addition to 9092. The broker cannot tell to which container port
+   * Docker forwards clients, so it listens on every likely port.
    */
   readonly extraPorts?: readonly number[]
 }

@@ -53,8 +53,8 @@ function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Ve
 async function formatted(state: RegistryState, version: Version, { query, jobs, descriptors }: Call): Promise<Version> {
   if (version.schemaType !== 'PROTOBUF' || query.get('format')?.toLowerCase() !== 'serialized') return version
   const schema = descriptors.get(version) ?? (await jobs.run('serialize', { schema: textsIn(state, version) }))
-  // Include `version` in the size of the cache entry. As the entry's key, it stays in memory even if the version is
-  // deleted from the registry.
+  // The cache key is the whole `version` object, so count its size too. The cache keeps that object in memory even
+  // after the schema version has been deleted.
   descriptors.set(version, schema, schema.length + memoryOfVersion(version.stored))
   return { ...version, schema }
 }

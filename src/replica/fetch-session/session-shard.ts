@@ -68,8 +68,8 @@ export class SessionShard {
     let cheapest: Session | undefined
     for (const session of this.sessions.values()) {
       if (idlest === undefined || session.usedMs < idlest.usedMs) idlest = session
-      // An active session can be evicted only after it has been in use for longer than `SESSION_IDLE_MS`. However, a
-      // follower (`privileged`) may evict a consumer's session of any age.
+      // A recently created session is protected from eviction, except that a follower (`privileged`) may evict a
+      // consumer's session of any age.
       const settled = session.usedMs - session.createdMs > SESSION_IDLE_MS
       if (!settled && !(privileged && !session.privileged)) continue
       if (cheapest === undefined || compareWorth(session, cheapest) < 0) cheapest = session

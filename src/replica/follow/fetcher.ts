@@ -350,10 +350,10 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // A leader makes a follower fetch the whole log again if the follower may have missed tombstones or lost its oldest
-    // segments (ADR 14). The Fetch response does not mark this as a repair, so `isRefetched` is a guess.
+    // A leader makes a follower refetch the whole log if the follower may have missed tombstones or lost its oldest
+    // segments (ADR 14). The Fetch response looks like an ordinary log divergence, so `isRefetched` is only a guess.
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
-    // A repair that truncates the log to offset 0 must not be reported as a log divergence.
+    // Do not report a log divergence if the log is truncated to offset 0 only in order to be refetched.
     if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
       this.#context.onDivergence?.(partition, truncation.to)
     try {

@@ -30,8 +30,8 @@ export class RemoteReplica {
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
   /**
-   * Set to the leader's `log.purge` whenever this follower fetches with an empty log. An empty follower has no records
-   * to delete, so it does not need the tombstones that the leader has already purged.
+   * Identifies the tombstones that the leader had already removed when this follower last fetched with an empty log.
+   * The follower does not need those tombstones, because it had no records to delete.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY

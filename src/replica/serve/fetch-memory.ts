@@ -17,8 +17,8 @@ export const MIN_CONSUMER_BYTES = 256 * 1024
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
- * The size that a response to Fetch v0-2 may have even when memory is short. In these versions, a client that receives
- * only part of a large message reports that its own fetch size is too small.
+ * The size that a response to Fetch v0-2 may have even when memory is short. A smaller limit could cut off a large
+ * message, and the client would then wrongly report that its own fetch size is too small.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 

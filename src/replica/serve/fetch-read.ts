@@ -245,8 +245,8 @@ class ReadPass {
     const request = this.#request
     const code = partition.check(asked.currentLeaderEpoch, leaderOnly(request))
     if (code !== ErrorCode.NONE || !isFollower(request)) return code
-    // Refuse the follower if this leader's metadata does not list it as a replica. If the request has a leader epoch,
-    // the error is UNKNOWN_LEADER_EPOCH, because the metadata may be outdated.
+    // Refuse a follower that this leader's metadata does not list as a replica. Prefer the error UNKNOWN_LEADER_EPOCH,
+    // because the metadata may be outdated.
     if (partition.leaderState?.remote(request.replicaId) === undefined) {
       return asked.currentLeaderEpoch < 0 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_LEADER_EPOCH
     }

@@ -117,8 +117,8 @@ export class LargeAppends {
    * undefined if the batch proves too large to validate in one go.
    */
   async #attemptLater(start: () => Check, request: RequestWork): Promise<CheckedRecords | undefined> {
-    // If the validation budget for this turn of the event loop is spent, validate in the next turn, regardless of its
-    // budget. Otherwise new requests could postpone this batch forever.
+    // If this turn of the event loop has no validation budget left, wait for the next turn. Wait only once, or new
+    // requests could postpone this batch forever.
     if (this.#isTurnOver()) await this.#nextTurn()
     return this.#later(request, () => this.#attempt(start, request))
   }

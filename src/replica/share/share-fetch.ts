@@ -99,8 +99,8 @@ export class ShareFetch {
   }
 
   /**
-   * Returns whether a partition has failed since the fetch began. Such a failure ends the fetch at once. A failure
-   * known from the start does not, because the client would then retry in a tight loop.
+   * Returns whether a partition has failed since the fetch began. Only such new failures end the fetch early.
+   * Responding at once to an older failure would make the client retry in a tight loop.
    */
   readonly #isNewFailure = (result: SharedRecords, place: number): boolean =>
     result.failure !== undefined && this.#shares[place] instanceof SharePartition
@@ -164,8 +164,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // If the read stopped before the end of the available records, the next batch would have exceeded min_bytes. So
-      // enough bytes are available.
+      // The read was limited to the bytes needed to reach min_bytes. If it left records unread, enough bytes are
+      // available.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false

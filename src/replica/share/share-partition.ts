@@ -143,9 +143,8 @@ export class SharePartition {
   }
 
   /**
-   * Asks the share coordinator whether an administrator has reset the group's offsets, and if so, stops serving this
-   * share partition. The check is needed because the open share session of a former member can keep outdated state in
-   * memory. No records are delivered during the check.
+   * Asks the share coordinator whether the group's offsets have been reset since this share partition was loaded. If
+   * so, stops serving the share partition, because its state is outdated. No records are delivered during the check.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return

@@ -7,8 +7,8 @@ import { OAUTHBEARER, type TokenCredentials, type TokenOrigin } from './settings
 import { unsecuredToken } from './unsecured.ts'
 
 /**
- * The fraction of a token's lifetime during which the token is reused for logins. Connections re-authenticate later
- * than that, so re-authentication gets a new token.
+ * The fraction of a token's lifetime during which the token is reused for logins. It is small enough that a connection
+ * gets a new token when it re-authenticates.
  */
 const REUSED_PART = 0.5
 /**

@@ -54,7 +54,8 @@ export class KeySource<Keys> {
     if (clock.monotonicMs() >= this.#nextReadMs) {
       const reading = this.#read()
       await new Promise<void>((resolve) => {
-        // The signing keys are now being reloaded. If the previous load failed, use the cached keys without waiting.
+        // If the last attempt to load the signing keys failed, use the cached keys instead of waiting for the new
+        // attempt.
         const waitMs = this.#failures === 0 ? MAX_REFRESH_WAIT_MS : 0
         const timer = this.#keys === undefined ? undefined : timers.after(waitMs, resolve)
         void reading.then(resolve).then(() => timer?.cancel())

@@ -52,9 +52,8 @@ export function readPkcs12(bytes: Buffer, access: StoreAccess): StoreContent {
   }
   const parsed = certificates.map((bag) => ({ ...bag, certificate: certificateOf(bag) }))
   const identities = keys.map((bag) => {
-    // Sort the certificates, because `identityIn` takes the first match and several may match. Certificates that belong
-    // to a different private key go later (rank 1). Certificates imported as trusted go last (rank 2), because they may
-    // be outdated.
+    // `identityIn` takes the first certificate that matches the private key, so sort by preference. Certificates stored
+    // with a different key get rank 1. Certificates imported as trusted get rank 2, because they may be outdated.
     const rank = (other: Bag) => (other.isTrusted ? 2 : other.hasKeyId && other.alias !== bag.alias ? 1 : 0)
     const ordered = parsed.toSorted((one, other) => rank(one) - rank(other)).map(({ certificate }) => certificate)
     return identityIn(ordered, keyOf(bag, access), keyName(bag.alias))

@@ -39,8 +39,8 @@ function rule(source: string, replacement: string, letterCase: string): Principa
   }
   return (subject) => {
     if (!pattern.matches(subject)) return undefined
-    // As in Apache Kafka, `replaceAll` searches the certificate's subject again, and replaces every match. Unlike the
-    // match above, such a match may cover only part of the subject.
+    // As in Apache Kafka, replace every match of the pattern, even a match that covers only part of the certificate's
+    // subject.
     const name = pattern.replaceAll(subject, (match) => expand(replacement, match))
     return letterCase === 'L' ? name.toLowerCase() : letterCase === 'U' ? name.toUpperCase() : name
   }

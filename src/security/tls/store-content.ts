@@ -66,7 +66,7 @@ export function identityIn(certificates: readonly X509Certificate[], key: KeyObj
   return {
     name,
     key,
-    // Tools write a certificate's issuers after the certificate, so search that part of the list first.
+    // A certificate is usually followed by its issuers, so search the certificates after index `at` first.
     chain: chainFrom(certificates[at]!, [...certificates.slice(at + 1), ...certificates.slice(0, at)]),
   }
 }

@@ -68,8 +68,7 @@ class TestClients {
     const { g } = this
     switch (step.do) {
       case 'wait':
-        // Before advancing the clock a long way, commit all pending appends. Otherwise the requests that wait for them
-        // would time out, which other tests cover.
+        // Commit all pending appends before a long wait, so that no request times out. Other tests cover such timeouts.
         if (step.ms > 3000) this.#release()
         await g.time.run(step.ms)
         break

@@ -57,8 +57,8 @@ export class CompactedLog {
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
     const stable = stableWithout([])
-    // Collect the transaction markers above the high watermark. A replica that has loaded a producer snapshot may
-    // already treat their transactions as ended, as in Apache Kafka.
+    // After a replica loads a producer snapshot, it may treat a transaction as ended even though the transaction's
+    // marker is above the high watermark. Apache Kafka does the same.
     const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
       // Accept a range of last stable offsets. The lower bound assumes that only markers below the high watermark end a

@@ -38,8 +38,8 @@ export class PartitionChecker implements Checker {
   /** The last epoch in which a node led a partition, keyed by node and partition. */
   readonly #led = new Map<string, number>()
   /**
-   * The first leader epoch in which a node was seen outside a partition's ISR after a power loss. The key consists of
-   * the node, its count of power losses, and the partition.
+   * The leader epoch in which a node left a partition's ISR after a power loss. There is one entry per node, power loss
+   * and partition.
    */
   readonly #left = new Map<string, number>()
 

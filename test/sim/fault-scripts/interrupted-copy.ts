@@ -25,8 +25,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const end = compactedReplicaOf(absent)!.log.logEndOffset
   absent.kill('written')
   yield () => (compactedReplicaOf(restarted)?.log.compactedTo ?? 0) > end + OFFSETS_MISSED
-  // Restart the node that will become leader, so that it forgets which tombstones compaction has removed. As leader, it
-  // will assume that the follower `absent` has missed tombstones, and make it refetch the whole log (ADR 14).
+  // Restart the next leader, so that it forgets which tombstones compaction has removed. Without that knowledge, it
+  // must make the node `absent` refetch the whole log (ADR 14).
   restarted.kill('written')
   restarted.boot()
   yield () => restarted.state === 'starting'
@@ -35,8 +35,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const onCrash = () => {
     hasCrashed = true
   }
-  // Force a leader election by pausing the leader. A restart would make this node forget which tombstones compaction
-  // has removed. The node needs that knowledge when it becomes leader again at the end of this script.
+  // Force an election by pausing the leader. Do not restart it: it will lead again later, and must still know which
+  // tombstones compaction has removed.
   leader.pause()
   crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
   absent.boot()
@@ -45,8 +45,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   yield () => hasCrashed || isInSync(absent)
   if (!hasCrashed) return
   yield () => isInSync(leader)
-  // The follower `absent` has crashed while deleting its log. The current leader would make it refetch the whole log,
-  // which would hide the damage. So switch back to the original leader, which may let the follower keep its log.
+  // The node `absent` now has a half-deleted log. The node `restarted` would make it refetch everything, leaving
+  // nothing to test. So stop `restarted`, to let another node lead.
   restarted.stop(STOP_LIMIT_MS)
   yield () => compactedReplicaOf(leader)?.isLeader === true
   absent.boot()

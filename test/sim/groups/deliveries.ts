@@ -35,8 +35,8 @@ export class Deliveries {
     must(count <= DELIVERY_LIMIT, 'a record is delivered too often', () => `${name} exceeds ${DELIVERY_LIMIT}`)
     state.highestCount = Math.max(state.highestCount, count)
     const { committed } = state
-    // Check the delivery only against an acknowledgement that was confirmed before the ShareFetch request was sent.
-    // Skip the check if the broker may have lost its leadership, since it would not know of later acknowledgements.
+    // The broker must respect an acknowledgement that was confirmed before the ShareFetch request was sent. A broker
+    // that may no longer be the leader is exempt, because the acknowledgement may have gone to the new leader.
     if (committed === undefined || askedMs === undefined || askedMs < committed.atMs) return
     const earlier = () => `${name} was acknowledged as ${JSON.stringify(committed)}`
     must(committed.type === ACKNOWLEDGEMENT.RELEASE, 'a finished record returns', earlier)

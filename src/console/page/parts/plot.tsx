@@ -16,8 +16,8 @@ const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
 const series = new Map<string, Sample[]>()
 
 /**
- * Adds `past` (the history from the brokers) and the newest value to a plot, and returns all of the plot's samples. The
- * samples are kept in the browser, so they survive the failure of a broker.
+ * Adds the samples in `past` and the new sample `value` to the plot `id`. Returns all samples of that plot. Samples are
+ * kept in the browser, so they survive the failure of a broker.
  */
 function sampled(
   id: string,

@@ -67,8 +67,8 @@ export function Replay({ topic, records, label, style = '', onWritten }: ReplayP
 }
 
 function ReplayFields({ topic, records }: Pick<ReplayProps, 'topic' | 'records'>) {
-  // The items of `records` lack their headers, so load the first record in full. In a dead-letter topic, a header may
-  // name the original topic, which the dialog then preselects as the target.
+  // A dead-letter record may name its original topic in a header. The items of `records` lack their headers, so load
+  // the first record in full.
   const [first] = useState(records[0]!)
   const whole = useLoad<ShownRecord>(withQuery(topicPath(topic, '/record'), { place: placeOf(first) }), { once: true })
   const origin = useOrigin(topic, whole.data ?? (whole.error && first))

@@ -14,8 +14,8 @@ const MAX_TEXT_LENGTH = 200
 /** A long value is searched in chunks of this many bytes. */
 const WINDOW_BYTES = 256 * 1024
 /**
- * Consecutive search chunks overlap by this many bytes, so that a match on a chunk boundary is still found. The search
- * ignores case, so one character can match several: "ß" matches "SS". 16 bytes per character leave room for that.
+ * Consecutive search chunks overlap by this many bytes, so that a match on a chunk boundary is still found. A
+ * case-insensitive match can be longer than the search text: "ß" matches "SS".
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
 /**

@@ -3,8 +3,8 @@ import { TopicLists } from '../modern/topic-lists.ts'
 import type { CurrentAssignment, Member, MemberMetadata } from './member.ts'
 
 /**
- * Each function returns the keys under which a MemberIndex counts a group member. For example, `assignors` returns the
- * name of the assignor that the member requests.
+ * A MemberIndex counts how many group members use each regex, assignor and classic protocol. These functions read those
+ * values from a member's metadata.
  */
 export const KEYS_OF = {
   regexes: ({ topicRegex }) => (topicRegex === '' ? [] : [topicRegex]),

@@ -11,8 +11,8 @@ import { LARGE_SEARCH_WAIT_MS } from './large-searches.ts'
 /** A search for matching topics pauses after this time, so that other clients are served. */
 const SLICE_MS = 2
 /**
- * A group with regular expressions searches for matching topics repeatedly. The pause after a search is at least
- * PAUSE_FACTOR times the search's duration, capped at MAX_PAUSE_MS. Apache Kafka always pauses for MAX_PAUSE_MS.
+ * After a search for topics that match its regexes, a group waits this many times the search's duration before it may
+ * search again. The wait is capped at MAX_PAUSE_MS, the value that Apache Kafka always uses.
  */
 const PAUSE_FACTOR = 100
 const MAX_PAUSE_MS = 10_000

@@ -52,8 +52,7 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
-        // A failed write can roll back the record that says that the member has left or has met the deadline. So check
-        // the deadline again.
+        // A failed write may roll back the member's state, so check the deadline again later.
         if (code !== ErrorCode.NONE && !shard.env.timers.has(name)) shard.env.timers.schedule(name, RETRY_MS, expire)
         return undefined
       },

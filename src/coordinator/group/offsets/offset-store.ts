@@ -39,8 +39,8 @@ export class OffsetStore {
     let growth = 0
     for (const { groupId, topic, partition, value } of records) {
       const old = isInTransaction ? undefined : this.get(groupId, topic, partition)
-      // Never count a negative growth. Otherwise a request could get past the memory limit by listing one partition
-      // many times, because the size of the old offset would be subtracted each time.
+      // Replacing an offset never counts as freeing memory. Otherwise a request could get past the memory limit by
+      // listing one partition many times, because the size of the old offset would be subtracted each time.
       if (value)
         growth += Math.max(
           0,

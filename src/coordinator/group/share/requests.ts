@@ -89,8 +89,8 @@ export class ShareRequests {
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
       // Mark a topic as initialized only if the share state was created for all of its partitions in `starts`.
-      // Otherwise a retry would take the failed partitions for newly added ones, and start them at offset 0 regardless
-      // of share.auto.offset.reset.
+      // Otherwise a retry would treat the failed partitions as newly added, and start them at offset 0 regardless of
+      // share.auto.offset.reset.
       await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })
   }

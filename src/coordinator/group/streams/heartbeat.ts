@@ -106,8 +106,8 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),
     ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
-    // This epoch counts the changes to the group's interactive query endpoints. Report 0 if this heartbeat creates the
-    // group, because `group` is then a temporary object whose count is not kept.
+    // This epoch rises when the group's interactive query endpoints change. If this heartbeat creates the group, report
+    // 0: `group` is only a temporary object, and the stored group will start at 0.
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
     partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
   }

@@ -141,8 +141,8 @@ function copartition(subtopologies: readonly Subtopology[], counts: Counts, coun
   const fixedCounts = new Set([...fixed].map(countOf))
   for (const topics of subtopologies.flatMap(copartitionGroupsOf)) {
     const sources = topics.filter((name) => !repartitioned.has(name))
-    // All topics of a copartition group need the same partition count. The count comes from the group's source topics
-    // or, if there are none, from the repartition topics that have an explicit count.
+    // Copartitioned topics need the same partition count. Take the count from the source topics or, if there are none,
+    // from the repartition topics that have an explicit count.
     const demanded = sources.length > 0 ? new Set(sources.map(countOf)) : fixedCounts
     if (demanded.size > 1) {
       const listed = (sources.length > 0 ? sources : topics).sort().map((name) => `${name}=${countOf(name)}`)

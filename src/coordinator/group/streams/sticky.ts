@@ -45,8 +45,8 @@ interface Task {
 interface Process {
   readonly workers: Worker[]
   /**
-   * An array that contains only this process. It is reused as `Task.processes` for all tasks that run only in this
-   * process, to avoid allocating one array per task.
+   * An array that contains only this `Process` object. Tasks that are assigned to no other process share the array as
+   * their `processes` field, which saves one allocation per task.
    */
   readonly alone: Process[]
   load: number
@@ -79,8 +79,8 @@ export function assignSticky(
   const stateful = standbys === 0 ? [] : tasks.filter(({ isStateful }) => isStateful).reverse()
 
   const active = new Placement('activeTasks', workers, tasks.length)
-  // Each member keeps its current tasks, up to its fair share. Tasks are visited in partition order, so that a member
-  // keeps tasks from different subtopologies.
+  // Each member keeps its current tasks, up to its fair share. Visit partition 0 of every subtopology, then partition
+  // 1, and so on, so that a member keeps a mix of subtopologies.
   const byPartition = inPartitionOrder(tasks)
   for (const task of byPartition) if (task.runner) active.keep(task, 1, [task.runner])
   for (const task of byPartition) if (task.copies !== NONE) active.keep(task, 1, holdersOf(task))

@@ -93,8 +93,8 @@ export function printAvro(
  */
 function relative(name: string, namespace: string, noNamespace = ''): string {
   if (namespaceOf(name) === namespace) return simpleName(name)
-  // An Avro parser puts a name without a dot into the enclosing namespace. To prevent this, pass '.' as `noNamespace`,
-  // which turns `Foo` into `.Foo`.
+  // An Avro parser assumes that a plain name like `Foo` belongs to the enclosing namespace. Pass '.' as `noNamespace`
+  // to get `.Foo`, which has no namespace.
   return name.includes('.') ? name : noNamespace + name
 }
 

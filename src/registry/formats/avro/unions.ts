@@ -41,7 +41,7 @@ export const isAmbiguous = ({ branches }: UnionType): boolean =>
  */
 export function needsName(union: UnionType, branch: AvroType, value: Json): boolean {
   if (isAmbiguous(union)) return true
-  // A map or a record may need its branch name if it has the form `{"branch": value}` itself.
+  // Wrap an Avro map or record that could be mistaken for a `{"branch": value}` wrapper.
   if (typeof value !== 'string') return jsonKindOf(branch) === 'object' && isWrapped(union, value)
   if (isFloat(branch)) return FLOAT_WORDS.includes(value)
   const time = timeTypeOf(branch)

@@ -126,8 +126,8 @@ class Inclusion {
   #branches(branches: readonly Node[], writer: Case, keyword: 'anyOf' | 'oneOf'): Problems {
     let nearest: Problems | undefined
     const isDeep = (problems: Problems | undefined) => problems?.every(({ path }) => path !== '') === true
-    // A shortcut: if the writer's schema requires one of the branches of the reader's `anyOf` or `oneOf`, every written
-    // value matches that branch, so try only that branch.
+    // A shortcut: `writer.parts` are subschemas that every written value matches. If a branch of the reader's schema
+    // equals one of them, try only that branch.
     const kept = branches.find((branch) => this.#isAmong(branch, writer.parts))
     for (const branch of kept === undefined ? branches : [kept]) {
       this.#budget.spend()
@@ -226,8 +226,8 @@ class Inclusion {
     const patterns = reader.patternProperties ?? new Map<string, Node>()
     const rest = reader.additionalProperties ?? reader.unevaluatedProperties ?? ANYTHING
     const accepts = (node: Node, pattern?: string) => {
-      // For each part of the writer's schema, collect the subschemas that may apply to unlisted properties. All parts
-      // apply together, as in `allOf`, so it is enough if one part is compatible with the reader.
+      // Every written value matches all subschemas in `writer.parts`, as in `allOf`. So it is enough if one of those
+      // subschemas is compatible with the reader's schema.
       const choices = writer.parts.map((part) => {
         if (pattern !== undefined && part.patternProperties?.has(pattern)) return [part.patternProperties.get(pattern)!]
         const possible = [...(part.patternProperties ?? [])].filter(

@@ -70,15 +70,15 @@ export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]):
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {
     if (nestedMessages.length === proto.nestedType.length) return nestedMessages[index] ? [nestedMessages[index]] : []
     const positions = proto.nestedType.flatMap((each, position) => (isMapEntry(each) ? [] : [position]))
-    // Protobuf generates a hidden nested type for each map field. `index` may count none, some or all of the hidden
-    // types that precede a message. The Go serializer may count only some, because it may reorder the types.
+    // A message's index is its position among the nested types, which include a hidden type for each map field.
+    // Serializers may skip all, none or (in Go) some of the hidden types, so accept a range of indexes.
     return nestedMessages.filter((_, withoutEntries) => withoutEntries <= index && index <= positions[withoutEntries]!)
   }
   let candidates = file.messages[first!] ? [file.messages[first!]!] : []
   for (const index of rest) {
     candidates = candidates.flatMap((parent) => childrenAt(parent, index))
-    // Limit the number of candidate message types. Drop those in the middle of the list: with the most common
-    // serializers, the correct type is at one end.
+    // If the indexes fit too many message types, keep only the first few and the last few. With the most common
+    // serializers, the correct type is among those.
     candidates.splice(MAX_CANDIDATES / 2, Math.max(0, candidates.length - MAX_CANDIDATES))
   }
   return candidates

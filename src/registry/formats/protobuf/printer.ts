@@ -78,8 +78,8 @@ class Messages {
    * remaining types.
    */
   take(fields?: readonly FieldDescriptorProto[]): DescriptorProto[] {
-    // Printing a map or group field implicitly declares a type. All types that precede this type in the schema must
-    // therefore be printed before the field.
+    // A map or group field implicitly declares a message type. To preserve the order of the schema's types, print all
+    // earlier types before the field.
     const first = fields?.find((field) => this.declaredBy(field) !== undefined)
     const end = fields === undefined ? this.#all.length : (this.#indexes.get(first?.typeName ?? '') ?? 0)
     const taken = this.#all.slice(this.#next, end)

@@ -42,8 +42,8 @@ export function messageOfPayload(file: DescFile, registry: Registry, payload: Bu
   const types = (exact.length > 0 ? exact : fitting).map(({ type }) => type)
   const isCounted = (type: DescMessage) =>
     counting !== undefined && String(indexesOf(type, counting)) === String(indexes)
-  // If the bytes are valid for several message types, `counting` decides between them. It says how the producer numbers
-  // nested types.
+  // If the bytes are valid for several message types, choose by `counting`, which says how the producer computes
+  // message indexes.
   const type = types.length === 1 ? types[0] : types.find(isCounted)
   if (type !== undefined) return { type, bytes }
   throw new ValueError(
