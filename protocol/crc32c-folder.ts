@@ -65,8 +65,8 @@ export class Crc32cFolder {
       this.#fold(CHUNK_AT, CHUNK_AT + length, HISTORY_AT)
       memory.copyWithin(HISTORY_AT, HISTORY_AT + length, CHUNK_AT + length)
     }
-    // The `#fold` call below also reads DEGREE bytes at CHUNK_AT. Zero those bytes, so that they do not affect the
-    // result.
+    // The `#fold` call below also reads up to DEGREE bytes at CHUNK_AT. Zero those bytes, so that they do not affect
+    // the result.
     memory.fill(0, CHUNK_AT, CHUNK_AT + DEGREE)
     // Copy the last DEGREE bytes of the input, and XOR the already processed bytes into that copy.
     bytes.copy(memory, RESULT_AT, cleared)

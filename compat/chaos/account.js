@@ -26,7 +26,8 @@ function expectedKeys(account, { orders, invoices }) {
     // because that write may never have reached a broker.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
     // 'skipped' means that no broker sent the record to the consumer. `odradek chaos` must report an unread record if
-    // it was written between an application restart and the next partition assignment.
+    // it was written between an application restart and the next partition assignment. The client library may have
+    // prefetched and dropped any other unread record.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
     // 'twice' means that the application wrote two invoices for one order. `odradek chaos` need not report this if the

@@ -19,8 +19,8 @@ const CASES = [
     schema: readFileSync('schemas/payment.avsc', 'utf8'),
     value: { total: '1234567890123456.78', notes: { a: 'b' }, payer: { name: 'Jörg' } },
   },
-  // values.py adds the option `java_package` to its Protobuf schema. The registry therefore stores that schema
-  // separately, instead of reusing the otherwise equal schema of values.cjs.
+  // values.py and values.cjs give the option `java_package` different values. The registry therefore stores their
+  // otherwise equal Protobuf schemas separately.
   {
     type: 'PROTOBUF',
     message: 'shop.Basket',

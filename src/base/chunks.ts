@@ -12,7 +12,7 @@ export interface FileRange extends ExternalBytes {
   readonly position: number
   /**
    * True if these bytes should be sent with the least delay, as in a response to a follower. If they are in the page
-   * cache, sendfile(2) is then always called synchronously, never on the thread pool.
+   * cache, sendfile(2) is then called synchronously, even while other clients are active.
    */
   isUrgent?: boolean
   /**

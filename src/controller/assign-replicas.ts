@@ -59,7 +59,7 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   if (!partition.replicas.includes(broker.id)) return ErrorCode.NOT_LEADER_OR_FOLLOWER
   // Refuse the assignment if the partition has no leader and `directory` may hold an outdated copy, left over from a
-  // move between disks. The broker keeps retrying until the newer disk returns or an unclean election picks a leader.
+  // move between disks. The broker keeps retrying until the newer disk returns or the partition gets a leader.
   return isOldLog(partition, broker, directory) ? ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE : ErrorCode.NONE
 }
 

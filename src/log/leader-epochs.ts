@@ -160,7 +160,7 @@ export class LeaderEpochs {
 
   /**
    * Writes leader-epoch-checkpoint like `save`, but blocks until the file is synced to disk. If a `save` is in
-   * progress, its write is discarded.
+   * progress, its write is discarded. Call this when the log is truncated below the recovery point.
    */
   saveNow(endOffset: number): void {
     this.#writes++

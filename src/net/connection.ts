@@ -121,7 +121,7 @@ export class Connection implements ClientConnection {
   #next: IncomingRequest | Token | undefined
   /**
    * While a request's header is being decoded, the number of bytes that the request holds in the server's memory
-   * budget. Undefined at other times.
+   * budget. If the header is invalid, the field stays set until the connection closes.
    */
   #admittedBytes: number | undefined
   readonly #inFlight: Slot[] = []

@@ -372,7 +372,7 @@ export class RaftDriver {
     this.#unsynced = []
     try {
       // Sync the log last. After a restart, the node assumes that its metadata directory is fully formatted if the log
-      // exists.
+      // is not empty.
       await Promise.all([stateStore.settle(), ...files.map((file) => syncFile(environment.disk, file))])
       await Promise.all(dirsOf(files).map((dir) => environment.disk.syncDirAsync(dir)))
       await log.log.flush()

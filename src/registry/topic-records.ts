@@ -24,8 +24,8 @@ export interface TopicRecord {
 const HIGHEST_ID = 'odradek.highest.id'
 
 /**
- * A `_schemas` record has this value in its field `odradekFormat` if the schema's numbers and key order are exactly as
- * the client wrote them. In other records, JSON.parse may have altered the schema, for example from `1.0` to `1` (see
+ * A `_schemas` record has this value in its field `odradekFormat` if the schema's numbers are exactly as the client
+ * wrote them. In other records, JSON.parse may have altered the schema, for example from `1.0` to `1` (see
  * `roundedText`).
  */
 const FORMAT = 2

@@ -65,6 +65,7 @@ export class LeaderState {
     const { log, config } = this.#partition
     const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
     // Also wait for followers to reach `log.purge.to`, the offset below which tombstones may already have been removed.
+    // Any new removal can force a follower below that offset to copy the whole log again.
     const needed = Math.max(end, log.purge.to)
     return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
   }

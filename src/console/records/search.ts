@@ -27,7 +27,7 @@ const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
  * A client that polls for new records sends a list with one offset per partition. The list's maximum length is the
- * number of searched partitions plus this constant.
+ * number of searched partitions plus this constant. Further entries are ignored.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50

@@ -174,8 +174,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Writes a transactional batch, after checking that the log will accept it. Without the check, a refused batch would
-   * force a rollback, which would also undo other clients' writes.
+   * Writes a transactional batch, after checking that the log will accept its producer. Without the check, a refused
+   * batch would force a rollback, which would also undo other clients' writes.
    */
   #writeAlone(
     life: Life<State, Record>,

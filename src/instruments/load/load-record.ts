@@ -12,7 +12,7 @@ interface LoadNote {
 
 /**
  * Tracks the progress of importing the files written by `odradek dump`. A marker file in the data directory is written
- * at the start of the import, and renamed at the end. After a crash, the marker shows whether the import was
+ * before the first topic changes, and renamed at the end. After a crash, the marker shows whether the import was
  * interrupted.
  */
 export class LoadRecord {

@@ -2,7 +2,7 @@
 const MIN_ANSWER_MS = 2000
 /**
  * If a Fetch response arrives later than max_wait_ms, the extra time is multiplied by this factor to compute the next
- * timeout. For example, after a response at max_wait_ms + 1 s, the next timeout is max_wait_ms + 4 s.
+ * timeout. For example, after a response at max_wait_ms + 1 s, the next timeout is at least max_wait_ms + 4 s.
  */
 const SLOWDOWN = 4
 

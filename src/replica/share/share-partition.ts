@@ -145,6 +145,7 @@ export class SharePartition {
   /**
    * Asks the share coordinator whether the group's offsets have been reset since this share partition was loaded. If
    * so, stops serving the share partition, because its state is outdated. No records are delivered during the check.
+   * Only an empty group can be reset, but the share session of a removed member can keep this object in memory.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return

@@ -14,8 +14,8 @@ const MAX_TEXT_LENGTH = 200
 /** A long value is searched in chunks of this many bytes. */
 const WINDOW_BYTES = 256 * 1024
 /**
- * Consecutive search chunks overlap by this many bytes, so that a match on a chunk boundary is still found. A
- * case-insensitive match can be longer than the search text: "ß" matches "SS".
+ * Consecutive search chunks overlap by this many bytes, so that a match on a chunk boundary is still found. One
+ * character of the search text matches at most 12 bytes, because a change of case can triple its length in UTF-8.
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
 /**

@@ -16,8 +16,8 @@ const MAX_COMPILED_SIZE = 100_000
  */
 const SIZE_PER_PATTERN = 500
 /**
- * The work of validating a value is limited to a budget of steps. Matching a pattern costs one step for every 8 regex
- * engine instructions.
+ * The work of validating a value is limited to a budget of steps. Matching a pattern costs one step per character for
+ * every 8 regex engine instructions.
  */
 const INSTRUCTIONS_PER_STEP = 8
 const COMPILE_STEPS_PER_INSTRUCTION = 20
