@@ -61,24 +61,21 @@ t.test(
   },
 )
 
-t.test(
-  'the checker for code references in ARCHITECTURE.md detects missing files and undeclared names in sample texts',
-  async (t) => {
-    const partition = '`src/replica/partition.ts`'
-    const check = (text: string, expected: string[]) => t.same(wrongReferences(text), expected, text)
-    check(`${partition} \`Partition.apply\` and \`Partition.#becomeLeader\`, \`partitionKey\``, [])
-    check('1. `src/log/log.ts`\n   `Log` has the state `open`, see `src/log` and `acks=all`', [])
-    check('`src/replica/room.ts` `Room`', [
-      'src/replica/room.ts does not exist',
-      'Room is not declared in a file named before it',
-    ])
-    check('`partition.ts`', ['partition.ts does not exist'])
-    check(`${partition} \`Partition.bury\``, ['Partition.bury is not declared in src/replica/partition.ts'])
-    check(`${partition} \`Log.append\``, ['Log.append is not declared in src/replica/partition.ts'])
-    check(`${partition} \`bury\``, ['bury is not declared in src/replica/partition.ts'])
-    check(`${partition} calls \`Partition.bury\``, ['Partition.bury is not declared in src/replica/partition.ts'])
-    check(`\`src/log/log.ts\` ${partition} \`Log\``, ['Log is not declared in src/replica/partition.ts'])
-    check(`${partition}\n\n\`Partition.apply\``, ['Partition.apply is not declared in a file named before it'])
-    check(`- ${partition}\n- \`partitionKey\``, ['partitionKey is not declared in a file named before it'])
-  },
-)
+t.test('wrongReferences() reports when a text mentions a missing file or an undeclared identifier', async (t) => {
+  const partition = '`src/replica/partition.ts`'
+  const check = (text: string, expected: string[]) => t.same(wrongReferences(text), expected, text)
+  check(`${partition} \`Partition.apply\` and \`Partition.#becomeLeader\`, \`partitionKey\``, [])
+  check('1. `src/log/log.ts`\n   `Log` has the state `open`, see `src/log` and `acks=all`', [])
+  check('`src/replica/room.ts` `Room`', [
+    'src/replica/room.ts does not exist',
+    'Room is not declared in a file named before it',
+  ])
+  check('`partition.ts`', ['partition.ts does not exist'])
+  check(`${partition} \`Partition.bury\``, ['Partition.bury is not declared in src/replica/partition.ts'])
+  check(`${partition} \`Log.append\``, ['Log.append is not declared in src/replica/partition.ts'])
+  check(`${partition} \`bury\``, ['bury is not declared in src/replica/partition.ts'])
+  check(`${partition} calls \`Partition.bury\``, ['Partition.bury is not declared in src/replica/partition.ts'])
+  check(`\`src/log/log.ts\` ${partition} \`Log\``, ['Log is not declared in src/replica/partition.ts'])
+  check(`${partition}\n\n\`Partition.apply\``, ['Partition.apply is not declared in a file named before it'])
+  check(`- ${partition}\n- \`partitionKey\``, ['partitionKey is not declared in a file named before it'])
+})

@@ -284,7 +284,7 @@ t.test("no file contains a path from a developer's machine", async (t) => {
   for (const path of texts) t.notOk(namesMachine(read(path)), path)
 })
 
-t.test('every architecture decision record (ADR) and test scenario that a file cites by number exists', async (t) => {
+t.test('no file cites an architecture decision record (ADR) or a test scenario that does not exist', async (t) => {
   t.ok(SCENARIOS.length >= 40, 'the scenarios were found')
   for (const path of texts) t.same(unknownReferences(path, read(path)), [], path)
 })

@@ -62,8 +62,8 @@ class Application {
       `localhost:${number}`,
       transactionTimeoutMs,
     ]
-    // RocksDB unpacks its library into the JVM's temporary directory, and a killed instance leaves that library behind.
-    // The scenario's folder is therefore used as the temporary directory.
+    // A killed instance leaves RocksDB's native library behind in the JVM's temporary directory. Use the scenario's
+    // folder as that directory, because the folder is deleted afterwards.
     const command = [...JAVA, `-Djava.io.tmpdir=${this.#folder}`, '-cp', CLASSES, 'Counter', ...args.map(String)]
     this.instances.push(new Program({ command }))
     return this.instances.at(-1)

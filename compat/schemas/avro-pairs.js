@@ -48,8 +48,8 @@ function schemaOf(seed, isChanged) {
       const branch = type(`${place}|${index}`, depth + 1, true)
       const key = branch.name ?? branch.type ?? branch
       if (keys.size < keys.add(key).size) return [branch]
-      // This branch repeats a type of the union, so it is left out. Forget the named types that it has declared, so
-      // that the rest of the schema cannot refer to them.
+      // The union already has a member of this type, so the new member is left out. The rest of the schema must not
+      // refer to the named types that the new member has declared.
       for (const name of declared) if (!before.has(name)) declared.delete(name)
       return []
     })

@@ -180,11 +180,10 @@ function claimedSize(buffer: Buffer, at: number): number | undefined {
 const BATCH_WINDOW_BYTES = 1024 * 1024
 
 /**
- * Calls `visit` with each whole batch in [position, end). Batches that come from the same read share a buffer. The
- * iteration stops when no whole batch is left, or at bytes that are not a batch. It also stops when `visit` returns
- * false, and the batch just visited then counts as unread.
+ * Calls `visit` with each whole batch between the file positions `position` and `end`. Several batches may share one
+ * buffer. The iteration stops early at bytes that are not a batch, or when `visit` returns false.
  *
- * @returns the position where it stopped
+ * @returns the position after the last batch for which `visit` returned true, or `position` if there is no such batch
  */
 export function* eachBatch(
   position: number,

@@ -178,20 +178,17 @@ t.test('Fetch: offsets, epochs and ids', async (t) => {
     t.equal((await one(18, { topicId }, { partition: 3 })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   })
 
-  t.test(
-    'a zstd topic can be fetched with Fetch v4 or later, not only from v10 on; older versions, which need format conversion, are refused',
-    async (t) => {
-      await broker.createTopic('z', 1, { 'compression.type': 'zstd' })
-      await broker.produce('z', 0, batchOf(['v']))
-      t.equal((await broker.fetch('z', 0, 0, { version: 3 })).errorCode, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
-      for (const version of [4, 9, 10])
-        t.strictSame(
-          valuesOf((await broker.fetch('z', 0, 0, { version })).records),
-          ['v'],
-          'as in Apache Kafka since 4.3',
-        )
-    },
-  )
+  t.test('fetching from a zstd topic requires Fetch v4 or later', async (t) => {
+    await broker.createTopic('z', 1, { 'compression.type': 'zstd' })
+    await broker.produce('z', 0, batchOf(['v']))
+    t.equal((await broker.fetch('z', 0, 0, { version: 3 })).errorCode, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
+    for (const version of [4, 9, 10])
+      t.strictSame(
+        valuesOf((await broker.fetch('z', 0, 0, { version })).records),
+        ['v'],
+        'as in Apache Kafka since 4.3',
+      )
+  })
 })
 
 t.test('Fetch: sessions', async (t) => {

@@ -19,21 +19,18 @@ t.test('AddPartitionsToTxn', async (t) => {
     return codesOf(resultsByTopicV3AndBelow)
   }
 
-  await t.test(
-    'in v0 to v3, the request versions meant for clients, a producer can add partitions to its transaction unless its epoch is stale',
-    async (t) => {
-      for (const version of versionsOf(API_KEY.ADD_PARTITIONS_TO_TXN).filter((version) => version < 4)) {
-        const producer = await TestProducer.start(broker, `client${version}`)
-        t.strictSame(await byClient(version, producer, partitions('t', 0, 1), partitions('u', 0)), {
-          t: [0, 0],
-          u: [0],
-        })
-        producer.producerEpoch--
-        const fenced = version < 2 ? ErrorCode.INVALID_PRODUCER_EPOCH : ErrorCode.PRODUCER_FENCED
-        t.strictSame(await byClient(version, producer, partitions('t', 0)), { t: [fenced] })
-      }
-    },
-  )
+  await t.test('in v0 to v3, a producer can add partitions to its transaction unless its epoch is stale', async (t) => {
+    for (const version of versionsOf(API_KEY.ADD_PARTITIONS_TO_TXN).filter((version) => version < 4)) {
+      const producer = await TestProducer.start(broker, `client${version}`)
+      t.strictSame(await byClient(version, producer, partitions('t', 0, 1), partitions('u', 0)), {
+        t: [0, 0],
+        u: [0],
+      })
+      producer.producerEpoch--
+      const fenced = version < 2 ? ErrorCode.INVALID_PRODUCER_EPOCH : ErrorCode.PRODUCER_FENCED
+      t.strictSame(await byClient(version, producer, partitions('t', 0)), { t: [fenced] })
+    }
+  })
 
   await t.test('either all partitions of a request are added to the transaction, or none is', async (t) => {
     const producer = await TestProducer.start(broker, 'all-or-none')

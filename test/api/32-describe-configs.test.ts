@@ -72,14 +72,17 @@ t.test('DescribeConfigs', async (t) => {
     },
   )
 
-  t.test('a list of keys returns only those keys, and a null or empty list returns all keys', async (t) => {
-    t.strictSame(
-      (await ask(1, TOPIC, 't', ['retention.ms', 'no.such.key'])).configs.map(({ name }) => name),
-      ['retention.ms'],
-    )
-    t.ok((await ask(1, TOPIC, 't', [])).configs.length > 20)
-    t.ok((await ask(1, BROKER, nodeId)).configs.length > 50)
-  })
+  t.test(
+    'the response has only the requested keys, or all keys if the request has a null or empty key list',
+    async (t) => {
+      t.strictSame(
+        (await ask(1, TOPIC, 't', ['retention.ms', 'no.such.key'])).configs.map(({ name }) => name),
+        ['retention.ms'],
+      )
+      t.ok((await ask(1, TOPIC, 't', [])).configs.length > 20)
+      t.ok((await ask(1, BROKER, nodeId)).configs.length > 50)
+    },
+  )
 
   t.test('synonyms list the sources of a value in order of precedence', async (t) => {
     const topic = await ask(1, TOPIC, 't', null, { includeSynonyms: true })

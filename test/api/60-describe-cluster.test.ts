@@ -27,7 +27,7 @@ t.test('DescribeCluster', async (t) => {
 })
 
 t.test(
-  'on a controller listener, DescribeCluster lists the controllers, and ApiVersions succeeds even if the client expects another cluster id or node id',
+  'on a controller listener, DescribeCluster lists the controllers, and ApiVersions accepts a request with a wrong cluster id and node id',
   async (t) => {
     const node = await GuardedNode.start(t, { 'allow.everyone.if.no.acl.found': 'true' })
     const describe = (version: number, endpointType: number) =>

@@ -44,7 +44,7 @@ const CONFIG = { 'broker.rack': RACK, 'offsets.topic.num.partitions': 1, 'group.
 export async function compareTranscripts(t: Test, name: string, commands: Commands, config: object): Promise<void> {
   const folder = new URL(`../../../test/api/${name}/`, import.meta.url)
   // To record the transcripts again, run the test with APACHE_KAFKA set to the port of an empty Apache Kafka broker on
-  // 127.0.0.1. That broker needs the settings from both CONFIG and `config`.
+  // 127.0.0.1. Give that broker the same settings as the `TestBroker` below.
   const kafkaPort = process.env.APACHE_KAFKA
   const wire = kafkaPort
     ? await Wire.open(Number(kafkaPort))

@@ -32,7 +32,7 @@ t.test('fault injection', async (t) => {
   }
 
   t.test(
-    'Fetch reports an injected error for the partition, or at top level if it is a fetch session error',
+    'Fetch returns an injected error as a partition error, but returns an injected fetch session error as the top-level error',
     async (t) => {
       const fetch = await fetching('a')
       const { sessionId } = await fetch({ sessionEpoch: 0 })
@@ -55,41 +55,41 @@ t.test('fault injection', async (t) => {
     },
   )
 
+  t.test('Metadata returns an injected error as a topic or partition error, and still lists the brokers', async (t) => {
+    const metadata = () => broker.send(API_KEY.METADATA, 13, { topics: [{ name: 'a' }, { name: 'b' }] })
+    const unknown = await during('Metadata', 'UNKNOWN_TOPIC_OR_PARTITION', metadata, { topic: 'a' })
+    t.match(unknown, {
+      errorCode: ErrorCode.NONE,
+      brokers: [{ nodeId: 1 }],
+      topics: [
+        { name: 'a', errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topicId: ZERO_UUID, partitions: [] },
+        { name: 'b', errorCode: ErrorCode.NONE, partitions: [{ leaderId: 1 }] },
+      ],
+    })
+    const options = { topic: 'a', partition: 1 }
+    const { topics } = await during('Metadata', 'LEADER_NOT_AVAILABLE', metadata, options)
+    t.match(topics[0], {
+      errorCode: ErrorCode.NONE,
+      partitions: [
+        { errorCode: ErrorCode.NONE, leaderId: 1 },
+        { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, leaderId: -1 },
+      ],
+    })
+  })
+
   t.test(
-    'Metadata reports an injected error for the topic or the partition, and still lists the brokers',
+    'OffsetFetch returns an injected error as a partition or group error, depending on the error code',
     async (t) => {
-      const metadata = () => broker.send(API_KEY.METADATA, 13, { topics: [{ name: 'a' }, { name: 'b' }] })
-      const unknown = await during('Metadata', 'UNKNOWN_TOPIC_OR_PARTITION', metadata, { topic: 'a' })
-      t.match(unknown, {
-        errorCode: ErrorCode.NONE,
-        brokers: [{ nodeId: 1 }],
-        topics: [
-          { name: 'a', errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topicId: ZERO_UUID, partitions: [] },
-          { name: 'b', errorCode: ErrorCode.NONE, partitions: [{ leaderId: 1 }] },
-        ],
+      const groups = [{ groupId: 'g', topics: [{ name: 'a', partitionIndexes: [0] }] }]
+      const offsets = () => broker.send(API_KEY.OFFSET_FETCH, 9, { groups })
+      t.match(await during('OffsetFetch', 'UNSTABLE_OFFSET_COMMIT', offsets), {
+        groups: [{ errorCode: 0, topics: [{ partitions: [{ errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT }] }] }],
       })
-      const options = { topic: 'a', partition: 1 }
-      const { topics } = await during('Metadata', 'LEADER_NOT_AVAILABLE', metadata, options)
-      t.match(topics[0], {
-        errorCode: ErrorCode.NONE,
-        partitions: [
-          { errorCode: ErrorCode.NONE, leaderId: 1 },
-          { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, leaderId: -1 },
-        ],
+      t.match(await during('OffsetFetch', 'NOT_COORDINATOR', offsets), {
+        groups: [{ errorCode: ErrorCode.NOT_COORDINATOR, topics: [] }],
       })
     },
   )
-
-  t.test('OffsetFetch reports an injected error for the partition or the group', async (t) => {
-    const groups = [{ groupId: 'g', topics: [{ name: 'a', partitionIndexes: [0] }] }]
-    const offsets = () => broker.send(API_KEY.OFFSET_FETCH, 9, { groups })
-    t.match(await during('OffsetFetch', 'UNSTABLE_OFFSET_COMMIT', offsets), {
-      groups: [{ errorCode: 0, topics: [{ partitions: [{ errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT }] }] }],
-    })
-    t.match(await during('OffsetFetch', 'NOT_COORDINATOR', offsets), {
-      groups: [{ errorCode: ErrorCode.NOT_COORDINATOR, topics: [] }],
-    })
-  })
 
   t.test(
     'OffsetDelete, ElectLeaders and AlterPartitionReassignments report an injected error for the partition',

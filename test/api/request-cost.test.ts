@@ -28,7 +28,7 @@ function metadataOf(count: number): Buffer {
   return rawRequest(API_KEY.METADATA, 1, 1, body)
 }
 
-t.test('a request with too many array elements is refused, and the message names the limit', async (t) => {
+t.test('a request with too many array elements is refused, and the error message names the limit', async (t) => {
   t.throws(() => decode(metadataOf(REQUEST_LIMITS.elements + 1)), { message: 'more than 1000000 elements in arrays' })
   const topics = [{ name: 'x'.repeat(30_000), partitionIndexes: Array(40_000).fill(0) }]
   t.throws(() => decode(requestBytes(API_KEY.DESCRIBE_PRODUCERS, 0, { topics })), { message: /product is 1073741824/ })

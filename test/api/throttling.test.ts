@@ -115,7 +115,7 @@ t.test('the controller enforces the controller mutation quota, whichever broker 
 })
 
 t.test(
-  'deleting a topic with over 10,000 partitions is subject to the controller mutation quota, unlike creating one, which is refused anyway',
+  'the controller mutation quota applies even to the deletion of a topic with over 10,000 partitions',
   async (t) => {
     const context = { apiVersion: 5, usage: { admitMutation: () => false } } as unknown as RequestContext
     t.same(

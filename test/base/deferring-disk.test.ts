@@ -36,19 +36,16 @@ t.test(
   },
 )
 
-t.test(
-  'records are never held back in memory: even the smallest record batch (61 bytes) is too large for its disk write to be deferred',
-  async (t) => {
-    const { below, disk } = setUp()
-    disk.open(join(DIR, 'index'), { create: true }).truncate(1000)
-    disk.open(LOG, { create: true }).write(0, [Buffer.alloc(61, 1)])
-    t.same(below.readFile(LOG), Buffer.alloc(61, 1))
-    t.equal(below.stat(join(DIR, 'index'))?.size, 1000)
-  },
-)
+t.test('the disk never defers writing a record batch, even one of the minimum size (61 bytes)', async (t) => {
+  const { below, disk } = setUp()
+  disk.open(join(DIR, 'index'), { create: true }).truncate(1000)
+  disk.open(LOG, { create: true }).write(0, [Buffer.alloc(61, 1)])
+  t.same(below.readFile(LOG), Buffer.alloc(61, 1))
+  t.equal(below.stat(join(DIR, 'index'))?.size, 1000)
+})
 
 t.test(
-  'a directory whose creation was deferred is never created if its parent is removed in the meantime',
+  'when a deferred directory is due to be created, the disk discards it if the mayDefer callback now returns false',
   async (t) => {
     const { time, below, state } = setUp()
     below.removeTree(ROOT)

@@ -113,7 +113,7 @@ t.test('a power failure undoes truncations and renames in the reverse of their o
 })
 
 t.test(
-  'a power failure restores the original content of a file that was truncated without a sync, restored by a crash, and then truncated again',
+  'a power failure can undo an unsynced truncation even if a crash has already undone an earlier truncation of the same file',
   async (t) => {
     const disk = journaledDiskWith('abcd')
     disk.open('/d/f').truncate(3)

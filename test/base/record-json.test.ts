@@ -24,31 +24,37 @@ t.test('every record has the same bytes after a round trip through JSON', async 
   t.doesNotThrow(() => fc.assert(property))
 })
 
-t.test('a record may have JSON as its value, an object as its headers, and an ISO time as its timestamp', async (t) => {
-  const json = {
-    key: 7,
-    value: { id: [1] },
-    headers: { a: ['1', '2'], b: null },
-    timestamp: '1970-01-01T01:00:02+01:00',
-  }
-  t.strictSame(fromRecordJson(json), {
-    topic: undefined,
-    partition: undefined,
-    timestamp: 2000,
-    key: Buffer.from('7'),
-    value: Buffer.from('{"id":[1]}'),
-    headers: [
-      { key: 'a', value: Buffer.from('1') },
-      { key: 'a', value: Buffer.from('2') },
-      { key: 'b', value: null },
-    ],
-  })
-})
+t.test(
+  'fromRecordJson() accepts objects for the value and the headers of a record, and an ISO 8601 string for the timestamp',
+  async (t) => {
+    const json = {
+      key: 7,
+      value: { id: [1] },
+      headers: { a: ['1', '2'], b: null },
+      timestamp: '1970-01-01T01:00:02+01:00',
+    }
+    t.strictSame(fromRecordJson(json), {
+      topic: undefined,
+      partition: undefined,
+      timestamp: 2000,
+      key: Buffer.from('7'),
+      value: Buffer.from('{"id":[1]}'),
+      headers: [
+        { key: 'a', value: Buffer.from('1') },
+        { key: 'a', value: Buffer.from('2') },
+        { key: 'b', value: null },
+      ],
+    })
+  },
+)
 
-t.test('a timestamp may have a space before the hour, and a time zone without a colon', async (t) => {
-  for (const timestamp of ['1970-01-01 00:00:02Z', '1970-01-01T01:00:02+0100', '1970-01-01 01:00:02.000+01:00'])
-    t.equal(fromRecordJson({ value: '', timestamp }).timestamp, 2000, timestamp)
-})
+t.test(
+  'an ISO 8601 timestamp may have a space instead of the "T", and may omit the colon in its UTC offset',
+  async (t) => {
+    for (const timestamp of ['1970-01-01 00:00:02Z', '1970-01-01T01:00:02+0100', '1970-01-01 01:00:02.000+01:00'])
+      t.equal(fromRecordJson({ value: '', timestamp }).timestamp, 2000, timestamp)
+  },
+)
 
 t.test(
   'a record is refused if JSON cannot represent the value of the record, and the error names the field "value"',

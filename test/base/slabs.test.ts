@@ -33,7 +33,7 @@ t.test('a pooled buffer is free again when every holder has released its slice o
 })
 
 t.test(
-  'a pooled buffer stays in use until every borrowed slice is returned; returning a slice twice, or one never borrowed, has no effect',
+  'a pooled buffer stays in use until every borrowed slice is returned, and giveBack() ignores slices that are not on loan',
   async (t) => {
     const pool = new SlabPool()
     const slab = pool.take(64 * KIB)
@@ -101,17 +101,14 @@ t.test('trim() frees the pooled buffers that were not needed since its last call
   t.equal(pool.freeBytes, 0)
 })
 
-t.test(
-  'for request bodies that have not yet arrived, the buffer pool only lends existing free buffers, up to a limit on their total size',
-  async (t) => {
-    const pool = new SlabPool({ maxAheadBytes: 150 * KIB })
-    t.equal(pool.takeAhead(64 * KIB), undefined, 'none is allocated')
-    const slabs = Array.from({ length: 3 }, () => pool.take(64 * KIB))
-    for (const slab of slabs) release(slab)
-    t.ok(pool.takeAhead(64 * KIB))
-    t.ok(pool.takeAhead(64 * KIB))
-    t.equal(pool.takeAhead(64 * KIB), undefined)
-    pool.arrived(64 * KIB)
-    t.ok(pool.takeAhead(64 * KIB))
-  },
-)
+t.test('takeAhead() reuses free buffers up to a byte limit, and never allocates a new buffer', async (t) => {
+  const pool = new SlabPool({ maxAheadBytes: 150 * KIB })
+  t.equal(pool.takeAhead(64 * KIB), undefined, 'none is allocated')
+  const slabs = Array.from({ length: 3 }, () => pool.take(64 * KIB))
+  for (const slab of slabs) release(slab)
+  t.ok(pool.takeAhead(64 * KIB))
+  t.ok(pool.takeAhead(64 * KIB))
+  t.equal(pool.takeAhead(64 * KIB), undefined)
+  pool.arrived(64 * KIB)
+  t.ok(pool.takeAhead(64 * KIB))
+})

@@ -11,7 +11,7 @@ async function sendEach(scene: Scene, keys: string, topic = scene.topic): Promis
 }
 
 t.test(
-  'records below the committed offset of a group are reported as skipped only if they have not been delivered to that group',
+  'the chaos report lists records as skipped if a group has committed past them without receiving them',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.send(['a'])
@@ -33,7 +33,7 @@ t.test(
 )
 
 t.test(
-  'records written before a chaos run are reported as skipped if a kafkajs consumer seeks past them',
+  'if a kafkajs consumer seeks past records that are older than the chaos run, the chaos report lists them as skipped',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.controls.produce(
@@ -54,21 +54,24 @@ t.test(
   },
 )
 
-t.test('no records are reported as skipped for a new group that begins at the end of a partition', async (t) => {
-  const scene = await Scene.open(t)
-  const { groupId, topic } = scene
-  const kafka = scene.kafkajs()
-  await sendEach(scene, 'ab')
-  const consumer = await consume(t, kafka, topic, { groupId, fromBeginning: false })
-  await until(() => scene.recorder.inUse().groups.length && scene.controls.activity.requests({ api: 'Fetch' }).length)
-  await sendEach(scene, 'c')
-  await scene.controls.waitForNoLag(groupId)
-  await consumer.disconnect()
-  t.same(await scene.summary(), [])
-})
+t.test(
+  'if a new group begins at the end of a partition, the chaos report does not list the earlier records as skipped',
+  async (t) => {
+    const scene = await Scene.open(t)
+    const { groupId, topic } = scene
+    const kafka = scene.kafkajs()
+    await sendEach(scene, 'ab')
+    const consumer = await consume(t, kafka, topic, { groupId, fromBeginning: false })
+    await until(() => scene.recorder.inUse().groups.length && scene.controls.activity.requests({ api: 'Fetch' }).length)
+    await sendEach(scene, 'c')
+    await scene.controls.waitForNoLag(groupId)
+    await consumer.disconnect()
+    t.same(await scene.summary(), [])
+  },
+)
 
 t.test(
-  'offset resets by an administrator, aborted records, transaction markers and deleted records are not reported as skips',
+  'the chaos report allows a group to skip aborted records, transaction markers and deleted records, and allows an administrator to reset offsets',
   async (t) => {
     const scene = await Scene.open(t)
     await sendEach(scene, 'abc')
@@ -122,16 +125,19 @@ t.test(
   },
 )
 
-t.test('records that a consumer may have fetched before the chaos run began are not reported as skipped', async (t) => {
-  const scene = await Scene.open(t)
-  await sendEach(scene, 'ab')
-  await scene.fetch(0, ALL)
-  scene.record()
-  await scene.fetch(2)
-  await scene.commit(2)
-  t.same(await scene.summary(), [])
-  t.match(await scene.notes(), /Consumers ran before the recording began/)
-})
+t.test(
+  'the chaos report does not list records as skipped if a consumer may have fetched them before the chaos run began',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await sendEach(scene, 'ab')
+    await scene.fetch(0, ALL)
+    scene.record()
+    await scene.fetch(2)
+    await scene.commit(2)
+    t.same(await scene.summary(), [])
+    t.match(await scene.notes(), /Consumers ran before the recording began/)
+  },
+)
 
 t.test(
   'after the injected failures end, the chaos report calls a group stalled if it leaves its backlog unread for longer than a timeout',
@@ -157,7 +163,7 @@ t.test(
 )
 
 t.test(
-  'when an application must copy each key to an output topic, the chaos report lists keys that were consumed and committed but never copied',
+  'the chaos report lists the input records that an application has consumed and committed without producing the expected output',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'abcd')
@@ -175,7 +181,7 @@ t.test(
 )
 
 t.test(
-  'when an application must copy each key to an output topic but never starts consuming, the chaos report lists the uncopied keys after a timeout',
+  'if the application under test never starts consuming, the chaos report lists the missing output records after a timeout',
   async (t) => {
     for (const stallMs of [60_000, 20]) {
       const scene = await Scene.open(t, { expect: true, stallMs })
@@ -192,7 +198,7 @@ t.test(
 )
 
 t.test(
-  'the chaos report counts an unfinished input record only once, even if the record should cause both an output record and a side effect',
+  'the chaos report counts an unconsumed input record only once, even if the record should cause both an output record and a side effect',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'a')
@@ -202,7 +208,7 @@ t.test(
 )
 
 t.test(
-  'a key that has more output records than input records is reported as a problem only if exactly-once processing is required',
+  'the chaos report treats duplicate output records as a problem only if exactly-once processing is required',
   async (t) => {
     for (const exactlyOnce of [false, true]) {
       const scene = await Scene.open(t, { expect: true, exactlyOnce })

@@ -3,7 +3,7 @@ import { consume } from '../findings/setup.ts'
 import { Scene } from './recorded-cluster.ts'
 
 t.test(
-  'no records are reported as skipped when the kafkajs admin client joins a group as a member to reset its offsets',
+  "a chaos run does not report skipped records if the kafkajs admin client joins a group and moves the group's offsets forward",
   async (t) => {
     const scene = await Scene.open(t)
     const { groupId, topic } = scene

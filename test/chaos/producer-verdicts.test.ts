@@ -6,7 +6,7 @@ import { Scene } from './recorded-cluster.ts'
 const SAME_TIME = { timestamp: Date.now() }
 
 t.test(
-  'a retry without idempotence after a lost response is reported as a duplicate, with its cause and remedy',
+  'if a non-idempotent producer retries after a lost response, the chaos report shows a duplicate record, its cause and a remedy',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.send(['16'])
@@ -52,22 +52,25 @@ t.test(
   },
 )
 
-t.test('an idempotent retry is not reported as a duplicate, but a retry with a new sequence number is', async (t) => {
-  const scene = await Scene.open(t)
-  const producer = { ...(await scene.initProducer()), ...SAME_TIME }
-  await scene.sendUnanswered(['a', 'a'], producer)
-  await scene.send(['a'], { ...producer, baseSequence: 2 })
-  await scene.send(['a', 'a'], producer)
-  t.same(await scene.summary(), [])
-  await scene.sendUnanswered(['b'], { ...producer, baseSequence: 3 })
-  await scene.send(['b'], { ...producer, baseSequence: 4 })
-  t.match((await scene.recorder.judge()).verdicts, [
-    { text: /new sequence number.*offset 4/, remedy: /delivery.timeout.ms/ },
-  ])
-})
+t.test(
+  'the chaos report counts a retry by an idempotent producer as a duplicate only if the retry has a new sequence number',
+  async (t) => {
+    const scene = await Scene.open(t)
+    const producer = { ...(await scene.initProducer()), ...SAME_TIME }
+    await scene.sendUnanswered(['a', 'a'], producer)
+    await scene.send(['a'], { ...producer, baseSequence: 2 })
+    await scene.send(['a', 'a'], producer)
+    t.same(await scene.summary(), [])
+    await scene.sendUnanswered(['b'], { ...producer, baseSequence: 3 })
+    await scene.send(['b'], { ...producer, baseSequence: 4 })
+    t.match((await scene.recorder.judge()).verdicts, [
+      { text: /new sequence number.*offset 4/, remedy: /delivery.timeout.ms/ },
+    ])
+  },
+)
 
 t.test(
-  'the chaos report lists a new record as lost if the producer reuses a sequence number, so that the broker drops the record as a duplicate',
+  'if the broker drops a new record because the producer has reused a sequence number, the chaos report lists the record as lost',
   async (t) => {
     const scene = await Scene.open(t)
     const producer = await scene.initProducer()
@@ -80,7 +83,7 @@ t.test(
 )
 
 t.test(
-  'if a producer deliberately sends the same record several times, the copies are not reported as duplicates, even after a lost response',
+  'if a producer deliberately sends the same record several times, the chaos report finds no duplicates, even after a lost response',
   async (t) => {
     const scene = await Scene.open(t)
     scene.fail()
@@ -97,7 +100,7 @@ t.test(
 )
 
 t.test(
-  'after a lost response, a repeated record with a new timestamp is not reported as a duplicate, since the application may have sent it deliberately',
+  'if a producer gets no response and resends a record with a new timestamp, the chaos report does not count the copy as a duplicate',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['tick'])
@@ -120,7 +123,7 @@ t.test(
 )
 
 t.test(
-  'after a lost Produce response, an identical record from another client or from a restarted application is not reported as a duplicate',
+  'the chaos report finds no duplicate if a Produce response is lost and another client or a restarted application sends the same record',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['a'], SAME_TIME)
@@ -133,7 +136,7 @@ t.test(
 )
 
 t.test(
-  'the records of a transaction that is aborted and repeated are reported neither as lost nor as duplicates',
+  'if a producer aborts a transaction and then repeats it, the chaos report finds no lost or duplicate records',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.transact(['a', 'b'], false)
@@ -143,7 +146,7 @@ t.test(
 )
 
 t.test(
-  'a retried record is reported as reordered only if a later record of the same producer has overtaken it',
+  'the chaos report lists a retried record as reordered only if a later record of the same producer has overtaken it',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendRefused(['a'], SAME_TIME)

@@ -37,7 +37,7 @@ async function cluster(t: Test): Promise<RunningCluster> {
 
 const areAllRunning = (running: RunningCluster) => [1, 2, 3].every((id) => running.node(id).isRunning)
 
-t.test('a chaos run names exactly the records that a producer with acks=1 has lost', async (t) => {
+t.test('the chaos report lists exactly the records that a producer with acks=1 has lost', async (t) => {
   const running = await cluster(t)
   await running.chaos({ seed: 1, duration: '8s' })
   const stop = await startShop(running)
@@ -55,7 +55,7 @@ t.test('a chaos run names exactly the records that a producer with acks=1 has lo
 })
 
 t.test(
-  'if a chaos run has taken a node down, reset() starts the node again; in the same situation, stop() leaves every node stopped',
+  'after a chaos run has taken a node down, reset() starts the node again, whereas stop() leaves all nodes stopped',
   async (t) => {
     const running = await cluster(t)
     const stop = await startShop(running)

@@ -27,7 +27,7 @@ t.test('the same seed gives the same failures and targets, and another seed give
 })
 
 t.test(
-  'with every seed, the first 15 seconds of a chaos run include the loss of a leader, a lost response and a kill of the application',
+  'with every seed, a chaos run cuts off a leader, drops a response and kills the application under test within the first 15 seconds',
   async (t) => {
     const lacking = Array.from({ length: 500 }, (_, seed) => seed).filter((seed) => {
       const kinds = kindsOf(seed, 15_000, true)
@@ -38,7 +38,7 @@ t.test(
 )
 
 t.test(
-  'a one-minute chaos run includes every kind of failure, but kills the application only if that is requested',
+  'a one-minute chaos run injects every kind of failure, but kills the application under test only on request',
   async (t) => {
     const all = Object.keys(FAILURES).sort()
     for (const seed of [0, 1, 2 ** 31 - 1]) {

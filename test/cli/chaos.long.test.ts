@@ -73,7 +73,7 @@ t.test(
 )
 
 t.test(
-  'on Ctrl+C, odradek chaos terminates the command and its descendant processes, and reports neither a pass nor a failure',
+  'on Ctrl+C, `odradek chaos` terminates all processes of the application under test, and reports neither a pass nor a failure',
   async (t) => {
     const program = new Program({ args: [...CHAOS, ...node(inGrandchild(`${SEND}; setInterval(() => {}, 1000)`))] })
     await program.waitFor('the first failure', ({ stdout }) => / s {2}/.test(stdout))

@@ -57,7 +57,7 @@ t.test('a damaged or empty compile cache is ignored', async (t) => {
 })
 
 t.test(
-  'an edit of the bundle takes effect despite the compile cache, even if the length of the bundle is unchanged',
+  'a change to the JavaScript bundle takes effect despite the compile cache, even if the file size stays the same',
   async (t) => {
     const { cwd, bundle } = copyOfProgram(t)
     writeFileSync(bundle, readFileSync(bundle, 'latin1').replaceAll('ready in ', 'READY IN '))
@@ -111,13 +111,10 @@ t.test(
   },
 )
 
-t.test(
-  'starting a broker without optional features does not read features.cjs, the bundle that holds those features and the other commands',
-  async (t) => {
-    const { cwd, folder } = copyOfProgram(t)
-    rmSync(join(folder, 'features.cjs'))
-    const show = `process.stdout.write = (text) => process.exit(console.error(text)); require('./bin/odradek.js')`
-    const args = ['-e', show, 'odradek', 'start', '--port', '0', '--topic', 'orders:1']
-    t.match(await run(args, { command: [process.execPath], cwd }), { code: 0, stderr: /ready in/ })
-  },
-)
+t.test('a broker that uses no optional features starts without reading the features.cjs bundle', async (t) => {
+  const { cwd, folder } = copyOfProgram(t)
+  rmSync(join(folder, 'features.cjs'))
+  const show = `process.stdout.write = (text) => process.exit(console.error(text)); require('./bin/odradek.js')`
+  const args = ['-e', show, 'odradek', 'start', '--port', '0', '--topic', 'orders:1']
+  t.match(await run(args, { command: [process.execPath], cwd }), { code: 0, stderr: /ready in/ })
+})

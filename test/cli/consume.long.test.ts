@@ -76,7 +76,7 @@ t.test('consume', async (t) => {
   })
 
   t.test(
-    'with --group, the command splits the partitions with a kafkajs consumer in the same group, and leaves the group on SIGTERM',
+    'with --group, `odradek consume` shares a topic with a kafkajs consumer, and leaves the group on SIGTERM',
     async (t) => {
       const kafka = new Kafka({ brokers: [broker.broker.bootstrapServers], logLevel: logLevel.NOTHING })
       const other = kafka.consumer({ groupId: 'shared', heartbeatInterval: 100, sessionTimeout: 10_000 })

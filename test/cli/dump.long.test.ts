@@ -102,7 +102,7 @@ t.test('odradek dump copies the topics and groups of a cluster to files', async 
   )
 
   t.test(
-    'if compaction left an offset gap just before the --until cutoff time, the partition restored from the dump ends after that gap',
+    'with --until, the dumped end offset is the offset of the first excluded record, even if compaction left a gap before that record',
     async (t) => {
       await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
       const { broker } = await start(t, {}, { load: path('gap') })
@@ -281,20 +281,17 @@ t.test('odradek dump handles failures of the source cluster while it is reading 
   ])
   const hasBegun = (dir: string) => until(() => existsSync(join(dir, 'a-0')))
 
-  t.test(
-    'the command continues after the broker that is both the partition leader and the bootstrap server is killed',
-    async (t) => {
-      const cluster = await startCluster({ load })
-      t.teardown(() => cluster.stop())
-      await cluster.moveLeader('a', 0, 2)
-      const dumping = dump(cluster.node(2), path('killed'), '--rate', '200K')
-      await hasBegun(path('killed'))
-      await cluster.node(2).kill()
-      t.notOk(existsSync(path('killed', 'manifest.json')), 'the dump was under way')
-      t.match(await dumping, { code: 0 })
-      t.same(await offsetsInFiles(path('killed')), offsets)
-    },
-  )
+  t.test('the command continues if the bootstrap broker is killed while it is the partition leader', async (t) => {
+    const cluster = await startCluster({ load })
+    t.teardown(() => cluster.stop())
+    await cluster.moveLeader('a', 0, 2)
+    const dumping = dump(cluster.node(2), path('killed'), '--rate', '200K')
+    await hasBegun(path('killed'))
+    await cluster.node(2).kill()
+    t.notOk(existsSync(path('killed', 'manifest.json')), 'the dump was under way')
+    t.match(await dumping, { code: 0 })
+    t.same(await offsetsInFiles(path('killed')), offsets)
+  })
 
   t.test('the command warns if the coordinator of some groups is down and has no replacement', async (t) => {
     const config = { 'offsets.topic.replication.factor': 1, 'offsets.topic.num.partitions': 3 }
@@ -317,7 +314,7 @@ t.test('odradek dump handles failures of the source cluster while it is reading 
     t.notOk(existsSync(path('gone')))
   })
 
-  t.test('the command reports the records that the source cluster deletes before they are read', async (t) => {
+  t.test('the command reports the missing offsets if records are deleted before it can read them', async (t) => {
     const { broker } = await start(t, {}, { load })
     const dumping = dump(broker, path('late'), '--rate', '20K')
     await hasBegun(path('late'))

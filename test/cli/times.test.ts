@@ -2,23 +2,26 @@ import t from 'tap'
 import { CommandError } from '../../src/cli/command-error.ts'
 import { parseDuration, parseTime } from '../../src/cli/times.ts'
 
-t.test('durations are read with a unit, or in the ISO 8601 form of Kafka’s tools', async (t) => {
-  const durations: [string, number][] = [
-    ['500ms', 500],
-    ['90s', 90_000],
-    ['1.5h', 5_400_000],
-    ['7d', 604_800_000],
-    ['PT5S', 5_000],
-    ['PT0S', 0],
-    ['P1DT2H3M4.5S', 93_784_500],
-  ]
-  for (const [text, ms] of durations) t.equal(parseDuration('by-duration', text), ms, text)
-  for (const text of ['', '5', 'P', 'PT', '5 weeks', '-5s'])
-    t.throws(
-      () => parseDuration('by-duration', text),
-      new CommandError(`--by-duration ${text}: write a duration such as 90s, 2h, 7d or P1DT2H.`),
-    )
-})
+t.test(
+  'a duration can be written as a number with a unit, such as 90s, or in ISO 8601 format, such as PT5S',
+  async (t) => {
+    const durations: [string, number][] = [
+      ['500ms', 500],
+      ['90s', 90_000],
+      ['1.5h', 5_400_000],
+      ['7d', 604_800_000],
+      ['PT5S', 5_000],
+      ['PT0S', 0],
+      ['P1DT2H3M4.5S', 93_784_500],
+    ]
+    for (const [text, ms] of durations) t.equal(parseDuration('by-duration', text), ms, text)
+    for (const text of ['', '5', 'P', 'PT', '5 weeks', '-5s'])
+      t.throws(
+        () => parseDuration('by-duration', text),
+        new CommandError(`--by-duration ${text}: write a duration such as 90s, 2h, 7d or P1DT2H.`),
+      )
+  },
+)
 
 t.test('a time given on the command line is read as UTC unless it ends in an offset such as +02:00', async (t) => {
   const times: [string, string][] = [

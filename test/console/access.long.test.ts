@@ -108,7 +108,7 @@ t.test(
 )
 
 t.test(
-  "the web console denies access to fault injection if it has too many broker connections to open another one for checking the user's permissions",
+  "if the web console cannot check a user's permissions because it has too many sessions, it denies access to fault injection",
   async (t) => {
     await using broker = await startBroker({ sasl: { users: { admin: 'a' } } })
     const real = createSystem()

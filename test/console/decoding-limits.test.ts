@@ -33,7 +33,7 @@ function search() {
 }
 
 t.test(
-  'a search looks up at most 200 schemas, and says why it does not decode records of further schemas',
+  'a record search looks up at most 200 schemas, and reports this limit for a record that needs another schema',
   async (t) => {
     const { state, verdictOn } = search()
     const verdicts = new Set()
@@ -45,10 +45,13 @@ t.test(
   },
 )
 
-t.test('a search stops decoding after 10 seconds, and says why it does not decode the later records', async (t) => {
-  const { state, verdictOn } = search()
-  state.nowMs = 10_000
-  t.equal(await verdictOn(1), true)
-  state.nowMs++
-  t.equal(await verdictOn(1), 'the records before it took more than 10 seconds to decode')
-})
+t.test(
+  'a record search stops decoding records after 10 seconds, and reports this limit for the remaining records',
+  async (t) => {
+    const { state, verdictOn } = search()
+    state.nowMs = 10_000
+    t.equal(await verdictOn(1), true)
+    state.nowMs++
+    t.equal(await verdictOn(1), 'the records before it took more than 10 seconds to decode')
+  },
+)

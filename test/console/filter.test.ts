@@ -89,7 +89,7 @@ t.test(
   },
 )
 
-t.test('the parser reads each character of a filter a fixed number of times, however the filter nests', async (t) => {
+t.test('the work of parsing a filter is linear in its length, even if the filter is deeply nested', async (t) => {
   const { exec } = RegExp.prototype
   let calls = 0
   t.teardown(() => {

@@ -65,17 +65,14 @@ t.test(
   },
 )
 
-t.test(
-  'a record to be encoded with a schema is refused with status 413 if its JSON text contains more than 100000 JSON values',
-  async (t) => {
-    const value = JSON.stringify(Array(100_001).fill(0))
-    t.match(
-      await refusal('POST', 'topics/t/records', { record: { value }, subject: 'text' }),
-      /^413 .* 100000 JSON values/,
-    )
-    t.match(await postToControls('t', [{ value, valueSubject: 'text' }]), { status: 413 })
-  },
-)
+t.test('the HTTP API answers 413 if it is asked to encode more than 100000 JSON values with a schema', async (t) => {
+  const value = JSON.stringify(Array(100_001).fill(0))
+  t.match(
+    await refusal('POST', 'topics/t/records', { record: { value }, subject: 'text' }),
+    /^413 .* 100000 JSON values/,
+  )
+  t.match(await postToControls('t', [{ value, valueSubject: 'text' }]), { status: 413 })
+})
 
 t.test(
   "a POST of 12,000 records to the broker's HTTP API writes them in order, and writes nothing if the last record is invalid",

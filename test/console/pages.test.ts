@@ -64,16 +64,13 @@ t.test(
   },
 )
 
-t.test(
-  'the HTTP API rejects a misplaced parameter instead of ignoring it, such as a partition number in the body of a request to delete records',
-  async (t) => {
-    t.match(await refusal('DELETE', 'topics/orders/records', { partition: 1 }), /^400 there is no field partition/)
-    t.match(
-      await refusal('POST', 'topics/orders/configs?value=1', { name: 'retention.ms' }),
-      /^400 .* no parameter value/,
-    )
-  },
-)
+t.test('the HTTP API returns status 400 for an unexpected body field or query parameter', async (t) => {
+  t.match(await refusal('DELETE', 'topics/orders/records', { partition: 1 }), /^400 there is no field partition/)
+  t.match(
+    await refusal('POST', 'topics/orders/configs?value=1', { name: 'retention.ms' }),
+    /^400 .* no parameter value/,
+  )
+})
 
 t.test(
   'if a Kafka Streams task reads two topics with different partition counts, the console does not list partitions that the smaller topic lacks',
@@ -100,7 +97,7 @@ t.test(
 )
 
 t.test(
-  "the console encodes a value with a subject's schema and decodes it again, both inside a broker and as the separate odradek console command",
+  'the console decodes a record value with its registered schema, whether the console runs inside a broker or as a separate process',
   async (t) => {
     await post('topics', { name: 'framed' })
     await post('topics/framed/records', { record: { value: '{"id":9007199254740993}' }, subject: 'a/b' })

@@ -19,7 +19,7 @@ function guarded() {
 }
 
 t.test(
-  'the console checks at most ten wrong passwords from one address, even if the login attempts are concurrent',
+  'the console blocks a client address after ten wrong passwords, even if the login attempts are concurrent',
   async (t) => {
     await using broker = await startBroker({ console: true, config: { 'odradek.console.password': 'secret' } })
     const as = (login: string) => routesAt(broker.consoleUrl, loggedIn(login)).refusal('GET', 'about')
@@ -45,8 +45,11 @@ t.test(
   },
 )
 
-t.test('once a thousand addresses are tracked, all further addresses share one limit on wrong passwords', async (t) => {
-  const { statusOf } = guarded()
-  for (let at = 0; at < 1010; at++) await statusOf(`host-${at}`, `guess-${at}`)
-  t.same([await statusOf('host-0', 'secret'), await statusOf('new', 'secret')], [200, 429])
-})
+t.test(
+  'the console counts wrong passwords separately for up to 1,000 client addresses, and all other addresses share one counter',
+  async (t) => {
+    const { statusOf } = guarded()
+    for (let at = 0; at < 1010; at++) await statusOf(`host-${at}`, `guess-${at}`)
+    t.same([await statusOf('host-0', 'secret'), await statusOf('new', 'secret')], [200, 429])
+  },
+)

@@ -102,19 +102,16 @@ t.test('a search picks up newly written records, and skips over records that wer
   t.match(await refusal('GET', 'topics/moving/record?place=0:1'), /^404 .* no record at offset 1/)
 })
 
-t.test(
-  'a search in the web console finds every 3 MB record and shows a shortened value, but downloading a record returns the whole value',
-  async (t) => {
-    const big = Buffer.alloc(3_000_000, 0xff)
-    for (let at = 0; at < 5; at++) await broker.produce('big', [{ value: big }])
-    const { records } = await searchAll('big', {})
-    t.same(records.map(placeOf), ['0:4', '0:3', '0:2', '0:1', '0:0'])
-    t.match(records[0]!.value, { bytes: big.length, base64: /^.{400}$/ })
-    t.ok((await get<ShownRecord>('topics/big/record?place=0:2')).value!.base64.length < 100_000)
-    const [whole] = await post<{ value: string }[]>('topics/big/download', { places: '0:2' })
-    t.ok(Buffer.from(whole!.value, 'base64').equals(big))
-  },
-)
+t.test('a search shows shortened values for 3 MB records, but a download returns the whole value', async (t) => {
+  const big = Buffer.alloc(3_000_000, 0xff)
+  for (let at = 0; at < 5; at++) await broker.produce('big', [{ value: big }])
+  const { records } = await searchAll('big', {})
+  t.same(records.map(placeOf), ['0:4', '0:3', '0:2', '0:1', '0:0'])
+  t.match(records[0]!.value, { bytes: big.length, base64: /^.{400}$/ })
+  t.ok((await get<ShownRecord>('topics/big/record?place=0:2')).value!.base64.length < 100_000)
+  const [whole] = await post<{ value: string }[]>('topics/big/download', { places: '0:2' })
+  t.ok(Buffer.from(whole!.value, 'base64').equals(big))
+})
 
 t.test('an invalid search is refused with the reason', async (t) => {
   const search = (criteria: object, topic = 'timed') => refusal('POST', `topics/${topic}/search`, criteria)

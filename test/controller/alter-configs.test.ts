@@ -141,7 +141,7 @@ t.test('broker configs can be set for a registered controller that is not a brok
 })
 
 t.test(
-  'the change of each resource succeeds or fails independently, a resource named twice is refused, and validateOnly writes nothing',
+  'IncrementalAlterConfigs succeeds or fails separately for each resource, refuses duplicate resources, and writes nothing with validateOnly',
   async (t) => {
     const set = (resourceName: string, value: string) => ({
       resourceType: RESOURCE.TOPIC,

@@ -144,7 +144,7 @@ t.test('the response to an accepted ISR change contains the new ISR and the new 
 })
 
 t.test(
-  'a leader loses its leadership if it proposes an ISR that completes a reassignment away from that leader',
+  'if an ISR change completes a reassignment that removes the current leader, the controller elects a new leader',
   async (t) => {
     const moving = { replicas: [3, 1, 2], isr: [1, 2], adding: [3], removing: [2] }
     const kept = propose(withTopic(cluster, { ...moving, leader: 1 }), { isr: [1, 2, 3] })

@@ -29,16 +29,13 @@ t.test(
   },
 )
 
-t.test(
-  'a topic name is refused if it differs from the name of an existing topic only in using dots for underscores or the reverse',
-  async (t) => {
-    const made = createTopics(image, createRequest(newTopic('a.b_c'), newTopic('plain')), contextOf())
-    const after = replayed(image, made.records)
-    t.equal(codeOf(newTopic('a_b.c'), after), ErrorCode.INVALID_TOPIC_EXCEPTION)
-    t.equal(codeOf(newTopic('a.b_c'), after), ErrorCode.TOPIC_ALREADY_EXISTS, 'same name')
-    t.equal(codeOf(newTopic('abc'), after), ErrorCode.NONE)
-  },
-)
+t.test('dots and underscores collide in topic names, so a_b.c is refused if a.b_c exists', async (t) => {
+  const made = createTopics(image, createRequest(newTopic('a.b_c'), newTopic('plain')), contextOf())
+  const after = replayed(image, made.records)
+  t.equal(codeOf(newTopic('a_b.c'), after), ErrorCode.INVALID_TOPIC_EXCEPTION)
+  t.equal(codeOf(newTopic('a.b_c'), after), ErrorCode.TOPIC_ALREADY_EXISTS, 'same name')
+  t.equal(codeOf(newTopic('abc'), after), ErrorCode.NONE)
+})
 
 t.test('__cluster_metadata cannot be created, but other internal topics can', async (t) => {
   t.equal(codeOf(newTopic('__cluster_metadata')), ErrorCode.INVALID_REQUEST)

@@ -53,7 +53,7 @@ t.test(
 )
 
 t.test(
-  'a request is refused if replacing its invalid UTF-8 bytes with U+FFFD makes a string too long for a metadata record',
+  'a request is refused if it contains a string that becomes too long for a metadata record when invalid UTF-8 is decoded as U+FFFD',
   async (t) => {
     const log = new ManualLog()
     const controller = controllerOver(log, { image })

@@ -174,7 +174,7 @@ t.test('if one feature update is invalid, all updates of the request are refused
 })
 
 t.test(
-  'an upgrade of kraft.version yields only a NoOpRecord, whose commit proves that the earlier Raft control records with the new version are committed too',
+  'an upgrade of kraft.version writes no metadata record except a NoOpRecord, and a downgrade is refused',
   async (t) => {
     t.match(update([[KRAFT_VERSION, 1]]), { code: NONE, records: [] })
     t.match(update([[KRAFT_VERSION, 1]], { kraftVersion: 0 }), { code: NONE, records: [{ type: 'NoOpRecord' }] })

@@ -9,19 +9,14 @@ import { connect, consume, findingOf, KEEP_SESSIONS, kindsOf } from './setup.ts'
 const GIB = 2 ** 30
 const OF_CONSOLE = { clientId: 'odradek-console' }
 
-t.test(
-  'a disk is reported as nearly full if under 1% is free, and also if under 10% is free and that is less than 1 GiB',
-  async (t) => {
-    const broker = { id: 1, host: 'a', port: 1, rack: null, isFenced: false }
-    const of = (totalBytes: number, usableBytes: number) =>
-      diskFindings({ ...broker, logDirs: [{ path: '/data', isOnline: true, totalBytes, usableBytes }] })
-    t.match(of(4000 * GIB, 39 * GIB), [
-      { kind: 'disk-nearly-full', evidence: [/has 39,936 MiB free of 4,096,000 MiB/] },
-    ])
-    t.match(of(5 * GIB, 0.4 * GIB), [{ kind: 'disk-nearly-full', nodeId: 1 }])
-    t.same([of(500 * GIB, 20 * GIB), of(GIB, GIB / 2), of(-1, -1)].flat(), [])
-  },
-)
+t.test('a disk counts as nearly full if its free space is below 1%, or below both 10% and 1 GiB', async (t) => {
+  const broker = { id: 1, host: 'a', port: 1, rack: null, isFenced: false }
+  const of = (totalBytes: number, usableBytes: number) =>
+    diskFindings({ ...broker, logDirs: [{ path: '/data', isOnline: true, totalBytes, usableBytes }] })
+  t.match(of(4000 * GIB, 39 * GIB), [{ kind: 'disk-nearly-full', evidence: [/has 39,936 MiB free of 4,096,000 MiB/] }])
+  t.match(of(5 * GIB, 0.4 * GIB), [{ kind: 'disk-nearly-full', nodeId: 1 }])
+  t.same([of(500 * GIB, 20 * GIB), of(GIB, GIB / 2), of(-1, -1)].flat(), [])
+})
 
 t.test('a log directory that the broker describes as offline is reported', async (t) => {
   const { broker } = await start(t)
@@ -47,7 +42,7 @@ t.test('in a cluster with replication or network faults', async (t) => {
   await cluster.moveLeader('orders', 0, 1)
 
   await t.test(
-    'the health checks report a replica that has been out of the ISR for a minute, until the replica rejoins the ISR',
+    'the health checks report a replica after it has spent a minute outside the ISR, and stop reporting it when it rejoins',
     async (t) => {
       const fault = stopFetching(2)
       await cluster.produce('orders', ['a'])
@@ -72,24 +67,21 @@ t.test('in a cluster with replication or network faults', async (t) => {
     },
   )
 
-  await t.test(
-    'waitForNoLag() does not trust the possibly stale high watermark that a restarted leader has loaded from disk',
-    async (t) => {
-      const consumer = await consume(t, clientOf(cluster), 'orders')
-      await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })
-      await consumer.disconnect()
-      await cluster.produce('orders', ['b'])
-      const nodes = [1, 2, 3].map((id) => cluster.node(id))
-      await Promise.all(nodes.map((node) => node.kill()))
-      for (const { id } of nodes) stopFetching(id)
-      await Promise.all(nodes.map((node) => node.start()))
-      const outcome = await until(async () => {
-        const text = await cluster
-          .waitForNoLag('billing', { topics: ['orders'], timeoutMs: 50 })
-          .then(() => 'no lag', String)
-        return !text.includes('has no leader') && text
-      })
-      t.match(outcome, /does not know its high watermark|it has committed/)
-    },
-  )
+  await t.test('waitForNoLag() keeps waiting while a restarted leader has a stale high watermark', async (t) => {
+    const consumer = await consume(t, clientOf(cluster), 'orders')
+    await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })
+    await consumer.disconnect()
+    await cluster.produce('orders', ['b'])
+    const nodes = [1, 2, 3].map((id) => cluster.node(id))
+    await Promise.all(nodes.map((node) => node.kill()))
+    for (const { id } of nodes) stopFetching(id)
+    await Promise.all(nodes.map((node) => node.start()))
+    const outcome = await until(async () => {
+      const text = await cluster
+        .waitForNoLag('billing', { topics: ['orders'], timeoutMs: 50 })
+        .then(() => 'no lag', String)
+      return !text.includes('has no leader') && text
+    })
+    t.match(outcome, /does not know its high watermark|it has committed/)
+  })
 })

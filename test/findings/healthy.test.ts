@@ -87,7 +87,7 @@ t.test('the health checks find no problem when two groups read different topics'
 })
 
 t.test(
-  'the health checks do not report a consumer that runs only occasionally as stuck, either between runs or when it starts again',
+  'if a consumer runs only occasionally, the health checks find no problem between its runs or when it starts again',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a'])

@@ -44,18 +44,21 @@ t.test(
   },
 )
 
-t.test('doctor exits with 0 for a healthy Kafka that cannot describe its cluster, quorum or disks', async (t) => {
-  const { broker } = await start(t, { orders: {} })
-  const missing: ApiKey[] = [API_KEY.DESCRIBE_CLUSTER, API_KEY.DESCRIBE_QUORUM, API_KEY.DESCRIBE_LOG_DIRS]
-  const { serves } = Client.prototype
-  t.capture(Client.prototype, 'serves', function (this: Client, key: ApiKey, version?: number) {
-    return !missing.includes(key) && serves.call(this, key, version)
-  })
-  intercept(t, (key, body) =>
-    missing.includes(key) ? Promise.reject(new PeerError('EVERSION', 'no such API')) : withoutHistory(key, body),
-  )
-  t.match(await doctor(broker.bootstrapServers), { code: 0, stdout: 'The disks of broker 1 could not be checked.' })
-})
+t.test(
+  '`odradek doctor` exits with code 0 for a healthy broker that does not support DescribeCluster, DescribeQuorum or DescribeLogDirs',
+  async (t) => {
+    const { broker } = await start(t, { orders: {} })
+    const missing: ApiKey[] = [API_KEY.DESCRIBE_CLUSTER, API_KEY.DESCRIBE_QUORUM, API_KEY.DESCRIBE_LOG_DIRS]
+    const { serves } = Client.prototype
+    t.capture(Client.prototype, 'serves', function (this: Client, key: ApiKey, version?: number) {
+      return !missing.includes(key) && serves.call(this, key, version)
+    })
+    intercept(t, (key, body) =>
+      missing.includes(key) ? Promise.reject(new PeerError('EVERSION', 'no such API')) : withoutHistory(key, body),
+    )
+    t.match(await doctor(broker.bootstrapServers), { code: 0, stdout: 'The disks of broker 1 could not be checked.' })
+  },
+)
 
 t.test(
   'if a health check gets no answer from the broker, `odradek doctor` exits with code 3, and findings() returns a problem of kind "not-checked"',

@@ -42,7 +42,7 @@ t.test(
 )
 
 t.test(
-  'a truncation of uncommitted records by a restarted broker causes a warning only if the partition has a producer with acks=1',
+  'when a restarted broker truncates uncommitted records, the health checks warn only if the partition has a producer with acks=1',
   async (t) => {
     t.same(findingsOf([truncated(4)]), [])
     t.match(findingsOf([truncated(4)], 'shop'), [

@@ -6,7 +6,7 @@ import { until } from '../until.ts'
 import { consume, findingOf, KEEP_SESSIONS, kindsOf, onlyFinding } from './setup.ts'
 
 t.test(
-  'the health checks warn if a group starts at the end of a topic and skips records, but only while no other group has read them',
+  'if a group skips records by starting at the end of a topic, the health checks warn until another group reads those records',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a', 'b', 'c'])

@@ -25,7 +25,7 @@ t.test('the health checks report a long-open transaction once it blocks a read_c
 })
 
 t.test(
-  'a partition that gets most records of its topic is reported as hot if one key dominates, but not if the topic is compacted or the records have no keys',
+  'the health checks report a hot partition if most records of a topic have the same key, unless the topic is compacted',
   async (t) => {
     const table = { partitions: 4, config: { 'cleanup.policy': 'compact' } }
     const { broker, kafka } = await start(t, { clicks: { partitions: 4 }, burst: { partitions: 4 }, table })
@@ -46,7 +46,7 @@ t.test(
   },
 )
 
-t.test('compaction is reported as overdue while a transaction is open in the topic', async (t) => {
+t.test('the health checks report that compaction is overdue if a transaction stays open in the topic', async (t) => {
   const config = { 'cleanup.policy': 'compact', 'segment.ms': 1000 }
   const { broker, kafka } = await start(t, { prices: { config }, healthy: { config } })
   const producer = await producerOf(t, kafka, { transactionalId: 'pricing', transactionTimeout: 900_000 })
@@ -62,7 +62,7 @@ t.test('compaction is reported as overdue while a transaction is open in the top
   t.same(await kindsOf(broker), [])
 })
 
-t.test('compaction is reported as overdue on a broker whose log cleaner is off', async (t) => {
+t.test('the health checks report that compaction is overdue if the log cleaner is off', async (t) => {
   const prices = { config: { 'cleanup.policy': 'compact', 'segment.ms': 1000 } }
   const { broker, kafka } = await start(t, { prices }, { config: { 'log.cleaner.enable': false }, logLevel: 'error' })
   await (await producerOf(t, kafka)).send({ topic: 'prices', messages: [{ key: 'k', value: '1' }] })
@@ -93,7 +93,7 @@ t.test(
 )
 
 t.test(
-  'a producer that writes to a missing topic is reported, and the report suggests an existing topic with a similar name',
+  'if a producer writes to a missing topic, the health checks suggest an existing topic with a similar name',
   async (t) => {
     const { broker } = await start(t, { payments: {} }, { config: { 'auto.create.topics.enable': false } })
     await t.rejects(send(await producerOf(t, impatient(broker)), 'paymnets'))
@@ -116,7 +116,7 @@ t.test(
   },
 )
 
-t.test('an application that creates a new producer for each record is reported', async (t) => {
+t.test('the health checks report an application that creates a new producer for each record', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   for (let record = 0; record < 20; record++) {
     const producer = await producerOf(t, kafka)

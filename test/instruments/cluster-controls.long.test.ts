@@ -16,7 +16,7 @@ t.test('the test control API of a cluster', async (t) => {
   const values = async () => valuesOf(await cluster.messages('orders'))
 
   await t.test(
-    'an injected fault applies on all nodes, and affects the fetches of a follower only if the fault names the client id of that follower',
+    'an injected fault applies on all nodes, but by default does not affect the fetches of followers',
     async (t) => {
       const forClients = cluster.faults.disconnect('Fetch')
       const ofFollower = cluster.faults.delay('Fetch', 1, { clientId: 'broker-2-fetcher' })

@@ -1,24 +1,27 @@
 import t from 'tap'
 import { QUICK, start } from './setup.ts'
 
-t.test('a producer retries after injected errors for one topic, while other topics get their records', async (t) => {
-  const { broker, kafka } = await start(t, { orders: 1, other: 1 })
-  const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { topic: 'orders', times: 2 })
-  // The producer is idempotent because kafkajs would otherwise write the record for the topic `other` again each time
-  // it retries the write to `orders`.
-  const producer = kafka.producer({ idempotent: true })
-  await producer.connect()
-  const sent = await producer.sendBatch({
-    topicMessages: ['orders', 'other'].map((topic) => ({ topic, messages: [{ value: 'x' }] })),
-  })
-  await producer.disconnect()
-  t.same(sent.map(({ topicName, baseOffset }) => [topicName, baseOffset]).sort(), [
-    ['orders', '0'],
-    ['other', '0'],
-  ])
-  t.equal(fault.hits, 2)
-  t.same(broker.faults.list(), [], 'a fault ends after `times` requests')
-})
+t.test(
+  'if a producer writes to two topics and gets injected errors for one of them, it retries and both writes succeed',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: 1, other: 1 })
+    const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { topic: 'orders', times: 2 })
+    // The producer is idempotent because kafkajs would otherwise write the record for the topic `other` again each time
+    // it retries the write to `orders`.
+    const producer = kafka.producer({ idempotent: true })
+    await producer.connect()
+    const sent = await producer.sendBatch({
+      topicMessages: ['orders', 'other'].map((topic) => ({ topic, messages: [{ value: 'x' }] })),
+    })
+    await producer.disconnect()
+    t.same(sent.map(({ topicName, baseOffset }) => [topicName, baseOffset]).sort(), [
+      ['orders', '0'],
+      ['other', '0'],
+    ])
+    t.equal(fault.hits, 2)
+    t.same(broker.faults.list(), [], 'a fault ends after `times` requests')
+  },
+)
 
 t.test(
   'a consumer reads all records despite injected errors, an injected delay and an injected disconnect',
@@ -156,7 +159,7 @@ t.test(
 )
 
 t.test(
-  'resetting a broker removes all records, groups and injected faults, and the topics that the start options do not name',
+  'broker.reset() removes all records, groups and injected faults, but keeps the topics that the broker was started with',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 2 })
     const [producer, consumer, admin] = [
@@ -182,43 +185,46 @@ t.test(
   },
 )
 
-t.test('a snapshot brings back topics, records with their offsets, and group offsets', async (t) => {
-  const { broker, kafka } = await start(t, { orders: 2 })
-  const [producer, admin] = [kafka.producer(), kafka.admin()]
-  await Promise.all([producer.connect(), admin.connect()])
-  t.teardown(() => Promise.all([producer.disconnect(), admin.disconnect()]))
-  const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value, partition: 1 }] })
-  for (const value of ['a', 'b', 'c']) await send(value)
-  // kafkajs can delete records only after it has loaded the metadata of the topic. This call loads the metadata.
-  await admin.fetchTopicOffsets('orders')
-  await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 1, offset: '1' }] })
-  await admin.setOffsets({ groupId: 'readers', topic: 'orders', partitions: [{ partition: 1, offset: '2' }] })
-  await broker.snapshot('filled')
+t.test(
+  'restoring a snapshot brings back the topics, the records at their original offsets, and the committed offsets of groups',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: 2 })
+    const [producer, admin] = [kafka.producer(), kafka.admin()]
+    await Promise.all([producer.connect(), admin.connect()])
+    t.teardown(() => Promise.all([producer.disconnect(), admin.disconnect()]))
+    const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value, partition: 1 }] })
+    for (const value of ['a', 'b', 'c']) await send(value)
+    // kafkajs can delete records only after it has loaded the metadata of the topic. This call loads the metadata.
+    await admin.fetchTopicOffsets('orders')
+    await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 1, offset: '1' }] })
+    await admin.setOffsets({ groupId: 'readers', topic: 'orders', partitions: [{ partition: 1, offset: '2' }] })
+    await broker.snapshot('filled')
 
-  await admin.createTopics({ topics: [{ topic: 'other' }] })
-  await send('d')
-  await broker.reset()
-  t.same(await broker.messages('orders'), [])
-  for (let times = 0; times < 2; times++) {
-    await broker.restore('filled')
-    t.same(
-      (await broker.messages('orders')).map(({ offset, value }) => [offset, value]),
-      [
-        [1, 'b'],
-        [2, 'c'],
-      ],
-    )
-    t.notOk((await admin.listTopics()).includes('other'))
-    const [committed] = await admin.fetchOffsets({ groupId: 'readers', topics: ['orders'] })
-    t.match(
-      committed!.partitions.find(({ partition }) => partition === 1),
-      { offset: '2' },
-    )
-    const [sent] = await send('next')
-    t.equal(sent!.baseOffset, '3')
-  }
-  await t.rejects(broker.restore('else'), { message: 'there is no snapshot else: filled' })
-})
+    await admin.createTopics({ topics: [{ topic: 'other' }] })
+    await send('d')
+    await broker.reset()
+    t.same(await broker.messages('orders'), [])
+    for (let times = 0; times < 2; times++) {
+      await broker.restore('filled')
+      t.same(
+        (await broker.messages('orders')).map(({ offset, value }) => [offset, value]),
+        [
+          [1, 'b'],
+          [2, 'c'],
+        ],
+      )
+      t.notOk((await admin.listTopics()).includes('other'))
+      const [committed] = await admin.fetchOffsets({ groupId: 'readers', topics: ['orders'] })
+      t.match(
+        committed!.partitions.find(({ partition }) => partition === 1),
+        { offset: '2' },
+      )
+      const [sent] = await send('next')
+      t.equal(sent!.baseOffset, '3')
+    }
+    await t.rejects(broker.restore('else'), { message: 'there is no snapshot else: filled' })
+  },
+)
 
 t.test(
   'a snapshot is refused while a transaction is open, and existing producers can still produce after a snapshot is restored',

@@ -220,7 +220,7 @@ for (const [where, topic, partition] of [
   ['in a partition that is empty in the dump', 'orders', 2],
 ] as const) {
   t.test(
-    `after an interrupted load of a dump, the broker refuses to repeat the load if a client has written a record ${where}`,
+    `after an interrupted load of a dump, the broker refuses to repeat the load if a client has written a record (position: ${where})`,
     async (t) => {
       const path = pathsOf(t)
       const dataDir = path('data')
@@ -265,7 +265,7 @@ t.test(
 )
 
 t.test(
-  'loading a dump keeps records that are past their retention and leaves out unusable configs, and warns about both',
+  'when the broker loads a dump, it keeps expired records, skips unusable configs, and warns in both cases',
   async (t) => {
     const path = pathsOf(t)
     const old = [[batchAt([7], { timestamp: Date.now() - 30 * DAY_MS }), batchAt([8])]]

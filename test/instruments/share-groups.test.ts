@@ -17,7 +17,7 @@ t.test('a share group', async (t) => {
   const [one, two] = [await consumer('one'), await consumer('two')]
 
   await t.test(
-    'keeps broker.waitForGroup() waiting until the members are ready to receive the next produced record',
+    'can be awaited with broker.waitForGroup(), which resolves once the members are ready to receive records',
     async (t) => {
       const wait = () => broker.waitForGroup(GROUP, { members: 2, timeoutMs: 1 })
       await t.rejects(wait(), /member one has not got its partitions yet/)
@@ -40,7 +40,7 @@ t.test('a share group', async (t) => {
   })
 
   await t.test(
-    'lets a consumer continue its share session after broker.faults.error() has made a ShareAcknowledge and a ShareFetch request fail',
+    "keeps a consumer's share session open after an injected error in ShareAcknowledge or ShareFetch",
     async (t) => {
       broker.faults.error('ShareAcknowledge', 'INVALID_RECORD_STATE', { times: 1 })
       t.equal(await one.acknowledge('3-3:1'), 'INVALID_RECORD_STATE')
@@ -84,17 +84,14 @@ t.test('a share group', async (t) => {
     },
   )
 
-  await t.test(
-    'can be joined with the command "odradek consume", which reads records again after the offsets of the group are reset',
-    async (t) => {
-      const consume = (...args: string[]) => odradek('consume', TOPIC, '--group', GROUP, ...args)
-      t.equal(await consume('--max-messages', '1'), 'b\n')
-      t.equal(await consume('-e'), 'd\n')
-      t.same(await broker.waitForNoLag(GROUP), [{ topic: TOPIC, partition: 0, offset: 4 }])
-      await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '2', '--execute')
-      t.equal(await consume('--max-messages', '2'), 'c\nd\n')
-    },
-  )
+  await t.test('can be read with "odradek consume", and read again after an offset reset', async (t) => {
+    const consume = (...args: string[]) => odradek('consume', TOPIC, '--group', GROUP, ...args)
+    t.equal(await consume('--max-messages', '1'), 'b\n')
+    t.equal(await consume('-e'), 'd\n')
+    t.same(await broker.waitForNoLag(GROUP), [{ topic: TOPIC, partition: 0, offset: 4 }])
+    await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '2', '--execute')
+    t.equal(await consume('--max-messages', '2'), 'c\nd\n')
+  })
 
   const consoleConsumer = (...args: string[]) =>
     runCommand([
@@ -109,7 +106,7 @@ t.test('a share group', async (t) => {
     ])
 
   await t.test(
-    'is not consumed by `odradek consume --until` with a past time, or by kafka-console-consumer with enable.auto.commit=false',
+    'cannot be read with "odradek consume" if --until is in the past, or with kafka-console-consumer if enable.auto.commit is false',
     async (t) => {
       await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '1', '--execute')
       t.match(
@@ -126,7 +123,7 @@ t.test('a share group', async (t) => {
   )
 
   await t.test(
-    'is not affected by the --read-committed option of "odradek consume", which warns that the group config share.isolation.level applies instead',
+    'can be read with "odradek consume --read-committed", but the command warns that share.isolation.level applies instead',
     async (t) => {
       t.match(
         await odradek('consume', TOPIC, '--group', GROUP, '--read-committed', '-e'),

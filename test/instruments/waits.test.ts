@@ -7,7 +7,7 @@ const SOON = { timeoutMs: 1 }
 const TRANSACTIONAL = { transactionalId: 't', idempotent: true, maxInFlightRequests: 1 }
 
 t.test(
-  'the reason why a waitFor call is still pending is logged once: shortly before the test runner would time out, or else when the test ends',
+  'a call such as waitForMessages logs one warning if it waits too long or is still waiting when the test ends',
   async (t) => {
     const time = new ManualTime()
     const reports: string[] = []
@@ -79,7 +79,7 @@ t.test(
 )
 
 t.test(
-  'a transaction whose commit fails with an injected PRODUCER_FENCED error does not block the reading of later records',
+  'after a transaction fails to commit with an injected PRODUCER_FENCED error, waitForMessages still sees later records',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 1 })
     const [fenced, next] = [kafka.producer(TRANSACTIONAL), kafka.producer(TRANSACTIONAL)]
@@ -118,7 +118,7 @@ t.test("frequent fetches and heartbeats do not push a client's other requests ou
   await Promise.all([producer.disconnect(), admin.disconnect()])
 })
 
-t.test('injecting a fault is refused if no request could ever match it', async (t) => {
+t.test('faults.delay() throws if its topic or partition option could never match a request', async (t) => {
   const { faults } = (await start(t)).broker
   t.throws(() => faults.delay('Heartbeat', 1, { topic: 'a' }), { message: /^Heartbeat requests name no topic/ })
   t.throws(() => faults.delay('CreateTopics', 1, { topic: 'a', partition: 0 }), { message: /name no partition/ })

@@ -111,32 +111,35 @@ t.test(
   },
 )
 
-t.test('nodes replicate and forward requests in API versions that asVersion hides from clients', async (t) => {
-  for (const asVersion of ['2.8', '3.3', '3.9']) {
-    const config = { 'min.insync.replicas': 3 }
-    const cluster = await startCluster({ asVersion, config, topics: { orders: 1 } })
-    t.teardown(() => cluster.stop())
-    const wires = await Promise.all([1, 2, 3].map((id) => Wire.open(cluster.node(id).port)))
-    t.teardown(() => wires.map((wire) => wire.close()))
-    const { topics } = await wires[0]!.send(API_KEY.METADATA, 9, { topics: [{ name: 'orders' }] })
-    const partitionData = [{ index: 0, records: batchOf(['one']) }]
-    const { responses } = await wires[topics[0]!.partitions[0]!.leaderId - 1]!.send(API_KEY.PRODUCE, 9, {
-      acks: -1,
-      timeoutMs: 10_000,
-      topicData: [{ name: 'orders', partitionData }],
-    })
-    t.equal(
-      responses[0]!.partitionResponses[0]!.errorCode,
-      ErrorCode.NONE,
-      `${asVersion}: all replicas have the record`,
-    )
-    for (const [index, wire] of wires.entries()) {
-      const topic = { name: `by-${index}`, numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }
-      const created = await wire.send(API_KEY.CREATE_TOPICS, 7, { topics: [topic], timeoutMs: 10_000 })
-      t.equal(created.topics[0]!.errorCode, ErrorCode.NONE, `${asVersion}: topic created through node ${index + 1}`)
+t.test(
+  'replication and request forwarding work even if asVersion hides the necessary API versions from clients',
+  async (t) => {
+    for (const asVersion of ['2.8', '3.3', '3.9']) {
+      const config = { 'min.insync.replicas': 3 }
+      const cluster = await startCluster({ asVersion, config, topics: { orders: 1 } })
+      t.teardown(() => cluster.stop())
+      const wires = await Promise.all([1, 2, 3].map((id) => Wire.open(cluster.node(id).port)))
+      t.teardown(() => wires.map((wire) => wire.close()))
+      const { topics } = await wires[0]!.send(API_KEY.METADATA, 9, { topics: [{ name: 'orders' }] })
+      const partitionData = [{ index: 0, records: batchOf(['one']) }]
+      const { responses } = await wires[topics[0]!.partitions[0]!.leaderId - 1]!.send(API_KEY.PRODUCE, 9, {
+        acks: -1,
+        timeoutMs: 10_000,
+        topicData: [{ name: 'orders', partitionData }],
+      })
+      t.equal(
+        responses[0]!.partitionResponses[0]!.errorCode,
+        ErrorCode.NONE,
+        `${asVersion}: all replicas have the record`,
+      )
+      for (const [index, wire] of wires.entries()) {
+        const topic = { name: `by-${index}`, numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }
+        const created = await wire.send(API_KEY.CREATE_TOPICS, 7, { topics: [topic], timeoutMs: 10_000 })
+        t.equal(created.topics[0]!.errorCode, ErrorCode.NONE, `${asVersion}: topic created through node ${index + 1}`)
+      }
     }
-  }
-})
+  },
+)
 
 t.test(
   'if the asVersion option names a Kafka release to imitate, the broker uses and reports the config defaults of that release',

@@ -54,11 +54,9 @@ t.test('a damaged bytecode cache of the library is replaced', async (t) => {
   t.match(await node(USE), { usedCache: true })
 })
 
-t.test(
-  'the broker that created the bytecode cache rewrites the cache when stopping, to add the code that has run since the start',
-  async (t) => {
-    const { node } = copyOfLibrary(t)
-    const [atStart, atStop] = await node(`
+t.test('a broker that creates a bytecode cache at startup adds more bytecode to the cache at shutdown', async (t) => {
+  const { node } = copyOfLibrary(t)
+  const [atStart, atStop] = await node(`
     const fs = require('node:fs')
     const size = () => fs.statSync('dist/' + fs.readdirSync('dist').find((name) => name.endsWith('.cache'))).size
     process.uptime = () => 0
@@ -67,6 +65,5 @@ t.test(
       await broker.stop()
       console.log(JSON.stringify([atStart, size()]))
     })`)
-    t.ok(atStop > atStart)
-  },
-)
+  t.ok(atStop > atStart)
+})

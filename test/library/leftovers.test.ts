@@ -42,7 +42,7 @@ t.test(
 )
 
 t.test(
-  'cluster.flushedLogs is undefined while the cluster runs, and afterwards is the number of logs that the shutdown has flushed',
+  'cluster.flushedLogs is undefined until cluster.stop() sets it to the number of logs flushed at shutdown',
   async (t) => {
     const setup = { brokers: 1, port: 0, dataDir: t.testdir(), logLevel: 'error', options: {} } as const
     const cluster = new Cluster(createSystem(), setup, silentLogger, (error) => t.threw(error))

@@ -72,16 +72,19 @@ t.test('broker configs for logs have the types, defaults and bounds of Apache Ka
   }
 })
 
-t.test('the default of a topic config comes from the first of its broker config synonyms that is set', async (t) => {
-  const broker = {
-    ...defaultsOf(logConfig),
-    'log.retention.hours': 2,
-    'log.retention.minutes': 30,
-    'log.roll.hours': 1,
-  }
-  t.match(defaultsFromSynonyms(topicConfig, broker), { 'retention.ms': 1_800_000, 'segment.ms': 3_600_000 })
-  t.match(defaultsFromSynonyms(topicConfig, { ...broker, 'log.retention.ms': -1 }), { 'retention.ms': -1 })
-})
+t.test(
+  'if several broker configs set the default for a topic config, the one with the highest precedence wins',
+  async (t) => {
+    const broker = {
+      ...defaultsOf(logConfig),
+      'log.retention.hours': 2,
+      'log.retention.minutes': 30,
+      'log.roll.hours': 1,
+    }
+    t.match(defaultsFromSynonyms(topicConfig, broker), { 'retention.ms': 1_800_000, 'segment.ms': 3_600_000 })
+    t.match(defaultsFromSynonyms(topicConfig, { ...broker, 'log.retention.ms': -1 }), { 'retention.ms': -1 })
+  },
+)
 
 t.test('internal.segment.bytes allows smaller segments in tests', async (t) => {
   const { values, errors } = parseConfig(topicConfig, { 'segment.bytes': '1000' })

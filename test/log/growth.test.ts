@@ -20,28 +20,25 @@ t.test('a read_committed read looks for aborted transactions only in segments th
   t.equal(visits.filter(({ calls }) => calls.length > 0).length, 0)
 })
 
-t.test(
-  'a read_committed read does not scan all the transactions that were aborted before its start offset',
-  async (t) => {
-    const w = new LogWorld()
-    w.append(batch({ count: 1000 }))
-    w.append(batch())
-    let visits = 0
-    for (let offset = 0; offset < 1000; offset++) {
-      w.log.segments[0]!.txnIndex.append({
-        producerId: 1,
-        firstOffset: offset,
-        lastStableOffset: offset + 1,
-        get lastOffset() {
-          visits++
-          return offset
-        },
-      })
-    }
-    t.same((await readCommitted(w, 1000)).abortedTransactions, [])
-    t.ok(visits < 20, `${visits} visits`)
-  },
-)
+t.test('a read_committed read does not scan all the aborted transactions below the requested offset', async (t) => {
+  const w = new LogWorld()
+  w.append(batch({ count: 1000 }))
+  w.append(batch())
+  let visits = 0
+  for (let offset = 0; offset < 1000; offset++) {
+    w.log.segments[0]!.txnIndex.append({
+      producerId: 1,
+      firstOffset: offset,
+      lastStableOffset: offset + 1,
+      get lastOffset() {
+        visits++
+        return offset
+      },
+    })
+  }
+  t.same((await readCommitted(w, 1000)).abortedTransactions, [])
+  t.ok(visits < 20, `${visits} visits`)
+})
 
 /**
  * Returns a LogWorld whose log has many producers. The monotonic clock advances by 5 ms each time it is read, so that

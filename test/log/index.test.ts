@@ -189,7 +189,7 @@ t.test('transaction index', async (t) => {
   })
 
   t.test(
-    'the sanity check fails if the file is cut short, or its entries are out of order or of another version',
+    'the sanity check detects a partial entry, an offset that is out of order, and an unknown format version',
     async (t) => {
       const d = disk()
       const index = new TxnIndex(d, '/d/x', true)

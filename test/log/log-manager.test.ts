@@ -451,7 +451,7 @@ t.test('the directories of logs that are not assigned to this broker get the suf
   t.ok(w.names('/a').some((name) => /^unknown-0\.[0-9a-f]{32}-stray$/.test(name)))
 })
 
-t.test('an existing log is rejected if it is requested with a different topic id', async (t) => {
+t.test('getOrCreate() throws if the log already exists with a different topic id', async (t) => {
   const w = new World()
   const manager = await w.open()
   create(manager, 't')

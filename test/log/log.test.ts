@@ -494,7 +494,7 @@ t.test('truncating to an offset below the first segment empties the log and rest
 })
 
 t.test(
-  'truncating to the log start offset does not delete the first segment file, so that the file name preserves that offset in a crash',
+  'truncating to the log start offset never deletes the first segment file, whose name is needed to recover that offset after a crash',
   (t) => {
     const w = new LogWorld({ 'internal.segment.bytes': 1000 })
     w.log.truncateFullyAndStartAt(50)

@@ -123,21 +123,24 @@ t.test(
   },
 )
 
-t.test('on Windows a deleted topic is recreated once the pending reads of its old log have ended', async (t) => {
-  const disk = diskThat('locksOpenFiles')
-  const node = await startNode(t, disk)
-  await node.create('t')
-  for (let round = 0; round < 3; round++) {
-    t.match(await node.produce('t'), { errorCode: ErrorCode.NONE, baseOffset: 0 })
-    const reader = disk.open(`/data/t-0/${FIRST_SEGMENT}`)
-    await node.wire.send(API_KEY.DELETE_TOPICS, 5, { topicNames: ['t'], timeoutMs: 10_000 })
-    const created = node.create('t')
-    setTimeout(() => reader.close(), 30)
-    t.equal((await created).errorCode, ErrorCode.NONE)
-  }
-  await node.stop()
-  t.equal(disk.list('/data').filter(({ name }) => name.endsWith('-delete')).length, 3)
-})
+t.test(
+  'on Windows, a request to recreate a deleted topic succeeds even if a segment file of the old topic stays open briefly',
+  async (t) => {
+    const disk = diskThat('locksOpenFiles')
+    const node = await startNode(t, disk)
+    await node.create('t')
+    for (let round = 0; round < 3; round++) {
+      t.match(await node.produce('t'), { errorCode: ErrorCode.NONE, baseOffset: 0 })
+      const reader = disk.open(`/data/t-0/${FIRST_SEGMENT}`)
+      await node.wire.send(API_KEY.DELETE_TOPICS, 5, { topicNames: ['t'], timeoutMs: 10_000 })
+      const created = node.create('t')
+      setTimeout(() => reader.close(), 30)
+      t.equal((await created).errorCode, ErrorCode.NONE)
+    }
+    await node.stop()
+    t.equal(disk.list('/data').filter(({ name }) => name.endsWith('-delete')).length, 3)
+  },
+)
 
 t.test(
   'if another program has a file of a deleted log open, the broker logs an error, and removes the directory of that log once the file is closed',
@@ -186,7 +189,7 @@ t.test(
 )
 
 t.test(
-  'on Windows leader-epoch-checkpoint can be replaced synchronously while an asynchronous write of that file is in progress',
+  'on Windows, the file leader-epoch-checkpoint can be replaced synchronously while an asynchronous write of that file is in progress',
   async (t) => {
     const w = new LogWorld({}, { disk: diskThat('locksOpenFiles') })
     for (const leaderEpoch of [1, 2, 3]) w.append(logBatch(), { leaderEpoch })

@@ -198,7 +198,7 @@ t.test('a pending transaction verification is removed by a transaction marker, o
 })
 
 t.test(
-  'in transaction version 2 an unknown producer must begin at sequence 0, and a stale producer epoch is rejected before the transaction is verified',
+  'in transaction version 2, an unknown producer must begin at sequence 0, and starting a transaction verification fails for a stale producer epoch',
   async (t) => {
     const w = new World()
     w.state.startVerification({ producerId: 1, epoch: 0, supportsEpochBump: true, lowestSequence: 3, sinceMs: NOW_MS })
@@ -343,7 +343,7 @@ t.test('a damaged producer snapshot is removed, and the previous snapshot is use
 })
 
 t.test(
-  'producer snapshots whose offset is not the start of a segment are deleted, except for the newest snapshot taken within the last segment',
+  'removeStrays() keeps only the producer snapshots at segment base offsets, plus the newest snapshot within the last segment',
   async (t) => {
     const w = new World()
     for (const offset of [10, 20, 25, 30, 40]) w.snapshots.write(offset, Buffer.alloc(10))

@@ -60,7 +60,7 @@ t.test('nothing is read ahead while disk reads are being throttled', async (t) =
 })
 
 t.test(
-  'a sequential reader gets every batch once, across segments, and no read-ahead bytes remain at the end',
+  'a sequential reader gets every batch of a multi-segment log once, and the read-ahead buffer is empty after the last batch',
   async (t) => {
     const world = new World(60, { 'segment.bytes': 23 * BATCH_BYTES })
     const offsets: number[] = []

@@ -93,7 +93,7 @@ t.test('damage above the recovery point truncates the segment and removes all la
 })
 
 t.test(
-  'if a power failure left a gap between two segments, the recovered log reports where the gap begins, until the log is truncated there',
+  'recovery reports the first missing offset of a gap between two segments, and truncating the log to that offset removes the gap',
   async (t) => {
     for (const bytes of [0, 300]) {
       const w = await filled()
@@ -115,7 +115,7 @@ t.test('damage below the recovery point is not detected', async (t) => {
 })
 
 t.test(
-  'recovery truncates the log at a batch whose base offset does not increase, which is damage that the batch checksum cannot detect',
+  'recovery truncates the log at a batch whose base offset is lower than that of the previous batch, even if the checksum is valid',
   async (t) => {
     const w = await filled()
     w.disk.open(`${DIR}/${SECOND}`).write(300, [Buffer.alloc(8)])
@@ -123,7 +123,7 @@ t.test(
   },
 )
 
-t.test('zeros after the last batch, as a power failure can leave them, are truncated', async (t) => {
+t.test('recovery removes zeros that a power failure has left after the last batch', async (t) => {
   const w = await filled()
   w.disk.open(`${DIR}/00000000000000000009.log`).truncate(5000)
   t.equal(w.reopenUnclean().logEndOffset, 10)
@@ -191,7 +191,7 @@ function abort(w: LogWorld): void {
   })
 }
 
-t.test('the aborted transactions that a recovery has found survive a later power failure', async (t) => {
+t.test('after recovery has rebuilt a transaction index, a power failure does not lose the index entries', async (t) => {
   const w = new LogWorld()
   abort(w)
   w.reopenUnclean()
@@ -220,7 +220,7 @@ t.test(
   },
 )
 
-t.test('indexes that were rebuilt below the recovery point survive a later power failure', async (t) => {
+t.test('a rebuilt index survives a power failure even if its segment is below the recovery point', async (t) => {
   const w = new LogWorld()
   abort(w)
   w.log.roll()

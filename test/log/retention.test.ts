@@ -80,7 +80,7 @@ t.test('the age of a segment without timestamps is taken from the modification t
 })
 
 t.test(
-  'during a move between log directories, the copy in the new directory ignores retention.ms and deletes only segments below the log start offset',
+  'when a log is copied to another log directory, the copy ignores retention.ms and deletes only segments below the log start offset',
   async (t) => {
     const dir = `/data/${futureDirName({ topic: 't', partition: 0 }, '0'.repeat(32))}`
     const w = filled({ 'retention.ms': 1000 }, 6, { dir })

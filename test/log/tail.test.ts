@@ -130,7 +130,7 @@ t.test(
 )
 
 t.test(
-  'reading a cached batch keeps that batch and all batches at higher offsets from being evicted as unused',
+  'when the cache evicts idle batches, it keeps a recently read batch and all batches at higher offsets',
   async (t) => {
     let nowMs = 0
     const feed = new Feed(1000 * KIB, 0, new TailMemory(1000 * KIB, () => nowMs))

@@ -247,7 +247,7 @@ t.test(
 )
 
 t.test(
-  'the replay ignores a feature level record for kraft.version, and fails on an unsupported or unknown feature level',
+  'replaying a FeatureLevelRecord does nothing for kraft.version, and fails for an unknown feature or an unsupported level',
   async (t) => {
     const level = (name: string, featureLevel: number) => record('FeatureLevelRecord', 0, { name, featureLevel })
     t.equal(replay(base, level('kraft.version', 1)).image.features.levels.size, 0)
@@ -257,7 +257,7 @@ t.test(
 )
 
 t.test(
-  'the replay fails if a record refers to an unknown topic or partition, or creates a topic with an id that is already in use',
+  'replaying a metadata record fails if the record refers to an unknown topic or partition, or creates a topic whose id is already in use',
   async (t) => {
     t.throws(() => replay(base, change(0, {}, OTHER)))
     t.throws(() => replay(base, change(5)))

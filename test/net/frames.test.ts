@@ -32,7 +32,7 @@ t.test('frames that arrive in two chunks are reassembled, no matter where the fi
 })
 
 t.test(
-  'frames are reassembled from chunks of any size, no matter when the caller takes the complete frames from the reader',
+  'FrameReader reassembles frames from chunks of any size, whether the caller collects the frames after each chunk or later',
   async () => {
     fc.assert(
       fc.property(

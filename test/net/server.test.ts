@@ -194,7 +194,7 @@ t.test('closing the server releases its port and closes all connections', async 
   await again.close()
 })
 
-t.test('responses on real sockets keep the order of large and small pipelined requests', async (t) => {
+t.test('on a real socket, the server answers pipelined requests in order, whatever their sizes', async (t) => {
   const server = await realServer(specs('PLAINTEXT://127.0.0.1:0'), {
     dispatch: async (request) => {
       await loopTurn()
@@ -331,20 +331,17 @@ t.test(
   },
 )
 
-t.test(
-  'a queued connection is closed if its address has reached max.connections.per.ip when its turn comes',
-  async (t) => {
-    const limits = { 'max.connections': 1, 'max.connections.per.ip': 2 }
-    const { server, connect, settle } = await memoryServer({ config: limits })
-    const clients = [await connect(), await connect(), await connect()]
-    server.reconfigure(netConfigWith({ ...limits, 'max.connections': 10 }))
-    await settle()
-    t.same(
-      clients.map(({ closed }) => closed),
-      [false, false, true],
-    )
-  },
-)
+t.test('max.connections.per.ip also applies to connections that were queued because of max.connections', async (t) => {
+  const limits = { 'max.connections': 1, 'max.connections.per.ip': 2 }
+  const { server, connect, settle } = await memoryServer({ config: limits })
+  const clients = [await connect(), await connect(), await connect()]
+  server.reconfigure(netConfigWith({ ...limits, 'max.connections': 10 }))
+  await settle()
+  t.same(
+    clients.map(({ closed }) => closed),
+    [false, false, true],
+  )
+})
 
 t.test('a flood of invalid connections does not cause a flood of log messages', async (t) => {
   const { connect, settle, warnings, time } = await memoryServer()

@@ -68,13 +68,16 @@ t.test(
   },
 )
 
-t.test('a log message reports partitions that lose their leader or get a leader again', async (t) => {
-  const { commit, written } = world(cluster(1))
-  commit(change(0, { leader: -1 }))
-  t.strictSame(written(), ['error no leader, and no reads or writes: 1 partition (t-0)'])
-  commit(change(0, { leader: 2 }))
-  t.strictSame(written(), ['info a leader again: 1 partition (t-0)'])
-})
+t.test(
+  'a node logs a message when a partition loses its leader, and when the partition has a leader again',
+  async (t) => {
+    const { commit, written } = world(cluster(1))
+    commit(change(0, { leader: -1 }))
+    t.strictSame(written(), ['error no leader, and no reads or writes: 1 partition (t-0)'])
+    commit(change(0, { leader: 2 }))
+    t.strictSame(written(), ['info a leader again: 1 partition (t-0)'])
+  },
+)
 
 t.test(
   'the loss of a leader or of an ISR member is not logged if the partition recovers within a second',

@@ -97,7 +97,7 @@ t.test(
 )
 
 t.test(
-  'a controller-only node normally connects to each broker to notice a crash, but skips a broker whose inter-broker listener it cannot identify',
+  "a controller-only node does not connect to a broker for crash detection if the broker's inter-broker listener is unknown",
   async (t) => {
     const nodeConfig = (id: number) =>
       id > 3

@@ -186,7 +186,7 @@ t.test(
 
 for (const when of ['before the start', 'while running'] as const) {
   t.test(
-    `a topic that is recreated while a log directory is offline has only its new records when the directory returns (disk failed ${when})`,
+    `if a topic is recreated while a log directory is offline, the old records do not come back with the directory (disk failed ${when})`,
     async (t) => {
       const disk = new MemoryDisk({ wallMs: () => Date.now() })
       const { there } = await filled(t, disk)

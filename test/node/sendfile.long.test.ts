@@ -73,15 +73,19 @@ async function stalledFetch(wire: Wire, server: { unsentBytes: number }) {
   return { fetched }
 }
 
-t.test('a slow reader gets all of its records although the topic is deleted meanwhile', withSendfile, async (t) => {
-  const { wire, connect, files, server } = await start(t, 150)
-  const { fetched } = await stalledFetch(wire, server)
-  t.equal(files.leasedFiles, 1)
-  await (await connect()).send(API_KEY.DELETE_TOPICS, 4, { topicNames: ['t'], timeoutMs: 10_000 })
-  wire.socket.resume()
-  t.equal(await fetched, 150)
-  await until(() => files.leasedFiles === 0)
-})
+t.test(
+  'a slow consumer gets its whole Fetch response, even if the topic is deleted while the response is being sent',
+  withSendfile,
+  async (t) => {
+    const { wire, connect, files, server } = await start(t, 150)
+    const { fetched } = await stalledFetch(wire, server)
+    t.equal(files.leasedFiles, 1)
+    await (await connect()).send(API_KEY.DELETE_TOPICS, 4, { topicNames: ['t'], timeoutMs: 10_000 })
+    wire.socket.resume()
+    t.equal(await fetched, 150)
+    await until(() => files.leasedFiles === 0)
+  },
+)
 
 t.test(
   'the segment file is released if the client disconnects while a Fetch response is being sent',
@@ -97,7 +101,7 @@ t.test(
 )
 
 t.test(
-  'a waiting Fetch leaves no segment file reserved for sendfile after a later Fetch in the same fetch session supersedes it',
+  'if a new Fetch supersedes a waiting Fetch of the same session, the waiting Fetch releases its segment files',
   withSendfile,
   async (t) => {
     const { wire, connect, files, replicas } = await start(t, 5)

@@ -86,24 +86,21 @@ const withIssuers = (own: KeyAndCertificate, ...issuers: KeyAndCertificate[]) =>
   cert: [own, ...issuers].map(({ cert }) => cert).join(''),
 })
 
-t.test(
-  'a peer may authenticate with a non-CA certificate that is in the trust store, but not with a certificate that the non-CA certificate has signed',
-  async (t) => {
-    const pinned = certificate('pinned', { extensions: ['keyCertSign'] })
-    const forged = certificate('admin', { issuer: pinned })
-    const forgedCa = certificate('ca', { issuer: pinned, extensions: ['ca'] })
-    const notCa = /its issuer CN=pinned is not a CA; .* basicConstraints=CA:TRUE$/
-    t.equal(await verdictOn(pinned, [pinned, ca]), 'served')
-    t.match(await verdictOn(forged, [pinned, ca]), notCa)
-    t.match(await verdictOn(withIssuers(certificate('admin', { issuer: forgedCa }), forgedCa), [pinned]), notCa)
-    t.match(await handshake(stores(forged, [ca]), stores(server, [pinned])), notCa, 'a client checks a server too')
+t.test('a non-CA certificate in the trust store can authenticate its owner, but cannot act as an issuer', async (t) => {
+  const pinned = certificate('pinned', { extensions: ['keyCertSign'] })
+  const forged = certificate('admin', { issuer: pinned })
+  const forgedCa = certificate('ca', { issuer: pinned, extensions: ['ca'] })
+  const notCa = /its issuer CN=pinned is not a CA; .* basicConstraints=CA:TRUE$/
+  t.equal(await verdictOn(pinned, [pinned, ca]), 'served')
+  t.match(await verdictOn(forged, [pinned, ca]), notCa)
+  t.match(await verdictOn(withIssuers(certificate('admin', { issuer: forgedCa }), forgedCa), [pinned]), notCa)
+  t.match(await handshake(stores(forged, [ca]), stores(server, [pinned])), notCa, 'a client checks a server too')
 
-    const middle = certificate('middle', { issuer: ca, extensions: ['ca'] })
-    const version1 = certificate('old CA')
-    t.equal(await verdictOn(withIssuers(certificate('alice', { issuer: middle }), middle), [pinned, ca]), 'served')
-    t.equal(await verdictOn(certificate('alice', { issuer: version1 }), [pinned, version1]), 'served')
-  },
-)
+  const middle = certificate('middle', { issuer: ca, extensions: ['ca'] })
+  const version1 = certificate('old CA')
+  t.equal(await verdictOn(withIssuers(certificate('alice', { issuer: middle }), middle), [pinned, ca]), 'served')
+  t.equal(await verdictOn(certificate('alice', { issuer: version1 }), [pinned, version1]), 'served')
+})
 
 t.test('a client is accepted if it sends the intermediate certificates of its chain in the wrong order', async (t) => {
   const upper = certificate('upper', { issuer: ca, extensions: ['ca'] })
@@ -120,25 +117,28 @@ t.test('a client is accepted if it sends the intermediate certificates of its ch
   t.equal(await handshake(listener, { context: () => context, checksHostName: false }), 'served')
 })
 
-t.test('when a client is refused, the message names the certificate at fault, the reason and the remedy', async (t) => {
-  const ofCa = (issuer: NamedCertificate, name = 'alice') => [certificate(name, { issuer }), issuer] as const
-  const expired = certificate('old', { isExpired: true })
-  const refusals: [readonly [KeyAndCertificate, KeyAndCertificate], RegExp][] = [
-    [ofCa(ca, 'ca'), /its subject equals that of its issuer; give it a subject of its own/],
-    [ofCa(certificate('old', { extensions: ['ca'], isExpired: true })), /of CN=old expired on Jan +1 .*; renew it$/],
-    [[expired, expired], /of CN=old expired on/],
-    [
-      ofCa(certificate('web', { extensions: ['ca', 'serverAuth'] })),
-      /usage in the certificate of CN=web lacks clientAuth/,
-    ],
-    [[certificate('any', { issuer: ca, extensions: ['anyUsage'] }), ca], /certificate of CN=any lacks clientAuth/],
-    [[certificate('eve', { issuer: certificate('other') }), ca], /the trust store lacks its CA, CN=other$/],
-  ]
-  for (const [[client, trusted], message] of refusals) t.match(await verdictOn(client, [trusted]), message)
-})
+t.test(
+  'when a listener refuses a client, the handshake error gives the certificate at fault, the reason and the remedy',
+  async (t) => {
+    const ofCa = (issuer: NamedCertificate, name = 'alice') => [certificate(name, { issuer }), issuer] as const
+    const expired = certificate('old', { isExpired: true })
+    const refusals: [readonly [KeyAndCertificate, KeyAndCertificate], RegExp][] = [
+      [ofCa(ca, 'ca'), /its subject equals that of its issuer; give it a subject of its own/],
+      [ofCa(certificate('old', { extensions: ['ca'], isExpired: true })), /of CN=old expired on Jan +1 .*; renew it$/],
+      [[expired, expired], /of CN=old expired on/],
+      [
+        ofCa(certificate('web', { extensions: ['ca', 'serverAuth'] })),
+        /usage in the certificate of CN=web lacks clientAuth/,
+      ],
+      [[certificate('any', { issuer: ca, extensions: ['anyUsage'] }), ca], /certificate of CN=any lacks clientAuth/],
+      [[certificate('eve', { issuer: certificate('other') }), ca], /the trust store lacks its CA, CN=other$/],
+    ]
+    for (const [[client, trusted], message] of refusals) t.match(await verdictOn(client, [trusted]), message)
+  },
+)
 
 t.test(
-  'if two trusted CAs have the same subject, the listener warns that they do, and names that subject when the clash makes it refuse a client',
+  'if two trusted CAs have the same subject, the listener names that subject in a warning and in handshake errors',
   async (t) => {
     const twins = [ca, certificate('ca', { extensions: ['ca'] })]
     t.match(listenerWith(stores(server, twins)).warnings, [

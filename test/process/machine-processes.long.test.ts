@@ -102,7 +102,7 @@ t.test(
 )
 
 t.test(
-  'after a start with fewer processes than before, the directories of the nodes that no longer run are listed as unused',
+  'if the number of processes is reduced, machineNodes() lists the directories of the dropped nodes as unused',
   async (t) => {
     const formatted = () => ({ 'meta.properties': '' })
     const dataDir = t.testdir({ 'node-1': formatted(), 'node-1001': formatted(), 'node-2001': formatted() })
@@ -156,10 +156,7 @@ t.test('a configuration that cannot be used with --processes is refused, and the
   }
 })
 
-t.test(
-  '`start --processes` hands warnings from early in the startup, such as an unwritable volume, to the first node for logging',
-  async (t) => {
-    const options = { file: SETTINGS, dataDir: t.testdir(), warnings: ['the volume is not writable'] }
-    t.same(machineNodes(options, 2).first.config.warnings, options.warnings)
-  },
-)
+t.test('`start --processes` passes early startup warnings to the first node for logging', async (t) => {
+  const options = { file: SETTINGS, dataDir: t.testdir(), warnings: ['the volume is not writable'] }
+  t.same(machineNodes(options, 2).first.config.warnings, options.warnings)
+})

@@ -44,21 +44,18 @@ t.test('the summary that a node prints at startup', async (t) => {
     t.strictSame(await program.exited, { code: 0, signal: null })
   })
 
-  t.test(
-    'says that the default data directory is temporary, and the broker removes that directory on SIGTERM or SIGINT',
-    async (t) => {
-      const tmp = newDir()
-      mkdirSync(tmp)
-      for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-        const { program } = await startBrokerProcess({ env: { TMPDIR: tmp } })
-        t.match(program.stdout, /^data: a temporary directory, removed at exit/m)
-        t.equal(readdirSync(tmp).length, 1)
-        program.signal(signal)
-        t.strictSame(await program.exited, { code: 0, signal: null }, signal)
-        t.strictSame(readdirSync(tmp), [])
-      }
-    },
-  )
+  t.test('says that the default data directory is temporary and will be removed at exit', async (t) => {
+    const tmp = newDir()
+    mkdirSync(tmp)
+    for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+      const { program } = await startBrokerProcess({ env: { TMPDIR: tmp } })
+      t.match(program.stdout, /^data: a temporary directory, removed at exit/m)
+      t.equal(readdirSync(tmp).length, 1)
+      program.signal(signal)
+      t.strictSame(await program.exited, { code: 0, signal: null }, signal)
+      t.strictSame(readdirSync(tmp), [])
+    }
+  })
 
   t.test('shows a controller address instead of a bootstrap address on a controller-only node', async (t) => {
     const settings = {
@@ -224,7 +221,7 @@ t.test('signals', async (t) => {
   )
 
   t.test(
-    'a SIGINT that immediately follows SIGTERM does not kill the broker process: the broker exits by itself',
+    'a broker that gets SIGINT right after SIGTERM ends with an exit code instead of being killed by a signal',
     async (t) => {
       const { program } = await startBrokerProcess({ args: ['--data-dir', newDir()] })
       program.signal('SIGTERM')

@@ -39,7 +39,7 @@ t.test('every code from -1 to 136 has a name and its own message', (t) => {
   t.end()
 })
 
-t.test('an unknown code gets a name with its number, and is not retriable', (t) => {
+t.test('an unknown error code is named ERROR_<code> and is not retriable', (t) => {
   t.equal(errorName(4711), 'ERROR_4711')
   t.equal(errorMessage(4711), 'Unknown error code 4711.')
   t.equal(isRetriable(4711), false)

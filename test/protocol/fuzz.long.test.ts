@@ -83,16 +83,19 @@ t.test(
   },
 )
 
-t.test('a length that exceeds the remaining input is refused before memory is allocated', async (t) => {
-  const { ProduceRequest } = await import('../../protocol/api/00-produce.ts')
-  const frame = Buffer.alloc(100)
-  frame.writeInt16BE(-1, 0) // The transactional id is null.
-  frame.writeInt32BE(0x7fffffff, 8) // The request claims to have 2^31 - 1 topics.
-  t.throws(() => ProduceRequest.decode(new Reader(frame), 3), DecodeError)
-  frame.writeInt32BE(-1, 8)
-  t.throws(() => ProduceRequest.decode(new Reader(frame), 3), DecodeError)
-  frame.writeInt32BE(16, 8) // 16 topics need at least 96 bytes, but only 88 bytes remain.
-  t.throws(() => ProduceRequest.decode(new Reader(frame), 3), {
-    message: 'array of 16 elements does not fit in 88 bytes',
-  })
-})
+t.test(
+  'if an array length in a request exceeds the remaining bytes, the decoder throws before it allocates the array',
+  async (t) => {
+    const { ProduceRequest } = await import('../../protocol/api/00-produce.ts')
+    const frame = Buffer.alloc(100)
+    frame.writeInt16BE(-1, 0) // The transactional id is null.
+    frame.writeInt32BE(0x7fffffff, 8) // The request claims to have 2^31 - 1 topics.
+    t.throws(() => ProduceRequest.decode(new Reader(frame), 3), DecodeError)
+    frame.writeInt32BE(-1, 8)
+    t.throws(() => ProduceRequest.decode(new Reader(frame), 3), DecodeError)
+    frame.writeInt32BE(16, 8) // 16 topics need at least 96 bytes, but only 88 bytes remain.
+    t.throws(() => ProduceRequest.decode(new Reader(frame), 3), {
+      message: 'array of 16 elements does not fit in 88 bytes',
+    })
+  },
+)

@@ -88,34 +88,31 @@ t.test('no snapshot is taken during a metadata transaction', async (t) => {
   t.strictSame(snapshotsOf(leader), [...before, leader.quorum.nextOffset])
 })
 
-t.test(
-  'old snapshots and the log below them are removed when the retention size or the retention time is exceeded',
-  async (t) => {
-    for (const config of [{ 'metadata.max.retention.bytes': 3000 }, { 'metadata.max.retention.ms': 30_000 }]) {
-      const cluster = new QuorumCluster({ config: { ...SMALL_SNAPSHOTS, ...config } })
-      cluster.startAll()
-      const leader = await cluster.elected()
-      for (let at = 0; at < 100; at += 10) await write(cluster, namesFrom(at, at + 10))
-      const before = snapshotsOf(leader)
-      t.ok(before.length > 2)
-      t.equal(leader.quorum.log.logStartOffset, 0)
-      await cluster.time.run(61_000)
-      await write(cluster, ['last'])
-      for (const node of cluster.nodes) {
-        const kept = snapshotsOf(node)
-        t.ok(kept.length >= 1 && kept.length < before.length, `${kept} of ${before}`)
-        t.equal(node.quorum.log.logStartOffset, kept[0])
-        t.ok(node.quorum.log.segments[0]!.baseOffset > 0, 'whole segments are removed')
-      }
-      const { names } = leader
-      for (const node of cluster.nodes) node.kill()
-      cluster.startAll()
-      const next = await cluster.elected()
-      await cluster.settled()
-      t.strictSame(next.names, names, 'the image after a restart from snapshot and log')
+t.test('when the retention size or time is exceeded, old snapshots and old log segments are removed', async (t) => {
+  for (const config of [{ 'metadata.max.retention.bytes': 3000 }, { 'metadata.max.retention.ms': 30_000 }]) {
+    const cluster = new QuorumCluster({ config: { ...SMALL_SNAPSHOTS, ...config } })
+    cluster.startAll()
+    const leader = await cluster.elected()
+    for (let at = 0; at < 100; at += 10) await write(cluster, namesFrom(at, at + 10))
+    const before = snapshotsOf(leader)
+    t.ok(before.length > 2)
+    t.equal(leader.quorum.log.logStartOffset, 0)
+    await cluster.time.run(61_000)
+    await write(cluster, ['last'])
+    for (const node of cluster.nodes) {
+      const kept = snapshotsOf(node)
+      t.ok(kept.length >= 1 && kept.length < before.length, `${kept} of ${before}`)
+      t.equal(node.quorum.log.logStartOffset, kept[0])
+      t.ok(node.quorum.log.segments[0]!.baseOffset > 0, 'whole segments are removed')
     }
-  },
-)
+    const { names } = leader
+    for (const node of cluster.nodes) node.kill()
+    cluster.startAll()
+    const next = await cluster.elected()
+    await cluster.settled()
+    t.strictSame(next.names, names, 'the image after a restart from snapshot and log')
+  }
+})
 
 // This test covers scenario F16 of the list in test/scenarios/README.md.
 t.test(

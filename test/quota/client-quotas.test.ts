@@ -31,7 +31,7 @@ function node(values: Record<string, number>) {
 }
 
 t.test(
-  'the most specific quota entity (user, client id or both) decides the quota of a client, and which clients share that quota',
+  "the most specific matching quota entity (user, client id or both) determines a client's rate limit and the set of clients that share the limit",
   async (t) => {
     const entities: Quota[0][] = [
       { user: 'alice', 'client-id': 'app' },

@@ -94,7 +94,7 @@ t.test('a voter that grants a pre-vote stores no vote, but adopts a higher epoch
   t.match(node.stored, { epoch: 8, votedKey: undefined })
 })
 
-t.test('the leader, and a follower that has fetched from it, refuse votes and pre-votes', async (t) => {
+t.test('the leader refuses votes and pre-votes, and so does a follower that has fetched from the leader', async (t) => {
   const sim = Simulation.of(5, { count: 3, kraftVersion: 0 })
   sim.settle()
   const leader = sim.leader!
@@ -215,17 +215,20 @@ t.test(
   },
 )
 
-t.test('a node with no leadership to hand over shuts down without waiting', async (t) => {
-  const { sim, node } = isolatedVoter()
-  node.shutdown()
-  t.ok(node.raft.isShutDown, 'unattached')
-  const candidate = isolatedVoter()
-  candidate.sim.until('an election', () => candidate.node.raft.leadership.role === 'prospective')
-  candidate.node.shutdown()
-  t.ok(candidate.node.raft.isShutDown)
-  const resigned = isolatedVoter({ leaderId: 1 })
-  resigned.node.shutdown()
-  t.match(votes(resigned.sim, resigned.node, { id: 2, epoch: 4, last: NOW }), { leaderEpoch: 4 })
-  t.ok(resigned.node.raft.isShutDown, 'there is a candidate in the next epoch')
-  t.equal(sim.time.monotonicMs(), 0)
-})
+t.test(
+  'a node without a known leader shuts down at once, and a resigned leader shuts down when a new election starts',
+  async (t) => {
+    const { sim, node } = isolatedVoter()
+    node.shutdown()
+    t.ok(node.raft.isShutDown, 'unattached')
+    const candidate = isolatedVoter()
+    candidate.sim.until('an election', () => candidate.node.raft.leadership.role === 'prospective')
+    candidate.node.shutdown()
+    t.ok(candidate.node.raft.isShutDown)
+    const resigned = isolatedVoter({ leaderId: 1 })
+    resigned.node.shutdown()
+    t.match(votes(resigned.sim, resigned.node, { id: 2, epoch: 4, last: NOW }), { leaderEpoch: 4 })
+    t.ok(resigned.node.raft.isShutDown, 'there is a candidate in the next epoch')
+    t.equal(sim.time.monotonicMs(), 0)
+  },
+)

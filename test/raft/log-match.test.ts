@@ -10,7 +10,7 @@ function logOf(...epochs: number[]): MemoryLog {
 }
 
 t.test(
-  'the offset and epoch of a fetch are classified as matching the log of the leader or diverging from it',
+  "the leader uses the offset and epoch in a fetch request to detect whether the follower's log has diverged",
   async (t) => {
     const log = logOf(1, 1, 3, 3, 4)
     const valid = { kind: 'valid' }

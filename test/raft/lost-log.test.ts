@@ -26,7 +26,7 @@ t.test(
 )
 
 t.test(
-  "a voter that starts with an empty log votes normally once it has voted in the cluster's first election, which shows that the cluster is new",
+  "a voter with an empty log does not assume a disk loss if it has voted in the cluster's first election",
   async (t) => {
     const { node, grants } = emptyVoter()
     t.equal(grants({ id: 2, epoch: 1, last: { epoch: 0, offset: 0 } }), true)
@@ -85,7 +85,7 @@ function quorumDuringRefetch() {
 
 for (const end of ['crash', 'shutdown'] as const) {
   t.test(
-    `a voter that is still refetching the log after a disk loss starts no election when the leader goes down (cause: ${end})`,
+    `after a ${end} of the leader, a voter that is still refetching its lost log does not start an election`,
     async (t) => {
       const { sim, leader, behind, replaced } = quorumDuringRefetch()
       leader[end]()

@@ -158,22 +158,25 @@ t.test(
   },
 )
 
-t.test("a follower fails if the leader reports a log that ends below the follower's high watermark", async (t) => {
-  const none = { epoch: -1, endOffset: -1 }
-  const records = Buffer.alloc(0)
-  for (const kind of ['snapshotId', 'divergingEpoch']) {
-    const { leader, epoch, follower } = quorum()
-    const { highWatermark } = follower
-    const answerWith = (endOffset: number) => {
-      const currentLeader = { leaderId: leader.id, leaderEpoch: epoch }
-      const position = { divergingEpoch: none, snapshotId: none, [kind]: { epoch, endOffset } }
-      const partition = { partitionIndex: 0, errorCode: 0, highWatermark, currentLeader, records, ...position }
-      follower.answer(1, { errorCode: 0, responses: [{ partitions: [partition] }], nodeEndpoints: [] })
+t.test(
+  "a follower throws if the leader's diverging epoch or snapshot ends below the follower's high watermark",
+  async (t) => {
+    const none = { epoch: -1, endOffset: -1 }
+    const records = Buffer.alloc(0)
+    for (const kind of ['snapshotId', 'divergingEpoch']) {
+      const { leader, epoch, follower } = quorum()
+      const { highWatermark } = follower
+      const answerWith = (endOffset: number) => {
+        const currentLeader = { leaderId: leader.id, leaderEpoch: epoch }
+        const position = { divergingEpoch: none, snapshotId: none, [kind]: { epoch, endOffset } }
+        const partition = { partitionIndex: 0, errorCode: 0, highWatermark, currentLeader, records, ...position }
+        follower.answer(1, { errorCode: 0, responses: [{ partitions: [partition] }], nodeEndpoints: [] })
+      }
+      t.ok(highWatermark > 1)
+      t.throws(() => answerWith(highWatermark - 1), /below the high watermark/, kind)
     }
-    t.ok(highWatermark > 1)
-    t.throws(() => answerWith(highWatermark - 1), /below the high watermark/, kind)
-  }
-})
+  },
+)
 
 t.test('records of an older epoch are committed only together with a record of the current epoch', async (t) => {
   const sim = new Simulation(1)

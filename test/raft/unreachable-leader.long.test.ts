@@ -63,7 +63,7 @@ t.test(
 )
 
 t.test(
-  'a follower does not start an early election when a Fetch fails with a network error, a request timeout or an unsupported version',
+  'a follower still waits for the fetch timeout if a Fetch fails with a network error, a request timeout or an unsupported version',
   async (t) => {
     const { sim } = quorum()
     const [follower] = followersOf(sim) as [TestNode]
@@ -76,7 +76,7 @@ t.test(
 )
 
 t.test(
-  'after a refused connection has shortened the fetch timeout, a response from the leader restores the full timeout',
+  'a follower does not start an election if the leader refuses one connection but answers the next Fetch',
   async (t) => {
     const { sim, leader } = quorum()
     const { epoch } = leader.raft.leadership
@@ -135,7 +135,7 @@ t.test(
 )
 
 t.test(
-  'if the leader crashes just after a pre-vote was rejected, the voters still elect a new leader within the election timeout',
+  'if the leader crashes just after one follower has lost a pre-vote, the other follower becomes leader within the election timeout',
   async (t) => {
     const { sim, leader } = quorum()
     const [one, other] = followersOf(sim) as [TestNode, TestNode]

@@ -52,7 +52,7 @@ t.test(
 )
 
 t.test(
-  'client libraries number Protobuf message types differently, so decoding an ambiguous record fails if it is unknown which numbering the producer used',
+  'decoding a Protobuf record fails if its message index could mean two types and the registry cannot tell which type the producer meant',
   async (t) => {
     for (const [client, schema] of [
       ['go/2.12.0', TEXT],

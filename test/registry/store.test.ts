@@ -132,7 +132,7 @@ t.test(
   },
 )
 
-t.test('a slow compatibility check does not delay other changes, and is not run twice', async (t) => {
+t.test('a slow compatibility check runs only once, and does not delay the registration of other schemas', async (t) => {
   const node = nodeOf(new MemoryTopic())
   await node.store.write((state) => setConfig(state, 'slow', { compatibilityLevel: 'BACKWARD' }))
   const jobs: string[] = []
@@ -162,19 +162,16 @@ t.test('a slow compatibility check does not delay other changes, and is not run 
   t.same(jobs, ['print', 'print', 'print', 'compare'], 'each request, the stored version, and one comparison')
 })
 
-t.test(
-  'if _schemas is deleted unexpectedly, a node warns and reuses no schema id, but if expectDeletion() has announced the deletion, schema ids restart at 1',
-  async (t) => {
-    const topic = new MemoryTopic()
-    const node = nodeOf(topic)
-    await node.add('a', 1)
-    await node.subjects()
-    topic.recreate()
-    t.equal((await node.add('b', 2)).id, 2)
-    node.store.expectDeletion()
-    topic.recreate()
-    t.equal((await node.add('c', 3)).id, 1)
-    t.equal(node.warnings.length, 1)
-    t.match(node.warnings[0], '_schemas was deleted')
-  },
-)
+t.test('when _schemas is deleted, schema ids restart at 1 only if expectDeletion() was called first', async (t) => {
+  const topic = new MemoryTopic()
+  const node = nodeOf(topic)
+  await node.add('a', 1)
+  await node.subjects()
+  topic.recreate()
+  t.equal((await node.add('b', 2)).id, 2)
+  node.store.expectDeletion()
+  topic.recreate()
+  t.equal((await node.add('c', 3)).id, 1)
+  t.equal(node.warnings.length, 1)
+  t.match(node.warnings[0], '_schemas was deleted')
+})

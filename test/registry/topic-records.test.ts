@@ -88,7 +88,7 @@ t.test('a _schemas record with an empty value, as Karapace writes it, is read as
 })
 
 t.test(
-  'deleting a schema or a setting writes tombstones that exactly match the keys in _schemas, even keys whose JSON fields are in an unusual order',
+  "a tombstone in _schemas has exactly the key of the deleted record, even if the key's JSON fields are in an unusual order",
   async (t) => {
     await broker.produce('_schemas', [
       { ...foreign('old', 7, 'AVRO', '"string"'), key: '{"subject":"old","version":1,"magic":0,"keytype":"SCHEMA"}' },
@@ -103,7 +103,7 @@ t.test(
 )
 
 t.test(
-  'a lookup with the original text of a schema finds the schema, even if Karapace stored its properties or declarations in another order',
+  'a lookup finds a schema even if Karapace stored the schema with its JSON properties or Protobuf declarations in another order',
   async (t) => {
     const proto = (body: string) => `syntax = "proto3"; message M { ${body} }`
     const [oneof, field, nested, map] = [
@@ -131,7 +131,7 @@ t.test(
 )
 
 t.test(
-  "re-registering a JSON schema returns the existing id, even if an earlier Odradek release stored the schema's number 1.0 as 1",
+  'registering a JSON schema again returns the same id, even if an earlier Odradek release changed the value 1.0 to 1 in the stored schema',
   async (t) => {
     const schema = (number: string, keys = '"b":{},"404":{}') => `{"maximum":${number},"properties":{${keys}}}`
     const add = (subject: string, text: string) => register(subject, text, { schemaType: 'JSON' })
@@ -150,7 +150,7 @@ t.test(
 )
 
 t.test(
-  'registering an Avro schema again returns the same id, even if an earlier Odradek release reordered its properties, storing {"type":"int","7":"x"} as {"7":"x","type":"int"}',
+  "registering an Avro schema again returns the same id, even if an earlier Odradek release reordered the schema's JSON keys",
   async (t) => {
     await broker.produce('_schemas', [withoutFormat('a', 1, 'AVRO', '{"7":"x","type":"int"}')])
     for (const subject of ['a', 'a', 'b', 'b'])

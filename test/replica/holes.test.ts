@@ -47,7 +47,7 @@ t.test(
 )
 
 t.test(
-  'a restarted former leader fetches its lost records from the new leader, even if stale metadata briefly made the restarted broker act as leader',
+  'a former leader fetches its lost records from the new leader, even if it first restarts as leader because of stale metadata',
   async (t) => {
     const c = await filled()
     await loseSegment(c, 1, 2)

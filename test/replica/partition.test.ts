@@ -88,7 +88,7 @@ function registration(more: Partial<PartitionImage> = {}): PartitionImage {
 const ALONE = { replicas: [1], isr: [1] }
 
 t.test(
-  'if a missing segment file leaves a gap in its log, a follower outside the ISR truncates at the gap to fetch the records again',
+  'if a follower outside the ISR has lost a segment file, the follower truncates its log to where the missing records begin',
   async (t) => {
     const { log, partition, append } = setUp()
     append(10)
@@ -231,7 +231,7 @@ t.test('the leader epoch in a request must match that of the partition, unless i
 })
 
 t.test(
-  'a follower refuses a request that only the leader may serve, and a leader epoch error takes precedence over NOT_LEADER_OR_FOLLOWER',
+  'a follower refuses a leader-only request with NOT_LEADER_OR_FOLLOWER, or with FENCED_LEADER_EPOCH if the request has an old leader epoch',
   async (t) => {
     const { partition } = setUp()
     partition.apply(registration({ leader: 2, leaderEpoch: 3 }))

@@ -27,33 +27,36 @@ t.test("followers copy the leader's log byte for byte, and acks=all waits for th
 })
 
 // This test covers scenario F2 of the list in test/scenarios/README.md.
-t.test('a former leader truncates records that only it had, and its log equals the new leader’s', async (t) => {
-  const c = await clusterWithTopic()
-  const acked = c.append(['a', 'b', 'c'])
-  await c.run(ROUNDS_MS)
-  t.equal((await acked).errorCode, ErrorCode.NONE)
-  c.pause(2, 3)
-  for (let i = 0; i < 100; i++) t.equal((await c.settled(c.append([`lost ${i}`], { acks: 1 }))).baseOffset, 3 + i)
-  c.kill(1)
-  c.fence(1)
-  c.change({ leader: 2, isr: [2, 3] })
-  c.resume(2, 3)
-  await c.run(ROUNDS_MS)
-  t.equal(c.node(2).partition().log.logEndOffset, 3, 'broker 2 leads without these records')
-  const next = c.append(['d'])
-  await c.run(ROUNDS_MS)
-  t.equal((await next).baseOffset, 3, 'their offsets are reused')
-  await c.start(1)
-  t.equal(c.node(1).partition().log.logEndOffset, 103)
-  await c.run(10_000)
-  t.same(c.node(1).partition().log.epochs.entries, [
-    { epoch: 0, startOffset: 0 },
-    { epoch: 1, startOffset: 3 },
-  ])
-  t.same(c.bytes(1), c.bytes(2))
-  t.same(c.bytes(3), c.bytes(2))
-  t.same(c.registration().isr, [2, 3, 1], 'broker 1 is in sync again')
-})
+t.test(
+  'a former leader truncates its unreplicated records, and ends up with the same log as the new leader',
+  async (t) => {
+    const c = await clusterWithTopic()
+    const acked = c.append(['a', 'b', 'c'])
+    await c.run(ROUNDS_MS)
+    t.equal((await acked).errorCode, ErrorCode.NONE)
+    c.pause(2, 3)
+    for (let i = 0; i < 100; i++) t.equal((await c.settled(c.append([`lost ${i}`], { acks: 1 }))).baseOffset, 3 + i)
+    c.kill(1)
+    c.fence(1)
+    c.change({ leader: 2, isr: [2, 3] })
+    c.resume(2, 3)
+    await c.run(ROUNDS_MS)
+    t.equal(c.node(2).partition().log.logEndOffset, 3, 'broker 2 leads without these records')
+    const next = c.append(['d'])
+    await c.run(ROUNDS_MS)
+    t.equal((await next).baseOffset, 3, 'their offsets are reused')
+    await c.start(1)
+    t.equal(c.node(1).partition().log.logEndOffset, 103)
+    await c.run(10_000)
+    t.same(c.node(1).partition().log.epochs.entries, [
+      { epoch: 0, startOffset: 0 },
+      { epoch: 1, startOffset: 3 },
+    ])
+    t.same(c.bytes(1), c.bytes(2))
+    t.same(c.bytes(3), c.bytes(2))
+    t.same(c.registration().isr, [2, 3, 1], 'broker 1 is in sync again')
+  },
+)
 
 // This test covers scenario F11 of the list in test/scenarios/README.md.
 t.test('a diverged log is truncated correctly after several leader epochs in which nothing was written', async (t) => {

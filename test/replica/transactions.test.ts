@@ -82,28 +82,25 @@ interface Sending extends Partial<Omit<AppendRequest, 'entries'>> {
 
 const OK = { errorCode: ErrorCode.NONE, errorMessage: null }
 
-t.test(
-  'a leader asks the coordinator to add its partition to a transaction only once, when the first batch of that transaction arrives',
-  async (t) => {
-    const w = await TransactionWorld.start()
-    const first = w.send(0, { partitions: [0, 1] })
-    const { kind, transactionalId, producerId, producerEpoch, partitions } = await w.answer(0, 0)
-    t.strictSame([kind, transactionalId, producerId, producerEpoch], ['add', 'mine', 7, 0])
-    t.match(partitions, [
-      { topic: 't', partition: 0 },
-      { topic: 't', partition: 1 },
-    ])
-    t.match(await first, [OK, OK])
-    const second = w.send(1)
-    await w.time.settle()
-    t.match(await second, [OK])
-    t.equal(w.coordinators.questions.length, 0, 'the transaction is open in the partition')
-    t.equal(await w.end(0), ErrorCode.NONE)
-    void w.send(2)
-    await w.time.settle()
-    t.match(w.coordinators.questions, [{ kind: 'add' }], 'the next transaction')
-  },
-)
+t.test('a partition leader sends AddPartitionsToTxn only for the first batch of each transaction', async (t) => {
+  const w = await TransactionWorld.start()
+  const first = w.send(0, { partitions: [0, 1] })
+  const { kind, transactionalId, producerId, producerEpoch, partitions } = await w.answer(0, 0)
+  t.strictSame([kind, transactionalId, producerId, producerEpoch], ['add', 'mine', 7, 0])
+  t.match(partitions, [
+    { topic: 't', partition: 0 },
+    { topic: 't', partition: 1 },
+  ])
+  t.match(await first, [OK, OK])
+  const second = w.send(1)
+  await w.time.settle()
+  t.match(await second, [OK])
+  t.equal(w.coordinators.questions.length, 0, 'the transaction is open in the partition')
+  t.equal(await w.end(0), ErrorCode.NONE)
+  void w.send(2)
+  await w.time.settle()
+  t.match(w.coordinators.questions, [{ kind: 'add' }], 'the next transaction')
+})
 
 t.test(
   'a transactional batch in Produce v11 or earlier is refused if the client has not added the partition to its transaction',
@@ -156,7 +153,7 @@ t.test(
 )
 
 t.test(
-  'on CONCURRENT_TRANSACTIONS, a leader keeps trying for 100 ms to add its partition to the transaction',
+  'a partition leader retries AddPartitionsToTxn for up to 100 ms if the coordinator answers CONCURRENT_TRANSACTIONS',
   async (t) => {
     const w = await TransactionWorld.start()
     const sent = w.send(0)

@@ -186,7 +186,7 @@ async function valueAt(c: ScenarioCluster, id: number): Promise<[string | null, 
 
 // This test covers scenario F39 of the list in test/scenarios/README.md.
 t.test(
-  'a topic config overrides a broker config, which overrides the cluster default, which overrides the config file, both before and after a restart',
+  'configs keep their order of precedence across a restart: topic config first, then broker config, cluster default and config file',
   async (t) => {
     const config = {
       'log.segment.bytes': '2097152',

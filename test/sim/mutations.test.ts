@@ -13,7 +13,7 @@ t.test(
   },
 )
 
-t.test('a crash of a simulator worker does not count as having detected the planted bug', async (t) => {
+t.test('a mutation test does not count a bug as detected just because a simulator worker crashed', async (t) => {
   const crash = { seed: 1, violation: { kind: 'crash', message: 'the worker exited with code 1' } }
   const loss = { seed: 2, violation: { kind: 'a record changed', message: 'offset 7' } }
   t.match(verdictOf([crash], 1), { isFound: false, text: /^NOT found .* exited with code 1$/ })

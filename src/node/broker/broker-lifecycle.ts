@@ -176,7 +176,8 @@ export class BrokerLifecycle {
     })
     const timeout = this.#options.system.timers.after(timeoutMs, () => this.#onMayStop?.())
     this.#endUnlessAnswered()
-    // If no other broker can take over the partitions, there is no handover to wait for, so ask to be fenced now.
+    // `atOnce` means that no other broker can take over the partitions. Clearing `#isReady` then makes the next
+    // heartbeat ask the controller to fence this broker.
     if (atOnce) this.#isReady = false
     void this.#report()
     await mayStop

@@ -75,7 +75,7 @@ t.test(
 )
 
 t.test(
-  "the broker's request observer extracts the error code, topic and error message of a failed acknowledgement from a ShareFetch response",
+  "if a ShareFetch response reports a failed acknowledgement, the broker's request observer extracts the error code, error message and topic",
   async (t) => {
     const code = ErrorCode.INVALID_RECORD_STATE
     const partitions = [
@@ -90,7 +90,7 @@ t.test(
   },
 )
 
-t.test('the error of a response is OPERATION_NOT_ATTEMPTED only if the response has no other error', async (t) => {
+t.test('firstError() returns OPERATION_NOT_ATTEMPTED only if a response contains no other error', async (t) => {
   const { OPERATION_NOT_ATTEMPTED, TOPIC_AUTHORIZATION_FAILED } = ErrorCode
   const errorOf = (...codes: number[]) =>
     firstError(API_KEY.ADD_PARTITIONS_TO_TXN, {

@@ -167,7 +167,7 @@ for (const [name, kernelLock] of [
 }
 
 t.test(
-  'a lock of Odradek and an fcntl lock of another program, such as a JVM, exclude each other',
+  'Odradek and a program that uses fcntl locks, such as a JVM, cannot lock the same file at the same time',
   {
     skip: !(linux && hasPython) && 'needs Linux and python3',
   },

@@ -76,7 +76,7 @@ t.test(
 )
 
 t.test(
-  'a file range that is larger than the socket buffers is sent whole, and with sendfile only a small part of it is copied into memory',
+  'a file range that is larger than the socket buffers arrives whole, and sendfile avoids copying most of it into memory',
   async (t) => {
     const { writer, peer } = await connected()
     let copiedBytes = 0
@@ -131,7 +131,7 @@ t.test(
 )
 
 t.test(
-  'urgent file data, such as records for a follower, is sent from the page cache with no delay between chunks, even while other clients are active',
+  'if a file range is marked isUrgent and is in the page cache, the sender does not pause for other clients',
   async (t) => {
     if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
     const fresh = join(t.testdir(), 'fresh')

@@ -13,7 +13,7 @@ function threadOf(t: Test, data?: { idleMs: number }): Thread<Question, unknown>
 }
 
 t.test(
-  'a thread that fails or exits rejects its unanswered calls, and the next call starts a new thread',
+  'if a worker thread fails or exits, pending calls are rejected, and the next call starts a new thread',
   async (t) => {
     const thread = threadOf(t)
     const unanswered = t.rejects(thread.call('never'), { name: 'RangeError', message: 'planted' })
@@ -38,7 +38,7 @@ t.test('an idle thread ends, and the next call starts a new thread', async (t) =
 })
 
 t.test(
-  "a worker thread inherits neither the Node flags nor the environment variables of the process, but is started with the loader of Yarn's Plug'n'Play",
+  "a worker thread inherits no Node flags or environment variables, but does load Yarn Plug'n'Play if the main thread uses it",
   async (t) => {
     t.same(await threadOf(t).call('inherited'), [])
     const loader = join(t.testdir({ '.pnp.cjs': '' }), '.pnp.cjs')

@@ -103,7 +103,7 @@ t.test('brokers that have no configured id get the ids 1, 2 and so on when a Com
 })
 
 t.test(
-  'odradek compose keeps a ZooKeeper service that a program other than Kafka uses, and keeps a schema registry service that uses TLS',
+  'odradek compose keeps ZooKeeper if a non-Kafka service needs it, and keeps a schema registry that uses TLS',
   async (t) => {
     const { services, stderr } = await servicesOf(t, {
       zk: { image: 'zookeeper' },
@@ -119,7 +119,7 @@ t.test(
   },
 )
 
-t.test('a Kafka UI service is kept in the Compose file if it requires a login or is read-only', async (t) => {
+t.test('odradek compose removes a Kafka UI service unless the UI requires a login or is read-only', async (t) => {
   const ui = (environment: object) => ({ image: 'provectuslabs/kafka-ui', environment })
   const { services, stderr } = await servicesOf(t, {
     kafka: broker(),

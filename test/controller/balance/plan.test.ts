@@ -221,24 +221,27 @@ t.test(
   },
 )
 
-t.test('the replicas of a drained broker go to the remaining brokers, and no other replica is copied', async (t) => {
-  const view = balanced(
-    [1, 2, 3, 4].map((id) => member(id)),
-    40,
-    3,
-    1,
-  )
-  const gone = { ...view, brokers: [member(1), member(2), member(3), { ...member(4), role: 'drained' as const }] }
-  const moves = planRebalance(gone)
-  t.equal(moves.flatMap(copied).length, held(view, 4))
-  t.same(unevenness(after(gone, moves)), { replicas: 0, leaders: 1 })
-  const lost = moves.map(({ from }) => from.includes(4))
-  t.same(
-    lost,
-    lost.toSorted((one, other) => Number(other) - Number(one)),
-    'partitions that lost a broker come first',
-  )
-})
+t.test(
+  'a plan to drain a broker moves only the replicas of that broker, and spreads them over the remaining brokers',
+  async (t) => {
+    const view = balanced(
+      [1, 2, 3, 4].map((id) => member(id)),
+      40,
+      3,
+      1,
+    )
+    const gone = { ...view, brokers: [member(1), member(2), member(3), { ...member(4), role: 'drained' as const }] }
+    const moves = planRebalance(gone)
+    t.equal(moves.flatMap(copied).length, held(view, 4))
+    t.same(unevenness(after(gone, moves)), { replicas: 0, leaders: 1 })
+    const lost = moves.map(({ from }) => from.includes(4))
+    t.same(
+      lost,
+      lost.toSorted((one, other) => Number(other) - Number(one)),
+      'partitions that lost a broker come first',
+    )
+  },
+)
 
 t.test(
   'a plan balances replica and leader counts in a cluster where most partitions have only one replica',

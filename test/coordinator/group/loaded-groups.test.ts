@@ -89,7 +89,7 @@ t.test('an empty consumer or streams group becomes a classic group when a classi
   })
 })
 
-t.test('a streams group is kept if its conversion to another group type cannot be written', async (t) => {
+t.test('a streams group is not converted to a classic group if the write to __consumer_offsets fails', async (t) => {
   const g = await harnessWith(streamsGroup('c'), offsetOf('c'))
   g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
   t.match(await g.now(g.join(3, { groupId: 'c' })), { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE })

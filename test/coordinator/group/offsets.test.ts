@@ -85,7 +85,7 @@ t.test('OffsetCommit and OffsetFetch v10 identify topics by id', async (t) => {
   ])
 })
 
-t.test('a topic that was created again does not get the offsets of the deleted one', async (t) => {
+t.test('if a topic is deleted and created again, the new topic has no committed offsets', async (t) => {
   const g = await Harness.start()
   const topics = [
     { topicId: ORDERS_ID, partitions: [commitOf(0, 5)] },
@@ -166,7 +166,7 @@ t.test(
   },
 )
 
-t.test('a group that has only offsets keeps them when a member joins', async (t) => {
+t.test('a group that never had members keeps its committed offsets when the first member joins', async (t) => {
   const g = await Harness.start()
   await codesOf(g, 8, { groupId: 'g', topics: orders(commitOf(0, 1)) })
   const { generationId } = await g.stable('a')
@@ -206,7 +206,7 @@ t.test('an offset commit renews the session of the member', async (t) => {
   t.match(await g.now(g.heartbeat(3, { memberId: ids[0]! })), { errorCode: 0 })
 })
 
-t.test('a partition without a committed offset has offset -1 in all versions', async (t) => {
+t.test('every version of OffsetFetch returns -1 for a partition without a committed offset', async (t) => {
   const g = await Harness.start()
   await codesOf(g, 6, { groupId: 'g', topics: orders({ ...commitOf(0, 5, 'm'), committedLeaderEpoch: 3 } as never) })
   const topics = [{ name: 'orders', partitionIndexes: [0, 1] }]

@@ -36,7 +36,7 @@ t.test('a static follower that restarts gets a new member id without a rebalance
 })
 
 t.test(
-  'a restarted static leader is told to skip the assignment in JoinGroup v9, and is answered as a follower before v9',
+  'when a static leader restarts, JoinGroup v9 tells it to skip the assignment, whereas older versions answer it as if it were a follower',
   async (t) => {
     const { g, idA } = await pair()
     const v9 = (await g.now(g.join(9, { groupInstanceId: 'a' })))!

@@ -46,7 +46,7 @@ t.test(
   },
 )
 
-t.test('a static member can join again after a lost response, and after it was fenced', async (t) => {
+t.test('a static member can join again if its join response was lost or if it was fenced', async (t) => {
   const g = await Harness.start({ config })
   const instanceId = 'pod-0'
   const joined = { errorCode: ErrorCode.NONE, memberEpoch: 2, activeTasks: tasksOf('0:0,1,2') }

@@ -44,7 +44,7 @@ t.test(
 )
 
 t.test(
-  'the offset of a transaction does not overwrite an offset that was committed later outside the transaction',
+  'if an OffsetCommit follows a TxnOffsetCommit for the same partition, the OffsetCommit wins even after the transaction commits',
   async (t) => {
     const g = await Harness.start()
     await codesOf(g, 3)
@@ -178,34 +178,37 @@ t.test('a group does not expire while an open transaction has pending offsets fo
   t.same(await listed(), [])
 })
 
-t.test('deleting a group, an offset or a topic also deletes the offsets of open transactions', async (t) => {
-  const g = await Harness.start()
-  const payments = [{ topicId: PAYMENTS_ID, partitions: [commitOf(0, 5)] }]
-  const commit = async (groupId: string) => {
-    await g.now(g.commitInTransaction(6, { groupId, topics: [...byId(commitOf(0, 5)), ...payments] }))
+t.test(
+  'deleting a group, an offset or a topic also discards the matching offset commits that are pending in open transactions',
+  async (t) => {
+    const g = await Harness.start()
+    const payments = [{ topicId: PAYMENTS_ID, partitions: [commitOf(0, 5)] }]
+    const commit = async (groupId: string) => {
+      await g.now(g.commitInTransaction(6, { groupId, topics: [...byId(commitOf(0, 5)), ...payments] }))
+      g.newRecords()
+    }
+    await commit('deleted')
+    await g.now(g.commit(6, { groupId: 'deleted', topics: orders(commitOf(0, 1)) }))
     g.newRecords()
-  }
-  await commit('deleted')
-  await g.now(g.commit(6, { groupId: 'deleted', topics: orders(commitOf(0, 1)) }))
-  g.newRecords()
-  t.match(await g.now(g.delete('deleted')), { results: [{ errorCode: NONE }] })
-  t.same(g.newRecords().map(summaryOf), [
-    'offset deleted orders-0 deleted',
-    'offset deleted payments-0 deleted',
-    'group deleted deleted',
-  ])
-  await commit('h')
-  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0 }] }]
-  await g.now(g.offsetDelete({ groupId: 'h', topics }))
-  t.same(g.newRecords().map(summaryOf), ['offset h orders-0 deleted'])
-  void g.coordinator.onTopicsDeleted([{ name: 'payments', topicId: PAYMENTS_ID }])
-  await g.time.settle()
-  t.same(g.newRecords().map(summaryOf), ['offset h payments-0 deleted'])
-  await g.now(g.endTransaction(true))
-  t.same(await stable(g, 'deleted'), [-1, NONE])
-  t.same(await stable(g, 'h'), [-1, NONE])
-  t.same(await stable(await g.restart(), 'h'), [-1, NONE])
-})
+    t.match(await g.now(g.delete('deleted')), { results: [{ errorCode: NONE }] })
+    t.same(g.newRecords().map(summaryOf), [
+      'offset deleted orders-0 deleted',
+      'offset deleted payments-0 deleted',
+      'group deleted deleted',
+    ])
+    await commit('h')
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0 }] }]
+    await g.now(g.offsetDelete({ groupId: 'h', topics }))
+    t.same(g.newRecords().map(summaryOf), ['offset h orders-0 deleted'])
+    void g.coordinator.onTopicsDeleted([{ name: 'payments', topicId: PAYMENTS_ID }])
+    await g.time.settle()
+    t.same(g.newRecords().map(summaryOf), ['offset h payments-0 deleted'])
+    await g.now(g.endTransaction(true))
+    t.same(await stable(g, 'deleted'), [-1, NONE])
+    t.same(await stable(g, 'h'), [-1, NONE])
+    t.same(await stable(await g.restart(), 'h'), [-1, NONE])
+  },
+)
 
 t.test(
   'two open transactions can each hold a pending offset commit for the same partition, and the offset that was written last wins',

@@ -3,7 +3,7 @@ import t from 'tap'
 import { Timeline, TimelineMap } from '../../../src/coordinator/runtime/timeline.ts'
 
 t.test(
-  'a change to a TimelineMap is committed at once, unless it follows timeline.begin(), in which case it can be reverted',
+  'a TimelineMap normally commits each change at once, but changes made after timeline.begin() stay uncommitted and can be reverted',
   async (t) => {
     const timeline = new Timeline()
     const map = new TimelineMap<string, number>(timeline)

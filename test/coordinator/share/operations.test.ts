@@ -43,7 +43,7 @@ t.test(
 )
 
 t.test(
-  "writing a single offset range to a share partition's state is refused if the stored ranges would split it into too many pieces",
+  'a write of one offset range is refused if filling the gaps between the stored ranges would leave the share partition with too many ranges',
   async (t) => {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
     const available = { ...accepted(0, 2 * ofPartition), deliveryState: 0 }

@@ -57,43 +57,49 @@ t.test(
   },
 )
 
-t.test('a transaction whose EndTxn record is slow to commit is completed without a further request', async (t) => {
-  const h = await Harness.start()
-  const producer = await h.init()
-  await h.add(producer, ['orders-0'])
-  h.log.isHeld = true
-  const response = h.commit(producer)
-  await h.time.run(30_000)
-  t.equal((await response).errorCode, COORDINATOR_NOT_AVAILABLE)
-  t.equal((await h.coordinator.endTransaction(commitOf(producer))).errorCode, CONCURRENT_TRANSACTIONS)
-  h.log.isHeld = false
-  h.log.commitNext()
-  await h.time.settle()
-  t.same(h.leaders.written, ['commit 1000:1 orders-0'])
-  t.equal(h.state(), 'CompleteCommit 1000:1')
-})
+t.test(
+  'if EndTxn times out but its write to __transaction_state succeeds later, the coordinator still completes the transaction',
+  async (t) => {
+    const h = await Harness.start()
+    const producer = await h.init()
+    await h.add(producer, ['orders-0'])
+    h.log.isHeld = true
+    const response = h.commit(producer)
+    await h.time.run(30_000)
+    t.equal((await response).errorCode, COORDINATOR_NOT_AVAILABLE)
+    t.equal((await h.coordinator.endTransaction(commitOf(producer))).errorCode, CONCURRENT_TRANSACTIONS)
+    h.log.isHeld = false
+    h.log.commitNext()
+    await h.time.settle()
+    t.same(h.leaders.written, ['commit 1000:1 orders-0'])
+    t.equal(h.state(), 'CompleteCommit 1000:1')
+  },
+)
 
-t.test('a request gets a retriable error while a change of the same transaction is being written', async (t) => {
-  const h = await Harness.start()
-  const producer = await h.init()
-  h.log.isHeld = true
-  const added = h.add(producer, ['orders-0'])
-  await h.time.settle()
-  const { coordinator } = h
-  const others = [
-    coordinator.addPartitions({ ...commitOf(producer), partitions: [] }),
-    coordinator.endTransaction(commitOf(producer)).then(({ errorCode }) => errorCode),
-    coordinator.endTransaction({ ...commitOf(producer), clientVersion: 0 }).then(({ errorCode }) => errorCode),
-    coordinator
-      .initProducerId({ transactionalId: 't', timeoutMs: 1, producerId: -1, producerEpoch: -1 })
-      .then(({ errorCode }) => errorCode),
-  ]
-  t.same(h.verify(producer, ['orders-0']), [ErrorCode.TRANSACTION_ABORTABLE], 'not committed yet')
-  h.log.isHeld = false
-  h.log.commitNext()
-  t.same(await Promise.all(others), Array(4).fill(CONCURRENT_TRANSACTIONS))
-  t.equal(await added, NONE)
-})
+t.test(
+  'while the coordinator is writing a change to a transaction, other requests to change that transaction get CONCURRENT_TRANSACTIONS',
+  async (t) => {
+    const h = await Harness.start()
+    const producer = await h.init()
+    h.log.isHeld = true
+    const added = h.add(producer, ['orders-0'])
+    await h.time.settle()
+    const { coordinator } = h
+    const others = [
+      coordinator.addPartitions({ ...commitOf(producer), partitions: [] }),
+      coordinator.endTransaction(commitOf(producer)).then(({ errorCode }) => errorCode),
+      coordinator.endTransaction({ ...commitOf(producer), clientVersion: 0 }).then(({ errorCode }) => errorCode),
+      coordinator
+        .initProducerId({ transactionalId: 't', timeoutMs: 1, producerId: -1, producerEpoch: -1 })
+        .then(({ errorCode }) => errorCode),
+    ]
+    t.same(h.verify(producer, ['orders-0']), [ErrorCode.TRANSACTION_ABORTABLE], 'not committed yet')
+    h.log.isHeld = false
+    h.log.commitNext()
+    t.same(await Promise.all(others), Array(4).fill(CONCURRENT_TRANSACTIONS))
+    t.equal(await added, NONE)
+  },
+)
 
 t.test('the record that completes a transaction is retried until it is written', async (t) => {
   const h = await Harness.start()
@@ -127,7 +133,7 @@ t.test('InitProducerId gets a retriable error while no producer id can be alloca
 })
 
 t.test(
-  'adding partitions to a transaction is refused if the __transaction_state record that ends the transaction would be too large with those partitions',
+  'a transaction cannot add so many partitions that its state would become too large to write when the transaction ends',
   async (t) => {
     const h = await Harness.start()
     const producer = await h.init()

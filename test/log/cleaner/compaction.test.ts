@@ -125,7 +125,7 @@ t.test(
 )
 
 t.test(
-  'compaction keeps the last batch of each active producer, and the last batch of the compacted range, even if the batch becomes empty',
+  'compaction keeps the last batch of an active producer even if it removes all records from that batch',
   async (t) => {
     const w = new LogWorld(COMPACT)
     put(w, 'a=1', { producerId: 7, producerEpoch: 0, baseSequence: 0 })

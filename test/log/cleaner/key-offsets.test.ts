@@ -35,17 +35,14 @@ t.test(
   },
 )
 
-t.test(
-  "adding a key to the cleaner's table of keys and offsets a second time replaces the offset stored for it",
-  async (t) => {
-    const keys = new KeyOffsets({ records: 3, maxBytes: 1_000_000, loadFactor: 0.9 }, SECRET)
-    keys.set(0, Buffer.from('a'))
-    keys.set(1, Buffer.from('b'))
-    keys.set(2, Buffer.from('a'))
-    t.equal(keys.get(Buffer.from('a')), 2)
-    t.equal(keys.count, 2)
-  },
-)
+t.test("if the same key is added twice, the cleaner's offset map keeps only the second offset", async (t) => {
+  const keys = new KeyOffsets({ records: 3, maxBytes: 1_000_000, loadFactor: 0.9 }, SECRET)
+  keys.set(0, Buffer.from('a'))
+  keys.set(1, Buffer.from('b'))
+  keys.set(2, Buffer.from('a'))
+  t.equal(keys.get(Buffer.from('a')), 2)
+  t.equal(keys.count, 2)
+})
 
 t.test(
   "the cleaner's table of keys and offsets detects offset ranges in which every record has a newer record with the same key",
@@ -66,11 +63,14 @@ t.test(
   },
 )
 
-t.test('two keys with the same MurmurHash3 (x86, 128 bits, seed 0) keep their own offsets', async (t) => {
-  const first = Buffer.from('first key of two that collide...')
-  const second = Buffer.from('7365636f6e64206b6579202e2e2e2e2ee85b0a0f98d8f7eefc862289c7fe6530', 'hex')
-  const keys = new KeyOffsets({ records: 10, maxBytes: 1000, loadFactor: 0.9 }, SECRET)
-  keys.set(0, first)
-  keys.set(1, second)
-  t.same([keys.get(first), keys.get(second)], [0, 1])
-})
+t.test(
+  "the cleaner's offset map tells two keys apart even if they have the same MurmurHash3 hash (x86, 128 bits, seed 0)",
+  async (t) => {
+    const first = Buffer.from('first key of two that collide...')
+    const second = Buffer.from('7365636f6e64206b6579202e2e2e2e2ee85b0a0f98d8f7eefc862289c7fe6530', 'hex')
+    const keys = new KeyOffsets({ records: 10, maxBytes: 1000, loadFactor: 0.9 }, SECRET)
+    keys.set(0, first)
+    keys.set(1, second)
+    t.same([keys.get(first), keys.get(second)], [0, 1])
+  },
+)

@@ -70,29 +70,32 @@ t.test('logs are compacted when their dirty ratio is high enough, the dirtiest l
   t.same([a.compactedTo, b.compactedTo], [8, 16], 'a has too few new records')
 })
 
-t.test('a full disk and damaged records do not keep other logs from being compacted', async (t) => {
-  const w = await World.start()
-  const [full, damaged, fine] = [w.create('full'), w.create('damaged'), w.create('fine')]
-  for (const log of [full, damaged, fine]) w.fill(log, 'xyxyxyxy')
-  await w.time.settle()
-  const file = w.disk.open(damaged.segments[0]!.path)
-  file.write(file.size() - 1, [Buffer.from('?')])
-  let isFull = true
-  w.disk.hook = ({ path, kind }) =>
-    isFull && kind === 'write' && path.includes('full-0') ? new DiskError('ENOSPC', 'no space') : undefined
-  await w.time.run(BACKOFF_MS * 4)
-  t.same([full.compactedTo, damaged.compactedTo, fine.compactedTo], [undefined, undefined, 8])
-  t.equal(full.failure, undefined)
-  t.notOk([...w.disk.files().keys()].some((name) => name.endsWith('.cleaned')))
-  t.match(
-    w.warnings.find(([, { dir }]: [string, { dir?: string }]) => dir?.endsWith('damaged-0')),
-    [/^cannot compact a log/, { reason: /^.data.damaged-0.0+\.log is damaged at position \d+$/ }],
-  )
-  t.equal(w.warnings.filter(([message]) => message.startsWith('cannot compact')).length, 1)
-  isFull = false
-  await w.time.run(BACKOFF_MS)
-  t.equal(full.compactedTo, 8)
-})
+t.test(
+  'if one log cannot be compacted because of a full disk or damaged records, the cleaner still compacts the other logs',
+  async (t) => {
+    const w = await World.start()
+    const [full, damaged, fine] = [w.create('full'), w.create('damaged'), w.create('fine')]
+    for (const log of [full, damaged, fine]) w.fill(log, 'xyxyxyxy')
+    await w.time.settle()
+    const file = w.disk.open(damaged.segments[0]!.path)
+    file.write(file.size() - 1, [Buffer.from('?')])
+    let isFull = true
+    w.disk.hook = ({ path, kind }) =>
+      isFull && kind === 'write' && path.includes('full-0') ? new DiskError('ENOSPC', 'no space') : undefined
+    await w.time.run(BACKOFF_MS * 4)
+    t.same([full.compactedTo, damaged.compactedTo, fine.compactedTo], [undefined, undefined, 8])
+    t.equal(full.failure, undefined)
+    t.notOk([...w.disk.files().keys()].some((name) => name.endsWith('.cleaned')))
+    t.match(
+      w.warnings.find(([, { dir }]: [string, { dir?: string }]) => dir?.endsWith('damaged-0')),
+      [/^cannot compact a log/, { reason: /^.data.damaged-0.0+\.log is damaged at position \d+$/ }],
+    )
+    t.equal(w.warnings.filter(([message]) => message.startsWith('cannot compact')).length, 1)
+    isFull = false
+    await w.time.run(BACKOFF_MS)
+    t.equal(full.compactedTo, 8)
+  },
+)
 
 t.test(
   'retention removes old segments at each periodic check, and also right after a compaction if cleanup.policy is compact,delete',

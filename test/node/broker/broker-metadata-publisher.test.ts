@@ -65,7 +65,7 @@ function deletion(before: MetadataImage): [MetadataDelta, MetadataImage] {
   return [delta, delta.apply(before.offset + 1)]
 }
 
-t.test('a metadata change that affects only a few partitions is applied before publish returns', async (t) => {
+t.test('publish() applies a metadata change synchronously if the change affects only a few partitions', async (t) => {
   const { publisher, events, soon } = createPublisher()
   publisher.publish(...creation(3))
   t.strictSame(events, ['3 and configs', 'applied +3 -0'])

@@ -152,7 +152,7 @@ t.test('a follower reconnects when its connection to the leader goes silent with
   t.same(c.partition().isr, [1, 2, 3])
 })
 
-t.test('a follower on a network that takes many seconds for each answer still gets its records', async (t) => {
+t.test('a follower still replicates records when the network latency to the leader is several seconds', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.world.extraLatencyMs.set('n1 n3', 7000)
   await c.outcome(c.produce(1, ['far'], { acks: 1 }))

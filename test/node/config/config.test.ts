@@ -100,7 +100,7 @@ t.test(
 )
 
 t.test(
-  'one warning names all given settings that the broker ignores, except those that are set to their default value',
+  'the broker gives a single warning for all ignored settings, and leaves out settings that have their default value',
   async (t) => {
     const warningsOf = (file: Record<string, string>) => resolveConfig({ file }).warnings
     const set = {

@@ -94,7 +94,7 @@ t.test('the error for an unusable JAAS file gives the file, the line and the rea
     t.throws(() => saslWith(content), { message: new RegExp(`^(?!.*hush).*jaas\\.conf.*${reason.source}`) })
 })
 
-t.test('a broken JAAS file that no listener needs is only a warning', async (t) => {
+t.test('if no listener needs the JAAS file, a syntax error in the file causes only a warning', async (t) => {
   const keys = { 'sasl.enabled.mechanisms': 'SCRAM-SHA-256', 'sasl.jaas.config': `${SCRAM} username="a" password="b";` }
   t.match(saslWith('rubbish', keys).warnings, [/jaas\.conf of KAFKA_OPTS cannot be read: line 1/])
 })

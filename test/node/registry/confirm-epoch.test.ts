@@ -15,14 +15,11 @@ const confirms = (isr: number[], elr: number[], minIsr: number, answers: Record<
     () => false,
   )
 
-t.test(
-  'the leader of the _schemas topic considers itself up to date only if it can rule out that a newer leader has acknowledged a write',
-  async (t) => {
-    t.notOk(await confirms([1, 2, 3], [], 2, {}), 'the leader is cut off')
-    t.notOk(await confirms([1, 2, 3], [], 2, { 2: 'newer', 3: 'notNewer' }))
-    t.ok(await confirms([1, 2, 3], [], 2, { 3: 'notNewer' }), 'broker 2 alone could acknowledge nothing')
-    t.notOk(await confirms([1, 2, 3], [], 1, { 2: 'unknown', 3: 'notNewer' }), 'here it could')
-    t.ok(await confirms([1], [], 1, {}), 'no other broker can be elected')
-    t.notOk(await confirms([1], [2], 2, {}), 'an eligible leader replica can be elected')
-  },
-)
+t.test('confirmEpoch fails if a newer leader might have acknowledged a write', async (t) => {
+  t.notOk(await confirms([1, 2, 3], [], 2, {}), 'the leader is cut off')
+  t.notOk(await confirms([1, 2, 3], [], 2, { 2: 'newer', 3: 'notNewer' }))
+  t.ok(await confirms([1, 2, 3], [], 2, { 3: 'notNewer' }), 'broker 2 alone could acknowledge nothing')
+  t.notOk(await confirms([1, 2, 3], [], 1, { 2: 'unknown', 3: 'notNewer' }), 'here it could')
+  t.ok(await confirms([1], [], 1, {}), 'no other broker can be elected')
+  t.notOk(await confirms([1], [2], 2, {}), 'an eligible leader replica can be elected')
+})

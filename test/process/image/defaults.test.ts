@@ -75,7 +75,7 @@ t.test('the container listens on the advertised port as well as on 9092, unless 
 })
 
 t.test(
-  'listeners are derived from the host name and port variables of the wurstmeister/kafka Docker image',
+  'the broker derives its listeners from KAFKA_ADVERTISED_HOST_NAME and KAFKA_PORT, as the wurstmeister/kafka image does',
   async (t) => {
     const host = { KAFKA_ADVERTISED_HOST_NAME: 'kafka', KAFKA_BROKER_ID: '-1' }
     t.same(addresses({ ...host, KAFKA_PORT: 'tcp://10.0.0.1:9' }), [
@@ -105,7 +105,7 @@ t.test('a variable with Bitnami’s prefix KAFKA_CFG_ overrides the KAFKA_ varia
 })
 
 t.test(
-  'the broker uses a volume mounted where other Kafka images keep their data, such as /var/lib/kafka/data, unless its default directory already has data',
+  'if a volume is mounted at the data path of another Kafka image, the broker uses that volume, unless /var/lib/odradek already has data',
   async (t) => {
     const dirs = (situation: Situation, variables = {}) => started(variables, situation).values['log.dirs']
     t.same(dirs({}), [VOLUME])
@@ -127,7 +127,7 @@ t.test('a data directory that was written by a ZooKeeper-based cluster is refuse
 })
 
 t.test(
-  'if the volume at /kafka, the data path of the wurstmeister/kafka image, has data of a ZooKeeper-based cluster, the broker warns and does not use that data',
+  'if a volume at /kafka has data of a ZooKeeper-based cluster, the broker warns and does not use that data',
   async (t) => {
     const files = { '/kafka/kafka-logs-abc/meta.properties': 'version=0\nbroker.id=1\n' }
     const { values, warnings } = started({}, { files, mounts: ['/kafka'] })
@@ -137,7 +137,7 @@ t.test(
 )
 
 t.test(
-  'CLUSTER_ID is ignored if the data directory is already formatted and the container was started through the script docker/launch',
+  'when a start script such as /etc/kafka/docker/run launches the broker, CLUSTER_ID is ignored if the data directory is already formatted',
   async (t) => {
     const files = { [`${VOLUME}/meta.properties`]: KRAFT_META }
     const id = (situation: Situation) => started({ CLUSTER_ID: 'x' }, situation).environment?.CLUSTER_ID
@@ -149,7 +149,7 @@ t.test(
 )
 
 t.test(
-  'the broker warns about variables of other Docker images that have no effect in Odradek, such as a remote ZooKeeper address or HOSTNAME_COMMAND',
+  'the broker warns about environment variables, such as HOSTNAME_COMMAND, that work only in other Docker images',
   async (t) => {
     t.match(started({ KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk:2181' }).warnings, [
       /cluster of its own.*`odradek compose FILE`/,
@@ -162,7 +162,7 @@ t.test(
   },
 )
 
-t.test('a message that mentions a config key also names the environment variable for that key', async (t) => {
+t.test('an error message that mentions a config key also names the environment variable for that key', async (t) => {
   const isKey = (word: string) => word === 'odradek.console.password'
   t.match(withVariableNames('Set odradek.console.password.', isKey), /\n.* is KAFKA_ODRADEK_CONSOLE_PASSWORD\.$/)
   t.equal(withVariableNames('No key.', isKey), 'No key.')
@@ -186,7 +186,7 @@ t.test(
 )
 
 t.test(
-  'the variables and key store files that make Bitnami’s image require client certificates have the same effect in the Odradek image',
+  'environment variables and key store files decide whether clients need a certificate, as in Bitnami’s image',
   async (t) => {
     const tls = { KAFKA_CFG_LISTENERS: 'SSL://:9093' }
     const files = { '/bitnami/kafka/config/certs/kafka.keystore.jks': '' }

@@ -16,12 +16,15 @@ function verdictOf(decode: (data: Buffer) => Buffer, data: Buffer): string {
   }
 }
 
-t.test('gzip data is decoded whether or not it fits the reused output buffer', async (t) => {
-  for (const bytes of [0, 1, 16_384, 2 ** 18 - 1, 2 ** 18, 2 ** 18 + 1, 5]) {
-    const text = textOf(bytes)
-    t.ok(decoded(gzipSync(text)).equals(text), `${bytes} bytes`)
-  }
-})
+t.test(
+  "gzip data is decoded correctly whether it is smaller or larger than the decoder's 256 KiB output buffer",
+  async (t) => {
+    for (const bytes of [0, 1, 16_384, 2 ** 18 - 1, 2 ** 18, 2 ** 18 + 1, 5]) {
+      const text = textOf(bytes)
+      t.ok(decoded(gzipSync(text)).equals(text), `${bytes} bytes`)
+    }
+  },
+)
 
 t.test(
   'damaged gzip data gives the same result or error as with gunzipSync, and does not affect the data that is decoded next',

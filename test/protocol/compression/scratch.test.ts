@@ -79,7 +79,7 @@ t.test(
 )
 
 t.test(
-  "decompressing random bytes into the reusable output buffer never overwrites the buffer's earlier content and never produces more than maxBytes",
+  'decompressing random bytes never produces more than maxBytes, and never overwrites data that was added to the scratch buffer with add()',
   async (t) => {
     const scratch = new Scratch()
     const earlier = Buffer.alloc(100, 7)

@@ -101,7 +101,7 @@ t.test(
 )
 
 t.test(
-  'whether zstdPieces() decodes a frame with a damaged Huffman stream may depend on the Node version, but not on strict or lenient mode',
+  'for a frame with a damaged Huffman stream, the strict flag of zstdPieces() does not change whether decoding succeeds',
   options,
   async (t) => {
     t.throws(() => joined(wasmPieces(ODD_ZSTD_FRAME, true)), /cannot decompress zstd/)

@@ -56,10 +56,13 @@ for (const magic of MAGICS) {
     })
   }
 
-  t.test(`magic ${magic}: uncompressed messages are encoded to the same bytes as by the Java client`, async (t) => {
-    t.equal(buildMessageSet({ magic, records: AT_1000 }).toString('hex'), golden(`v${magic}_none`).toString('hex'))
-    t.equal(buildMessageSet({ magic, records: [] }).length, 0)
-  })
+  t.test(
+    `magic ${magic}: encoding uncompressed messages gives the same bytes that the Java client writes`,
+    async (t) => {
+      t.equal(buildMessageSet({ magic, records: AT_1000 }).toString('hex'), golden(`v${magic}_none`).toString('hex'))
+      t.equal(buildMessageSet({ magic, records: [] }).length, 0)
+    },
+  )
 
   t.test(`magic ${magic}: the lz4 frame has the same header that the Java client writes`, async (t) => {
     const frame = (set: Buffer) => readValue(set).subarray(0, 7).toString('hex')

@@ -31,20 +31,17 @@ t.test('a random UUID is of version 4 and never begins with a dash', (t) => {
   t.end()
 })
 
-t.test(
-  'the text form of a UUID is the base64url encoding of its bytes, whichever of the 128 bits are set',
-  async (t) => {
-    const property = fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), (given) => {
-      const bytes = Buffer.from(given)
-      const written = Buffer.alloc(17)
-      for (let bit = 0; bit < 128; bit++) {
-        bytes[bit >> 3]! ^= 1 << (bit & 7)
-        const text = bytes.toString('base64url')
-        if (uuidFromBytes(bytes) !== text || uuidFromBytes(bytes) !== text) return false
-        if (!writeUuid(text, written, 1) || !written.subarray(1).equals(bytes)) return false
-      }
-      return true
-    })
-    t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
-  },
-)
+t.test('the text form of any UUID is the base64url encoding of its bytes', async (t) => {
+  const property = fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), (given) => {
+    const bytes = Buffer.from(given)
+    const written = Buffer.alloc(17)
+    for (let bit = 0; bit < 128; bit++) {
+      bytes[bit >> 3]! ^= 1 << (bit & 7)
+      const text = bytes.toString('base64url')
+      if (uuidFromBytes(bytes) !== text || uuidFromBytes(bytes) !== text) return false
+      if (!writeUuid(text, written, 1) || !written.subarray(1).equals(bytes)) return false
+    }
+    return true
+  })
+  t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
+})

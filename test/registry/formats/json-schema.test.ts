@@ -11,7 +11,7 @@ const open = (properties: object, more = {}) => ({ type: 'object', properties, .
 const closed = (properties: object, more = {}) => open(properties, { additionalProperties: false, ...more })
 const string = { type: 'string' }
 
-t.test('the order of keys is kept in the stored text, but makes no difference to the normalized text', async (t) => {
+t.test('a parsed schema keeps its keys in their original order, but normalText() sorts them', async (t) => {
   const schema = jsonSchema('\uFEFF{ "type": "integer",\r\n "maximum": 9223372036854775807 }')
   t.equal(schema.text, '{"type":"integer","maximum":9223372036854775807}')
   t.equal(schema.normalText(), '{"maximum":9223372036854775807,"type":"integer"}')
@@ -98,7 +98,7 @@ t.test('a change is compatible if the new schema accepts all values of the old o
 })
 
 t.test(
-  'validation refuses a value that does not match the schema and gives the path of the mismatch, but decoding accepts such a value',
+  'if a value does not match the schema, validate() throws an error with the path of the mismatch, but decode() accepts the value',
   async (t) => {
     const schema = jsonSchema(
       closed({ items: { items: open({ price: { multipleOf: 0.01 } }, { required: ['price'] }) } }),

@@ -81,13 +81,19 @@ t.test('any JSON number either keeps all its digits when it is encoded and decod
   t.equal(accepted.size, cases.length, 'each schema has accepted some numbers')
 })
 
-t.test('a schema keeps the spelling of its numbers and the order of its keys', async (t) => {
-  const record = '{"type":"record","name":"A","fields":[{"name":"d","type":"double","default":-0.0,"z":1.0,"7":1e3}]}'
-  t.equal(avro(record).text, record)
-  const object = '{"maximum":99999999999999999.99,"properties":{"b":{},"404":{},"200":{}}}'
-  t.equal(jsonSchema(object).text, object)
-  t.equal(readBack(avro('{"type":"map","values":"long"}'), '{"b":1.0,"404":1e2,"200":3}'), '{"b":1,"404":100,"200":3}')
-})
+t.test(
+  'parsing and printing a schema preserves the order of keys and the notation of numbers, so 1.0 stays 1.0',
+  async (t) => {
+    const record = '{"type":"record","name":"A","fields":[{"name":"d","type":"double","default":-0.0,"z":1.0,"7":1e3}]}'
+    t.equal(avro(record).text, record)
+    const object = '{"maximum":99999999999999999.99,"properties":{"b":{},"404":{},"200":{}}}'
+    t.equal(jsonSchema(object).text, object)
+    t.equal(
+      readBack(avro('{"type":"map","values":"long"}'), '{"b":1.0,"404":1e2,"200":3}'),
+      '{"b":1,"404":100,"200":3}',
+    )
+  },
+)
 
 t.test('JSON Schema compares numbers by their exact values', async (t) => {
   const accepts = (schema: string, value: string) => readBack(jsonSchema(schema), value) !== undefined

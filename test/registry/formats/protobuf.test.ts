@@ -39,7 +39,7 @@ enum State {
 `
 
 t.test(
-  'a .proto text and its descriptor count as the same schema, regardless of comments, blanks and line ends',
+  'schema.text is the same whether the schema is parsed from a serialized descriptor or from a .proto file with comments and CRLF line ends',
   async (t) => {
     const schema = protobuf(ORDER)
     t.equal(schema.text, ORDER)
@@ -52,7 +52,7 @@ t.test(
 )
 
 t.test(
-  'a schema can import both standard files, such as google/type/money.proto, and other schemas that are given as .proto text or as serialized descriptors',
+  'a schema can import standard files such as google/type/money.proto, and can import other schemas in text or serialized form',
   async (t) => {
     const customer = proto3(
       'package crm; import public "google/type/money.proto"; message Customer { string name = 1; }',

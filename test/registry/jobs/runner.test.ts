@@ -45,13 +45,16 @@ t.test(
   },
 )
 
-t.test('a schema is refused if its stored text would be too large to parse again', async (t) => {
-  // This schema is below the size limit, but the registry reformats it before storing it. The fields are nested 30
-  // levels deep, so their indentation makes the reformatted text exceed the limit.
-  const fields = Array.from({ length: 1000 }, (_, at) => `int32 ${`f${at}`.padEnd(930, 'x')}=${at + 1};`).join('')
-  const nested = texts('PROTOBUF', `syntax="proto3";${'message M{'.repeat(30)}${fields}${'}'.repeat(30)}`)
-  await t.rejects(print(nested), { code: 42209, message: /bytes when printed; the limit is 1000000/ })
-})
+t.test(
+  'the registry refuses a schema that would exceed the size limit once it is reformatted for storage',
+  async (t) => {
+    // This schema is below the size limit, but the registry reformats it before storing it. The fields are nested 30
+    // levels deep, so their indentation makes the reformatted text exceed the limit.
+    const fields = Array.from({ length: 1000 }, (_, at) => `int32 ${`f${at}`.padEnd(930, 'x')}=${at + 1};`).join('')
+    const nested = texts('PROTOBUF', `syntax="proto3";${'message M{'.repeat(30)}${fields}${'}'.repeat(30)}`)
+    await t.rejects(print(nested), { code: 42209, message: /bytes when printed; the limit is 1000000/ })
+  },
+)
 
 t.test(
   'if the worker thread fails, only the schema job that it was running fails, and the next job runs on a new thread',

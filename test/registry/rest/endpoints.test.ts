@@ -65,7 +65,7 @@ t.test('each error response has a code and a message, including the response for
 })
 
 t.test(
-  'a subject name may have any printable characters, and a response that contains such a name is never served as HTML',
+  'a subject name may have any printable characters, even HTML tags, but responses are never served as HTML',
   async (t) => {
     const subjects = ['100%', '<script>x</script>', '__proto__', 'a/b.proto', 'größe 😀']
     for (const subject of subjects) t.equal((await register(subject, ORDER)).subject, subject)

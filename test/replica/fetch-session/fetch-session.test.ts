@@ -226,7 +226,7 @@ t.test('in a full cache, any new session can evict a session that was idle for m
 })
 
 t.test(
-  'in a full cache, a new follower session evicts a consumer session at once; a new consumer session evicts only a smaller one older than two minutes',
+  'in a full session cache, an active consumer session can be evicted by a follower at once, but by a larger consumer session only after two minutes',
   async (t) => {
     const { cache, time } = cacheOf(8)
     const ids = Array.from({ length: 8 }, (_, i) => open(cache, [partition('a', i)]))
@@ -244,18 +244,15 @@ t.test(
   },
 )
 
-t.test(
-  'session ids are random, and the cache finds the shard that holds a session from the id of that session',
-  async (t) => {
-    const { cache } = cacheOf()
-    const ids = Array.from({ length: 64 }, (_, i) => open(cache, [partition('a', i)]))
-    t.equal(new Set(ids).size, 64)
-    for (const id of ids) t.equal(cache.begin(request(id, 1)).errorCode, 0)
-  },
-)
+t.test('each fetch session gets a distinct id, and can be found by that id', async (t) => {
+  const { cache } = cacheOf()
+  const ids = Array.from({ length: 64 }, (_, i) => open(cache, [partition('a', i)]))
+  t.equal(new Set(ids).size, 64)
+  for (const id of ids) t.equal(cache.begin(request(id, 1)).errorCode, 0)
+})
 
 t.test(
-  'a throttled response is empty, and the partition changes that it omits are sent in the next response',
+  'a throttled Fetch response is empty, and a change of the high watermark is delayed until the next response',
   async (t) => {
     const { cache } = cacheOf()
     const of = partition('a', 0)
@@ -288,7 +285,7 @@ t.test(
 )
 
 t.test(
-  'a fetch session looks up an unknown topic id in each request, until the name of the topic is found',
+  'a fetch session tries again on every fetch to resolve an unknown topic id, and remembers the topic name once it is found',
   async (t) => {
     const { cache } = cacheOf()
     const topicId = 'BBBBBBBBBBBBBBBBBBBBBA'

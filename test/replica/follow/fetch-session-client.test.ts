@@ -22,22 +22,25 @@ const wanted = (...partitions: AskedPartition[]) => new Map(partitions.map((each
 const indexes = ({ topics }: { topics: readonly { partitions: readonly { partition: number }[] }[] }) =>
   topics.flatMap(({ partitions }) => partitions.map(({ partition }) => partition))
 
-t.test('the first request lists all partitions, and later requests list only changed and removed partitions', (t) => {
-  const client = new FetchSessionClient()
-  const first = client.request(wanted(asked(0), asked(1), asked(2)))
-  t.match(first, { sessionId: 0, sessionEpoch: 0, forgottenTopicsData: [] })
-  t.same(indexes(first), [0, 1, 2])
-  t.equal(client.accept({ errorCode: 0, sessionId: 77 }), ErrorCode.NONE)
-  const second = client.request(wanted(asked(0), asked(1, 5), asked(3)))
-  t.match(second, { sessionId: 77, sessionEpoch: 1 })
-  t.same(indexes(second), [1, 3])
-  t.same(second.forgottenTopicsData, [{ topicId: 'BBBBBBBBBBBBBBBBBBBBBA', partitions: [2] }])
-  client.accept({ errorCode: 0, sessionId: 77 })
-  const third = client.request(wanted(asked(0), asked(1, 5), asked(3)))
-  t.match(third, { sessionId: 77, sessionEpoch: 2, topics: [], forgottenTopicsData: [] })
-  t.equal(client.asked(partitionKey(asked(1)))?.fetchOffset, 5, 'the last requested offset is kept')
-  t.end()
-})
+t.test(
+  'the first request of a fetch session lists all partitions, and later requests list only added, changed and removed partitions',
+  (t) => {
+    const client = new FetchSessionClient()
+    const first = client.request(wanted(asked(0), asked(1), asked(2)))
+    t.match(first, { sessionId: 0, sessionEpoch: 0, forgottenTopicsData: [] })
+    t.same(indexes(first), [0, 1, 2])
+    t.equal(client.accept({ errorCode: 0, sessionId: 77 }), ErrorCode.NONE)
+    const second = client.request(wanted(asked(0), asked(1, 5), asked(3)))
+    t.match(second, { sessionId: 77, sessionEpoch: 1 })
+    t.same(indexes(second), [1, 3])
+    t.same(second.forgottenTopicsData, [{ topicId: 'BBBBBBBBBBBBBBBBBBBBBA', partitions: [2] }])
+    client.accept({ errorCode: 0, sessionId: 77 })
+    const third = client.request(wanted(asked(0), asked(1, 5), asked(3)))
+    t.match(third, { sessionId: 77, sessionEpoch: 2, topics: [], forgottenTopicsData: [] })
+    t.equal(client.asked(partitionKey(asked(1)))?.fetchOffset, 5, 'the last requested offset is kept')
+    t.end()
+  },
+)
 
 t.test(
   'the next request lists all partitions if the previous one got an error, if the connection broke, or if there is no session',

@@ -83,7 +83,7 @@ async function completeMove(t: Test, w: World, expected: string[]): Promise<void
 const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `value ${from + i}`)
 
 t.test(
-  'a move to another log directory replaces the old log once the copy has caught up and the new directory has been reported to the controller (KIP-113)',
+  'a replica move finishes once the future log has caught up and the controller has recorded the new log directory (KIP-113)',
   async (t) => {
     const w = await world(SMALL)
     await fill(w, 100)
@@ -252,7 +252,7 @@ t.test(
   },
 )
 
-t.test('DeleteRecords also waits for the future log to reach the new log start offset', async (t) => {
+t.test('during a replica move, DeleteRecords waits for the future log to reach the new log start offset', async (t) => {
   const w = await world()
   await fill(w, 10)
   move(w, 'b')

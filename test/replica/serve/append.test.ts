@@ -140,13 +140,16 @@ t.test('a partition without a replica on this broker is answered with NOT_LEADER
   t.match(result, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, currentLeader: { leaderId: 2, leaderEpoch: 0 } })
 })
 
-t.test('with too few in-sync replicas acks=-1 is refused before the append, and acks=1 is accepted', async (t) => {
-  const w = await world({ replicas: [1, 2], isr: [1], config: { 'min.insync.replicas': '2' } })
-  const [refused] = await w.append([{ records: batch(['a']) }], { acks: -1 })
-  t.match(refused, { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, baseOffset: -1, logStartOffset: 0 })
-  t.equal(w.partition('t').log.logEndOffset, 0)
-  t.match(await w.produce(batch(['a'])), { errorCode: ErrorCode.NONE, baseOffset: 0 })
-})
+t.test(
+  'if too few replicas are in sync, an append with acks=-1 fails and writes nothing, but an append with acks=1 succeeds',
+  async (t) => {
+    const w = await world({ replicas: [1, 2], isr: [1], config: { 'min.insync.replicas': '2' } })
+    const [refused] = await w.append([{ records: batch(['a']) }], { acks: -1 })
+    t.match(refused, { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, baseOffset: -1, logStartOffset: 0 })
+    t.equal(w.partition('t').log.logEndOffset, 0)
+    t.match(await w.produce(batch(['a'])), { errorCode: ErrorCode.NONE, baseOffset: 0 })
+  },
+)
 
 t.test(
   'records stay uncommitted if the ISR shrinks below min.insync.replicas while their append with acks=-1 waits for the followers',

@@ -44,17 +44,14 @@ t.test(
   },
 )
 
-t.test(
-  'the bytes that have already been read for a Fetch response reduce the memory that is available for the rest of the response',
-  async (t) => {
-    const memory = new FetchMemory(() => 0)
-    t.equal(memory.room(false, 10 * MIB), memory.room(false) - 10 * MIB)
-    t.equal(memory.room(false, 100 * MIB), 0)
-  },
-)
+t.test('room() subtracts the bytes that a Fetch response already holds, and never returns less than 0', async (t) => {
+  const memory = new FetchMemory(() => 0)
+  t.equal(memory.room(false, 10 * MIB), memory.room(false) - 10 * MIB)
+  t.equal(memory.room(false, 100 * MIB), 0)
+})
 
 t.test(
-  "when the broker's memory limit for Fetch responses is reached, a consumer's response is shortened, but a follower's is not, because followers have a larger guaranteed size",
+  'when the broker runs out of memory for Fetch responses, followers still get larger responses than consumers',
   async (t) => {
     const w = await World.start()
     w.createTopic('replicated', { partitions: 2, replicas: [BROKER_ID, 2] })

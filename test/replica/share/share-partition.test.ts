@@ -41,17 +41,20 @@ t.test('without a share coordinator, fetches get an error that the Java client r
   t.same(seen.warnings, ['share group workers cannot read jobs-0: no share coordinator answers'])
 })
 
-t.test('no records are delivered while the leader checks whether an administrator has reset the offsets', async (t) => {
-  const { share, seen } = await load(STORED)
-  const verify = async (stateEpoch: number) => {
-    const verified = share.verify()
-    t.equal(share.nextRead(5, SETTINGS), undefined)
-    seen.wakes = 0
-    seen.answerSummary({ ...STORED, stateEpoch })
-    await verified
-    t.equal(seen.wakes, 1, 'waiting fetches go on')
-    return share.nextRead(5, SETTINGS)
-  }
-  t.same(await verify(1), { offset: 0, count: 5 })
-  t.equal(await verify(2), undefined)
-})
+t.test(
+  "a share partition delivers no records while verify() is checking for a reset of the share group's offsets",
+  async (t) => {
+    const { share, seen } = await load(STORED)
+    const verify = async (stateEpoch: number) => {
+      const verified = share.verify()
+      t.equal(share.nextRead(5, SETTINGS), undefined)
+      seen.wakes = 0
+      seen.answerSummary({ ...STORED, stateEpoch })
+      await verified
+      t.equal(seen.wakes, 1, 'waiting fetches go on')
+      return share.nextRead(5, SETTINGS)
+    }
+    t.same(await verify(1), { offset: 0, count: 5 })
+    t.equal(await verify(2), undefined)
+  },
+)

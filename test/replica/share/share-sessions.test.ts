@@ -11,7 +11,7 @@ function setUp() {
 }
 
 t.test(
-  'the broker accepts requests for nonexistent partitions, but limits how many such partitions it remembers across all share sessions',
+  'clients may add nonexistent partitions to share sessions, but the broker keeps only a limited total number of such partitions',
   async (t) => {
     const { sessions, open } = setUp()
     const asked = partitionsOf(1000)

@@ -13,8 +13,8 @@ export interface ProcessContext {
   /** The process must call this function when its first InitProducerId request has succeeded. */
   readonly onInit: () => void
   /**
-   * Whether another process may have taken the transactional id. That can be a later process, or an earlier process
-   * whose InitProducerId was still in flight when this process got the id.
+   * Whether another producer process may have taken the transactional id. Even a process that started earlier can take
+   * the id, if its InitProducerId request was delayed.
    */
   readonly isReplaced: () => boolean
   /** Whether the process should begin no further transaction. */
