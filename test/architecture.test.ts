@@ -61,7 +61,7 @@ t.test(
   },
 )
 
-t.test('wrongReferences() reports when a text mentions a missing file or an undeclared identifier', async (t) => {
+t.test('wrongReferences() finds references to missing files and undeclared identifiers in Markdown', async (t) => {
   const partition = '`src/replica/partition.ts`'
   const check = (text: string, expected: string[]) => t.same(wrongReferences(text), expected, text)
   check(`${partition} \`Partition.apply\` and \`Partition.#becomeLeader\`, \`partitionKey\``, [])

@@ -260,7 +260,7 @@ t.test(
 )
 
 t.test(
-  'share group state is kept when __share_group_state is pruned, and when the partition leader and both coordinators move to other brokers',
+  'share group state survives the pruning of __share_group_state, and a change of partition leader, group coordinator and share coordinator',
   async (t) => {
     const config = { ...SMALL_STATE, 'share.coordinator.state.topic.prune.interval.ms': 1 }
     const cluster = await startCluster({

@@ -36,7 +36,7 @@ t.test(
   },
 )
 
-t.test('the disk never defers writing a record batch, even one of the minimum size (61 bytes)', async (t) => {
+t.test('DeferringDisk writes even the smallest record batch (61 bytes) to disk immediately', async (t) => {
   const { below, disk } = setUp()
   disk.open(join(DIR, 'index'), { create: true }).truncate(1000)
   disk.open(LOG, { create: true }).write(0, [Buffer.alloc(61, 1)])
@@ -45,7 +45,7 @@ t.test('the disk never defers writing a record batch, even one of the minimum si
 })
 
 t.test(
-  'when a deferred directory is due to be created, the disk discards it if the mayDefer callback now returns false',
+  'if mayDefer() starts returning false for a directory that exists only in memory, DeferringDisk discards the directory instead of writing it to disk',
   async (t) => {
     const { time, below, state } = setUp()
     below.removeTree(ROOT)

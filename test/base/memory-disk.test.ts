@@ -113,7 +113,7 @@ t.test('a power failure undoes truncations and renames in the reverse of their o
 })
 
 t.test(
-  'a power failure can undo an unsynced truncation even if a crash has already undone an earlier truncation of the same file',
+  'after a simulated crash has discarded unsynced changes, a power failure can still undo a new unsynced truncation',
   async (t) => {
     const disk = journaledDiskWith('abcd')
     disk.open('/d/f').truncate(3)

@@ -21,7 +21,7 @@ t.test('a regular expression is refused if its repetitions would make its compil
 })
 
 t.test(
-  'a regular expression may repeat several groups side by side, but is refused if nested repetitions make it too large',
+  'a regular expression may have many repetitions such as {1,10}, but is refused if nested repetitions make it too costly to compile',
   async (t) => {
     t.ok(compilePattern('([a-z]+[.]){1,10}([a-z]+-){0,10}(v[0-9]+[.]){0,10}events')('shop.eu-v1.events'))
     const part = '[0-9a-fA-F]{1,4}'

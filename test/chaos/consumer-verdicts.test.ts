@@ -198,7 +198,7 @@ t.test(
 )
 
 t.test(
-  'the chaos report counts an unconsumed input record only once, even if the record should cause both an output record and a side effect',
+  'if an unconsumed input record should cause both an output record and a side effect, the chaos report counts one unchecked record, not two',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'a')

@@ -38,7 +38,7 @@ t.test(
 )
 
 t.test(
-  'a one-minute chaos run injects every kind of failure, but kills the application under test only on request',
+  'a one-minute chaos run injects every kind of failure, but kills the application under test only if the user allows it',
   async (t) => {
     const all = Object.keys(FAILURES).sort()
     for (const seed of [0, 1, 2 ** 31 - 1]) {

@@ -108,7 +108,7 @@ t.test(
 )
 
 t.test(
-  "if the web console cannot check a user's permissions because it has too many sessions, it denies access to fault injection",
+  "if the web console is at its session limit and cannot check a user's permissions, the user is denied access to fault injection",
   async (t) => {
     await using broker = await startBroker({ sasl: { users: { admin: 'a' } } })
     const real = createSystem()

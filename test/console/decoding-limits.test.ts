@@ -33,7 +33,7 @@ function search() {
 }
 
 t.test(
-  'a record search looks up at most 200 schemas, and reports this limit for a record that needs another schema',
+  'a record search looks up at most 200 schemas, and returns an error for a record that needs a 201st',
   async (t) => {
     const { state, verdictOn } = search()
     const verdicts = new Set()
@@ -45,13 +45,10 @@ t.test(
   },
 )
 
-t.test(
-  'a record search stops decoding records after 10 seconds, and reports this limit for the remaining records',
-  async (t) => {
-    const { state, verdictOn } = search()
-    state.nowMs = 10_000
-    t.equal(await verdictOn(1), true)
-    state.nowMs++
-    t.equal(await verdictOn(1), 'the records before it took more than 10 seconds to decode')
-  },
-)
+t.test('after 10 seconds, a record search stops decoding and returns an error for each remaining record', async (t) => {
+  const { state, verdictOn } = search()
+  state.nowMs = 10_000
+  t.equal(await verdictOn(1), true)
+  state.nowMs++
+  t.equal(await verdictOn(1), 'the records before it took more than 10 seconds to decode')
+})

@@ -53,7 +53,7 @@ t.test(
 )
 
 t.test(
-  'a request is refused if it contains a string that becomes too long for a metadata record when invalid UTF-8 is decoded as U+FFFD',
+  'the controller refuses a host name that is too long for a metadata record because each invalid UTF-8 byte has become a three-byte U+FFFD',
   async (t) => {
     const log = new ManualLog()
     const controller = controllerOver(log, { image })

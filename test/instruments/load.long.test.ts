@@ -220,7 +220,7 @@ for (const [where, topic, partition] of [
   ['in a partition that is empty in the dump', 'orders', 2],
 ] as const) {
   t.test(
-    `after an interrupted load of a dump, the broker refuses to repeat the load if a client has written a record (position: ${where})`,
+    `after an interrupted load of a dump, the broker refuses to repeat the load if a client has written a record (the record is ${where})`,
     async (t) => {
       const path = pathsOf(t)
       const dataDir = path('data')

@@ -16,17 +16,14 @@ t.test('a share group', async (t) => {
   const consumer = async (memberId: string) => new ShareConsumer(await test.connect(), memberId).join()
   const [one, two] = [await consumer('one'), await consumer('two')]
 
-  await t.test(
-    'can be awaited with broker.waitForGroup(), which resolves once the members are ready to receive records',
-    async (t) => {
-      const wait = () => broker.waitForGroup(GROUP, { members: 2, timeoutMs: 1 })
-      await t.rejects(wait(), /member one has not got its partitions yet/)
-      t.equal((await one.heartbeat()).heartbeatIntervalMs, 200)
-      await t.rejects(wait(), /no member has fetched from jobs-0 yet/)
-      await setGroupConfigs(test.wire, { 'share.auto.offset.reset': 'earliest' })
-      t.match(await wait(), { state: 'Stable', members: [{ memberId: 'one' }, { memberId: 'two' }] })
-    },
-  )
+  await t.test('makes broker.waitForGroup() wait until the members are ready to receive records', async (t) => {
+    const wait = () => broker.waitForGroup(GROUP, { members: 2, timeoutMs: 1 })
+    await t.rejects(wait(), /member one has not got its partitions yet/)
+    t.equal((await one.heartbeat()).heartbeatIntervalMs, 200)
+    await t.rejects(wait(), /no member has fetched from jobs-0 yet/)
+    await setGroupConfigs(test.wire, { 'share.auto.offset.reset': 'earliest' })
+    t.match(await wait(), { state: 'Stable', members: [{ memberId: 'one' }, { memberId: 'two' }] })
+  })
 
   await t.test('is described by the test control API, and counted in the metrics', async (t) => {
     t.equal(await one.fetch(), '0-3x1')
@@ -40,7 +37,7 @@ t.test('a share group', async (t) => {
   })
 
   await t.test(
-    "keeps a consumer's share session open after an injected error in ShareAcknowledge or ShareFetch",
+    "does not lose a member's share session if an error is injected into ShareAcknowledge or ShareFetch",
     async (t) => {
       broker.faults.error('ShareAcknowledge', 'INVALID_RECORD_STATE', { times: 1 })
       t.equal(await one.acknowledge('3-3:1'), 'INVALID_RECORD_STATE')
@@ -106,7 +103,7 @@ t.test('a share group', async (t) => {
     ])
 
   await t.test(
-    'cannot be read with "odradek consume" if --until is in the past, or with kafka-console-consumer if enable.auto.commit is false',
+    'cannot be read with "odradek consume --until <past time>", nor with a kafka-console-consumer that has enable.auto.commit=false',
     async (t) => {
       await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '1', '--execute')
       t.match(

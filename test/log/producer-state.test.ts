@@ -198,7 +198,7 @@ t.test('a pending transaction verification is removed by a transaction marker, o
 })
 
 t.test(
-  'in transaction version 2, an unknown producer must begin at sequence 0, and starting a transaction verification fails for a stale producer epoch',
+  'in transaction version 2, an unknown producer must begin at sequence 0, and startVerification() refuses a stale producer epoch',
   async (t) => {
     const w = new World()
     w.state.startVerification({ producerId: 1, epoch: 0, supportsEpochBump: true, lowestSequence: 3, sinceMs: NOW_MS })

@@ -114,7 +114,7 @@ t.test(
 )
 
 t.test(
-  'if a segment is truncated during sendfile and the disk is full, the response ends at the truncation offset',
+  'if a segment is truncated during sendfile and the disk has no room to copy the segment, sendfile stops at the truncation offset',
   async (t) => {
     const world = new World()
     const before = world.file(SEGMENT)

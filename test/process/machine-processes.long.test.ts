@@ -156,7 +156,10 @@ t.test('a configuration that cannot be used with --processes is refused, and the
   }
 })
 
-t.test('`start --processes` passes early startup warnings to the first node for logging', async (t) => {
-  const options = { file: SETTINGS, dataDir: t.testdir(), warnings: ['the volume is not writable'] }
-  t.same(machineNodes(options, 2).first.config.warnings, options.warnings)
-})
+t.test(
+  'machineNodes() copies the warnings from its options into the config of the first node that it returns',
+  async (t) => {
+    const options = { file: SETTINGS, dataDir: t.testdir(), warnings: ['the volume is not writable'] }
+    t.same(machineNodes(options, 2).first.config.warnings, options.warnings)
+  },
+)

@@ -216,7 +216,7 @@ t.test(
 )
 
 t.test(
-  'a node without a known leader shuts down at once, and a resigned leader shuts down when a new election starts',
+  'when asked to shut down, a node without a known leader stops immediately, and a resigned leader stops when a new election starts',
   async (t) => {
     const { sim, node } = isolatedVoter()
     node.shutdown()

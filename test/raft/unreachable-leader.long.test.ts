@@ -63,7 +63,7 @@ t.test(
 )
 
 t.test(
-  'a follower still waits for the fetch timeout if a Fetch fails with a network error, a request timeout or an unsupported version',
+  'if a Fetch fails with a network error, a request timeout or an unsupported version, the follower starts no election before the fetch timeout',
   async (t) => {
     const { sim } = quorum()
     const [follower] = followersOf(sim) as [TestNode]

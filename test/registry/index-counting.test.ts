@@ -52,7 +52,7 @@ t.test(
 )
 
 t.test(
-  'decoding a Protobuf record fails if its message index could mean two types and the registry cannot tell which type the producer meant',
+  "decoding a Protobuf record fails as ambiguous if the registry cannot tell how the producer's client library numbers message types",
   async (t) => {
     for (const [client, schema] of [
       ['go/2.12.0', TEXT],

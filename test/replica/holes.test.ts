@@ -47,7 +47,7 @@ t.test(
 )
 
 t.test(
-  'a former leader fetches its lost records from the new leader, even if it first restarts as leader because of stale metadata',
+  'if a leader restarts with a missing segment and stale metadata, and another broker takes over, the old leader fetches the missing records',
   async (t) => {
     const c = await filled()
     await loseSegment(c, 1, 2)

@@ -176,8 +176,7 @@ export class BrokerLifecycle {
     })
     const timeout = this.#options.system.timers.after(timeoutMs, () => this.#onMayStop?.())
     this.#endUnlessAnswered()
-    // `atOnce` means that no other broker can take over the partitions. Clearing `#isReady` then makes the next
-    // heartbeat ask the controller to fence this broker.
+    // Clearing `#isReady` makes the next heartbeat ask the controller to fence this broker.
     if (atOnce) this.#isReady = false
     void this.#report()
     await mayStop

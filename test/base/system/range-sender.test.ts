@@ -131,7 +131,7 @@ t.test(
 )
 
 t.test(
-  'if a file range is marked isUrgent and is in the page cache, the sender does not pause for other clients',
+  'a file range that is marked isUrgent and is in the page cache is sent without pauses, even while other clients are active',
   async (t) => {
     if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
     const fresh = join(t.testdir(), 'fresh')

@@ -43,7 +43,7 @@ t.test(
 )
 
 t.test(
-  'a write of one offset range is refused if filling the gaps between the stored ranges would leave the share partition with too many ranges',
+  'the share coordinator refuses to store an offset range if overlaps with stored ranges would split it into too many pieces',
   async (t) => {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
     const available = { ...accepted(0, 2 * ofPartition), deliveryState: 0 }

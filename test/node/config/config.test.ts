@@ -100,7 +100,7 @@ t.test(
 )
 
 t.test(
-  'the broker gives a single warning for all ignored settings, and leaves out settings that have their default value',
+  'a single warning lists all settings that the broker ignores, except those that are set to their default value',
   async (t) => {
     const warningsOf = (file: Record<string, string>) => resolveConfig({ file }).warnings
     const set = {

@@ -252,7 +252,7 @@ t.test('each fetch session gets a distinct id, and can be found by that id', asy
 })
 
 t.test(
-  'a throttled Fetch response is empty, and a change of the high watermark is delayed until the next response',
+  'a throttled Fetch response is empty, and the next response reports any change of the high watermark',
   async (t) => {
     const { cache } = cacheOf()
     const of = partition('a', 0)
