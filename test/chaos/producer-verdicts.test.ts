@@ -1,9 +1,7 @@
 import t from 'tap'
 import { Codec } from '../../protocol/compression/codec.ts'
 import { until } from '../until.ts'
-import { Scene } from './recorded-cluster.ts'
-
-const SAME_TIME = { timestamp: Date.now() }
+import { SAME_TIME, Scene } from './recorded-cluster.ts'
 
 t.test(
   'if a non-idempotent producer retries after a lost response, the chaos report shows a duplicate record, its cause and a remedy',

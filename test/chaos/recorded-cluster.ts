@@ -62,6 +62,8 @@ interface SceneOptions extends Omit<RecorderOptions, 'expect'> {
 }
 
 let nextTimestamp = Date.now()
+/** An option of `Scene.send` that gives records a fixed timestamp. The timestamp is earlier than all default ones. */
+export const SAME_TIME = { timestamp: nextTimestamp - 1000 }
 
 /**
  * The fixture for tests of chaos reports. It has a cluster, its topics, the recorder that watches and judges the client
