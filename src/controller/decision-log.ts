@@ -52,7 +52,7 @@ export class DecisionLog {
    */
   #lastAppend: Promise<unknown> = Promise.resolve()
   #active = true
-  /** For each operation that waits for a commit, a function that rejects it. */
+  /** Holds a function for each operation that waits for a commit. Calling the function rejects that operation. */
   readonly #waiting = new Set<() => void>()
 
   constructor(options: DecisionLogOptions) {

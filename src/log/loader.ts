@@ -368,9 +368,9 @@ class Loader {
   }
 
   /**
-   * Loads the producer snapshot at a segment's base offset, or writes that snapshot if it is missing. An existing
-   * snapshot is preferred to the producer state that was read from the earlier segments, because compaction may have
-   * removed transaction markers from those segments.
+   * Handles the start of a segment while the producer state is rebuilt from the log. If a producer snapshot exists for
+   * this offset, it replaces the state rebuilt so far, because compaction may have removed transaction markers from the
+   * earlier segments. Otherwise the rebuilt state is saved as that snapshot.
    */
   *#meetSnapshot(baseOffset: number): FilesReading<void> {
     if (this.#snapshots.latest(baseOffset) === baseOffset)

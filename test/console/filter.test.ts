@@ -122,7 +122,7 @@ t.test('the error for an invalid filter gives the column and says what was expec
 })
 
 t.test(
-  'a filter compares numbers without rounding, compares strings character by character, and tests each item of an array',
+  'a search filter compares numbers exactly, orders strings by their characters, and finds a value anywhere in an array',
   async (t) => {
     const json = `{"id":9007199254740993,"total":10.50,"big":"12","state":"PAID","at":"2026-01-31T18:30:00Z","note":null,
     "not":true,"key":"own","items":[{"sku":"a","n":1},{"sku":"b.c","n":2}],"tags":["x","y"]}`

@@ -95,7 +95,7 @@ t.test(
 )
 
 t.test(
-  'after a compacted log is truncated and refilled, a record missing from a damaged segment is reported as lost, not mistaken for an old compaction gap',
+  'a log detects a lost record even at an offset that compaction had emptied before the log was truncated and refilled',
   async (t) => {
     const w = await filled('abxcdxefxg')
     await compact(w)
@@ -150,7 +150,7 @@ t.test(
 )
 
 t.test(
-  'if the file that lists compaction gaps is missing after a crash, the gaps count as data loss, and still do after the next clean restart',
+  'if a crash loses the file that lists compaction gaps, the log reports the gaps as lost records, also after a clean restart',
   async (t) => {
     const w = await compactedWithoutList()
     t.equal(w.open({ clean: false, recoveryPoint: 9, compactedTo: 9 }).holeOffset, 2)

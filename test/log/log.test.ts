@@ -569,7 +569,7 @@ t.test('a message set in the legacy format v0 is stored as one record batch', as
 })
 
 t.test(
-  "if the newest epoch in a follower's leader epoch cache has no records, replicating a batch of an older epoch replaces that cache entry",
+  'a follower drops a leader epoch without records from its epoch cache when it replicates a batch of an older epoch',
   async (t) => {
     const w = new LogWorld()
     w.log.assignEpoch(6, 0)

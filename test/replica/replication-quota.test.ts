@@ -21,7 +21,7 @@ const fetched = (c: Cluster): number => c.node(3).partition().log.sizeBytes
 
 for (const side of ['leader', 'follower'] as const) {
   // This test covers scenario F29 of the list in test/scenarios/README.md.
-  t.test(`replication throttled by the ${side} stays near its rate and completes`, async (t) => {
+  t.test(`a replica catches up at about the speed that ${side}.replication.throttled.rate allows`, async (t) => {
     const rates = { [`${side}.replication.throttled.rate`]: RATE }
     const c = await behind({ [`${side}.replication.throttled.replicas`]: side === 'leader' ? '0:1' : '0:3' }, rates)
     await c.run(5_000)

@@ -139,8 +139,8 @@ const keyInTopic = ({ sends, records }: History, send: number, record: number): 
   records.keys.get(record) + sends.sourceOf(send).partition.topicHash
 
 /**
- * For each topic and record key in `attempts`, finds the first batch that was stored with that topic and key. Values
- * are not compared, because a record that the application rebuilds may have a different value.
+ * For each topic and record key in `attempts`, finds the first stored batch that has a record with that key. Values are
+ * not compared, because an application may compute a new value when it sends a failed record again.
  *
  * @returns a map from a hash of topic and key to the batch's index in `History.sends`
  */

@@ -7,9 +7,9 @@ import type { PartitionImage } from '../../metadata/image.ts'
 export type EpochAnswer = 'newer' | 'notNewer' | 'unknown'
 
 /**
- * Checks whether a partition's leader has been replaced, by asking the followers if they know a newer leader epoch. The
- * leader itself is not asked. Resolves once the answers prove that no newer leader acknowledged a write before this
- * call. Rejects if a follower knows a newer epoch, or if too few followers answer.
+ * Checks whether a partition's leader has been replaced, by asking the followers if they know a newer leader epoch.
+ * Resolves once so many followers have said no that a newer leader cannot have acknowledged any write yet. Rejects if a
+ * follower knows a newer epoch, or if too few followers answer.
  */
 export function confirmEpoch(
   { leader, replicas, isr, elr }: Pick<PartitionImage, 'leader' | 'replicas' | 'isr' | 'elr'>,

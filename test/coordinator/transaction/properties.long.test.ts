@@ -109,8 +109,8 @@ async function commitInDoubt(
 ): Promise<void> {
   const { log, partitions } = world
   log.isHeld = true
-  // A faulty coordinator might send its commit markers too early. Make one data partition unreachable, so that it would
-  // miss its marker. The bug then shows up as a half-committed transaction.
+  // A faulty coordinator might send commit markers before its decision to commit is replicated, and lose the decision
+  // in a failover. One data partition is made unreachable, so that such a bug leaves a half-committed transaction.
   partitions[partition]!.isReachable = false
   // Another producer writes first, so that the coordinator's log has a record of another transaction ahead of the
   // EndTxn record. The call of `log.commit()` below commits that earlier record, and leaves the EndTxn record

@@ -78,8 +78,8 @@ class Messages {
    * remaining types.
    */
   take(fields?: readonly FieldDescriptorProto[]): DescriptorProto[] {
-    // A map or group field implicitly declares a message type. To preserve the order of the schema's types, print all
-    // earlier types before the field.
+    // A map or group field implicitly declares a nested message type. The nested types that precede this type in the
+    // schema must be printed before the field, so that the types keep their order.
     const first = fields?.find((field) => this.declaredBy(field) !== undefined)
     const end = fields === undefined ? this.#all.length : (this.#indexes.get(first?.typeName ?? '') ?? 0)
     const taken = this.#all.slice(this.#next, end)
