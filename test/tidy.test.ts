@@ -284,6 +284,14 @@ t.test("no file contains a path from a developer's machine", async (t) => {
   for (const path of texts) t.notOk(namesMachine(read(path)), path)
 })
 
+t.test(
+  'no test file calls t.testdir() outside of a test, where other test files would share the directory',
+  async (t) => {
+    const sharing = filesUnder('test', /\.ts$/).filter((path) => /^const \w+ = .*\bt\.testdir\(/m.test(read(path)))
+    t.same(sharing, [])
+  },
+)
+
 t.test('no file cites an architecture decision record (ADR) or a test scenario that does not exist', async (t) => {
   t.ok(SCENARIOS.length >= 40, 'the scenarios were found')
   for (const path of texts) t.same(unknownReferences(path, read(path)), [], path)

@@ -3,13 +3,14 @@ import { join } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { temporaryDir } from '../temporary-dir.ts'
 import { batchOf, TestBroker, valuesOf, versionsOf } from './harness.ts'
 
 /**
  * tap removes a test's directory when that test ends. The broker runs in a subtest and needs this directory until it
  * has stopped, so the root test creates the directory.
  */
-const home = join(t.testdir(), 'moved')
+const home = join(temporaryDir(), 'moved')
 
 t.test('AlterReplicaLogDirs', async (t) => {
   const dirs = ['one', 'two'].map((name) => join(home, name))

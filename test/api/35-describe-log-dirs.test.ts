@@ -3,13 +3,14 @@ import { join } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { temporaryDir } from '../temporary-dir.ts'
 import { batchOf, TestBroker, versionsOf } from './harness.ts'
 
 /**
  * tap removes a test directory when the test that owns the directory ends. The root test of this file owns this
  * directory, not a subtest, so the directory is removed only after the broker has stopped.
  */
-const home = join(t.testdir(), 'described')
+const home = join(temporaryDir(), 'described')
 
 t.test('DescribeLogDirs', async (t) => {
   const dirs = ['one', 'two'].map((name) => join(home, name))

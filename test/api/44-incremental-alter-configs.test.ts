@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { temporaryDir } from '../temporary-dir.ts'
 import { batchOf, TestBroker, versionsOf } from './harness.ts'
 
 const TOPIC = 2
@@ -282,7 +283,7 @@ t.test('IncrementalAlterConfigs', async (t) => {
  * This directory must exist until the brokers below have stopped. The test runner deletes a `testdir()` when the test
  * that created it ends, so the directory is created on the file's root test, which ends last.
  */
-const dataDir = join(t.testdir(), 'configs')
+const dataDir = join(temporaryDir(), 'configs')
 
 // This test covers scenario F39 of the list in test/scenarios/README.md.
 t.test('dynamic configs survive a restart', async (t) => {

@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
 import { offsetsCsv, readOffsetsCsv } from '../../src/cli/offsets-csv.ts'
+import { temporaryDir } from '../temporary-dir.ts'
 
-const home = mkdtempSync(join(tmpdir(), 'odradek-csv-'))
-t.teardown(() => rmSync(home, { recursive: true, force: true }))
+const home = temporaryDir()
 const file = join(home, 'offsets.csv')
 const read = (content: string | Buffer) => {
   writeFileSync(file, content)

@@ -14,9 +14,10 @@ import { descriptorOf } from '../../../src/base/system/socket-handle.ts'
 import { SocketWriter } from '../../../src/base/system/socket-writer.ts'
 import { MIN_STEP_BYTES, noteReceived } from '../../../src/base/system/steps.ts'
 import { loopTurn } from '../../../src/base/system/time.ts'
+import { temporaryDir } from '../../temporary-dir.ts'
 
 const CONTENT = randomBytes(1 << 20)
-const path = join(t.testdir(), 'content')
+const path = join(temporaryDir(), 'content')
 writeFileSync(path, CONTENT)
 const file = createSystemDisk().open(path)
 t.teardown(() => file.close())

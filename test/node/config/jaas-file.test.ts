@@ -6,10 +6,11 @@ import { jaasFileIn } from '../../../src/node/config/jaas-file.ts'
 import { nodeListeners } from '../../../src/node/config/listeners.ts'
 import { nodeSasl } from '../../../src/node/sasl.ts'
 import { clientCredentials } from '../../../src/security/sasl-settings.ts'
+import { temporaryDir } from '../../temporary-dir.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required'
-const path = join(t.testdir(), 'jaas.conf')
+const path = join(temporaryDir(), 'jaas.conf')
 const OPTION = `-Djava.security.auth.login.config="${path}"`
 const TEXT = `// Users of the brokers
 KafkaServer {

@@ -10,6 +10,7 @@ import { resolveConfig } from '../../../src/node/config/config.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 import { clientSecurity } from '../../../src/node/connectors.ts'
 import { Node } from '../../../src/node/node.ts'
+import { temporaryDir } from '../../temporary-dir.ts'
 
 type Texts = Record<string, string>
 
@@ -24,15 +25,13 @@ const PROVIDERS = {
 const environment = { SECRET: 'hush', PARTITIONS: '3' }
 const reference = (...parts: string[]) => `\${${parts.join(':')}}`
 
-const dir = t.testdir({
-  allowed: {
-    plain: `store=hush\nnested=${reference('env', 'SECRET')}\n`,
-    marked: '\uFEFFstore=hush\r\n',
-    utf16: Buffer.from('\uFEFFstore=hush\r\n', 'utf16le'),
-    unmarked: Buffer.from('store=hush', 'utf16le'),
-    password: '\uFEFFhush\r\n',
-  },
-  'allowed-not': { password: 'hush' },
+const dir = temporaryDir({
+  'allowed/plain': `store=hush\nnested=${reference('env', 'SECRET')}\n`,
+  'allowed/marked': '\uFEFFstore=hush\r\n',
+  'allowed/utf16': Buffer.from('\uFEFFstore=hush\r\n', 'utf16le'),
+  'allowed/unmarked': Buffer.from('store=hush', 'utf16le'),
+  'allowed/password': '\uFEFFhush\r\n',
+  'allowed-not/password': 'hush',
 })
 const [allowed, outside] = [join(dir, 'allowed'), join(dir, 'allowed-not')]
 const resolved = (file: Texts) => resolveConfig({ file: { ...PROVIDERS, ...file }, environment })
