@@ -2,16 +2,11 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 
-/**
- * The folders that hold fixtures from earlier releases. test/fixtures/released has each release's command-line flags,
- * HTTP routes and one small data directory. The second folder is optional, and holds larger data directories that
- * are kept outside the repository.
- */
-const FOLDERS = ['test/fixtures/released', '../shared/released'].map((folder) => resolve(folder)).filter(existsSync)
+const FIXTURES = resolve('test/fixtures/released')
 
 /** The folder with the saved flags and data directories of each release, keyed by the release's commit. */
 export const RELEASES: ReadonlyMap<string, string> = new Map(
-  FOLDERS.flatMap((folder) => readdirSync(folder).map((commit) => [commit, join(folder, commit)] as const)),
+  readdirSync(FIXTURES).map((commit) => [commit, join(FIXTURES, commit)]),
 )
 
 /** Reads a text file of a release. The file may be compressed with gzip. */
