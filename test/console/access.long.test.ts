@@ -1,10 +1,8 @@
 // These tests need the web console's page, which the build bundles into dist/program.
-import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { get } from 'node:http'
 import { get as getHttps } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { promisify } from 'node:util'
 import t from 'tap'
 import { createSystem } from '../../src/base/system/create-system.ts'
 import { Access } from '../../src/console/access.ts'
@@ -12,6 +10,7 @@ import type { About, TopicSummary } from '../../src/console/answers.ts'
 import type { HttpRequest } from '../../src/http/routes.ts'
 import { startBroker } from '../../src/library/start-broker.ts'
 import { startCluster } from '../../src/library/start-cluster.ts'
+import { scriptsLoadedByBroker } from '../loaded-scripts.ts'
 import { loggedIn, routesAt } from './routes.ts'
 
 const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
@@ -42,15 +41,8 @@ t.test(
 )
 
 t.test('a broker without a console loads no code of the console', async (t) => {
-  const script = `import { Session } from 'node:inspector'
-    const broker = await (await import('./dist/src/index.js')).startBroker()
-    const session = new Session()
-    session.connect()
-    session.on('Debugger.scriptParsed', ({ params }) => console.log(params.url))
-    session.post('Debugger.enable')
-    await broker.stop()`
-  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script])
-  t.strictSame(stdout.match(/(?<=\/dist\/src\/)(console|findings)\/.*|.*\/node_modules\/preact\/.*/g), [
+  const loaded = await scriptsLoadedByBroker()
+  t.strictSame(loaded.match(/(?<=\/dist\/src\/)(console|findings)\/.*|.*\/node_modules\/preact\/.*/g), [
     'console/open.js',
   ])
 })

@@ -1,9 +1,8 @@
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
 import { Kafka, type KafkaConfig, logLevel, Partitioners } from 'kafkajs'
 import t from 'tap'
 import { startBroker } from '../../src/library/start-broker.ts'
 import { startCluster } from '../../src/library/start-cluster.ts'
+import { scriptsLoadedByBroker } from '../loaded-scripts.ts'
 
 const users = { alice: 'a "secret" \\ word' }
 const alice = { username: 'alice', password: users.alice }
@@ -86,15 +85,7 @@ t.test(
 )
 
 t.test('a broker that starts without TLS and SASL does not load the TLS and SASL code', async (t) => {
-  const script = `import { Session } from 'node:inspector'
-    const broker = await (await import('./dist/src/index.js')).startBroker()
-    const session = new Session()
-    session.connect()
-    session.on('Debugger.scriptParsed', ({ params }) => console.log(params.url))
-    session.post('Debugger.enable')
-    await broker.stop()`
-  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script])
-  const loaded = stdout.split('\n')
+  const loaded = (await scriptsLoadedByBroker()).split('\n')
   t.ok(loaded.includes('node:net') && loaded.some((url) => url.endsWith('/src/net/server.js')))
   const ofSecurity = /[:/_]tls(_wrap|\.js|$|\/(?!config\.js))|^node:https|node-forge|jose|local-security/
   t.strictSame(

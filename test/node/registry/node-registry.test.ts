@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { get as getHttp, type IncomingMessage } from 'node:http'
@@ -8,6 +7,7 @@ import t from 'tap'
 import { startBroker } from '../../../src/library/start-broker.ts'
 import { startCluster } from '../../../src/library/start-cluster.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
+import { scriptsLoadedByBroker } from '../../loaded-scripts.ts'
 import { record, registryAt, startRegistry } from '../../registry/setup.ts'
 
 const LISTENER = 'odradek.schema.registry.listener'
@@ -122,14 +122,6 @@ t.test('in a cluster, each node serves a schema that another node has just regis
 })
 
 t.test('a broker without the schema registry option loads neither the registry code nor an HTTP server', async (t) => {
-  const script = `
-    const session = new (await import('node:inspector')).Session()
-    const broker = await (await import('./dist/src/library/start-broker.js')).startBroker()
-    await broker.reset()
-    session.connect()
-    session.on('Debugger.scriptParsed', ({ params }) => console.log(params.url))
-    session.post('Debugger.enable')
-    await broker.stop()`
-  const loaded = execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' })
+  const loaded = await scriptsLoadedByBroker('library/start-broker.js', 'await broker.reset()')
   t.same(loaded.match(/(?<=\/dist\/src\/).*(?:registry|http\/server).*/g), ['registry/config.js'])
 })
