@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../protocol/api/index.ts'
 import { startBroker } from './child.ts'
 import { Connection } from './connection.ts'
@@ -91,7 +92,7 @@ async function untilStable(dataDir: string): Promise<void> {
     const now = sizeOf(dataDir)
     if (now !== size) sinceMs = 0
     size = now
-    await new Promise((resolve) => setTimeout(resolve, 100))
+    await sleep(100)
   }
 }
 

@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { residentMiB, type StartedBroker, withBroker } from './child.ts'
 import { buildCommit } from './commit.ts'
 import { groupOffsets } from './group-offsets.ts'
@@ -88,6 +89,6 @@ async function timesOf({ address, readyMs, spawnedAt }: StartedBroker) {
  */
 async function idleMiB(broker: StartedBroker): Promise<number> {
   await timesOf(broker)
-  await new Promise((resolve) => setTimeout(resolve, IDLE_MS))
+  await sleep(IDLE_MS)
   return residentMiB(broker.pid) ?? Number.NaN
 }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY, apiByKey } from '../protocol/api/index.ts'
 import { encodeRequest } from '../protocol/frame.ts'
 import { buildBatch } from '../protocol/records/build.ts'
@@ -51,7 +52,7 @@ async function untilLed(connection: Connection, name: string, partitions: number
     const { topics } = await connection.call(API_KEY.METADATA, 4, { topics: [{ name }], allowAutoTopicCreation: false })
     const led = topics[0]!.partitions.filter(({ errorCode }) => errorCode === 0).length
     if (led === partitions) return
-    await new Promise((resolve) => setTimeout(resolve, 25))
+    await sleep(25)
   }
   throw new Error(`not all partitions of ${name} got a leader`)
 }

@@ -15,9 +15,10 @@ import { Connector } from '../../dist/src/net/connector.js'
 import { clientTls } from '../../dist/src/node/tls.js'
 import { testCa } from '../../dist/test/security/tls/certificates.js'
 import { freePorts, SharedNode } from '../apache/node.js'
-import { run, scenario } from '../lib/runner.js'
+import { eventually, run, scenario } from '../lib/runner.js'
 
 const PROGRAMS = ['odradek', 'odradek', 'apache']
+const WAIT_MS = 180_000
 const topic = 'secure'
 const dir = mkdtempSync(join(tmpdir(), 'odradek-security-'))
 process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
@@ -25,10 +26,6 @@ const [oldCa, newCa] = [testCa(dir, 'old'), testCa(dir, 'new')]
 const both = oldCa.write('both.pem', oldCa.cert + newCa.cert)
 /** The TLS options of the producer, whose certificate is also replaced during the run. */
 const ssl = { ca: [oldCa.cert, newCa.cert], ...oldCa.issue({ name: 'node' }) }
-
-async function until(condition) {
-  while (!(await condition().catch(() => false))) await pause(200)
-}
 
 /**
  * Makes Apache Kafka reload a key store or trust store by setting the store's broker config again. Odradek needs no
@@ -99,9 +96,8 @@ scenario(
       await Promise.all(nodes.map((node) => node.format('odradek')))
       await Promise.all(nodes.map((node, place) => node.start(PROGRAMS[place])))
       await admin.connect()
-      await until(() =>
-        admin.createTopics({ topics: [{ topic, numPartitions: 3, replicationFactor: 3 }] }).then(() => true),
-      )
+      const topics = [{ topic, numPartitions: 3, replicationFactor: 3 }]
+      await eventually('the topic is created', () => admin.createTopics({ topics }).then(() => true), WAIT_MS)
       await producer.connect()
       const writing = (async () => {
         for (let next = 0; isWriting; next++, await pause(10)) {
@@ -115,12 +111,12 @@ scenario(
       }
       const recovers = async () => {
         const wanted = acknowledged.size + 30
-        await until(async () => acknowledged.size >= wanted && (await isWhole()))
+        await eventually('writes succeed with a full ISR', () => acknowledged.size >= wanted && isWhole(), WAIT_MS)
       }
       const change = async (store, textOf, isDoneAt) => {
         for (const id of ids) oldCa.write(`${store}-${id}.pem`, textOf())
         await reloadApacheKafka(ports[2], store)
-        for (const port of ports) await until(() => isDoneAt(port))
+        for (const port of ports) await eventually(`port ${port} uses the new ${store}`, () => isDoneAt(port), WAIT_MS)
         // Apache Kafka applies a reloaded key store or trust store to its listener first, and to its outgoing
         // connections a little later. The test cannot observe the second step, so it waits for a fixed time.
         await pause(3000)
@@ -155,7 +151,7 @@ scenario(
       console.log(`# ${acknowledged.size} records were acknowledged`)
       await consumer.subscribe({ topic, fromBeginning: true })
       await consumer.run({ eachMessage: async ({ message }) => void acknowledged.delete(String(message.value)) })
-      await until(async () => acknowledged.size === 0)
+      await eventually('all acknowledged records are read', () => acknowledged.size === 0, WAIT_MS)
     } finally {
       isWriting = false
       await Promise.allSettled([admin, producer, consumer].map((client) => client.disconnect()))

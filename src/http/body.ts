@@ -1,6 +1,7 @@
 // Reads and parses JSON request bodies, within a memory limit that all requests share. A large body is parsed in steps,
 // so that it does not block the event loop.
 import type { IncomingMessage } from 'node:http'
+import { isObject } from '../base/json/value.ts'
 import { ownLoopTurn } from '../base/system/loop-turns.ts'
 import { decodeTextFile } from '../base/text-file.ts'
 import { type BodyLease, MAX_BODY_VALUES } from './body-budget.ts'
@@ -46,11 +47,11 @@ export async function readJsonBody(
     )
   lease.add('values', values)
   const body = await parsed(withoutItems(text, longLists), parse)
-  if (typeof body !== 'object' || body === null || Array.isArray(body)) throw notAnObject()
-  for (const list of longLists) await addItems(body as Record<string, unknown>, text, list, parse)
+  if (!isObject(body)) throw notAnObject()
+  for (const list of longLists) await addItems(body, text, list, parse)
   // Yield to the event loop between parsing a large body and running its route.
   if (text.length > TINY_BYTES) await ownLoopTurn()
-  return body as Record<string, unknown>
+  return body
 }
 
 /**

@@ -1,5 +1,6 @@
 import { DescribeQuorumRequest } from '../../protocol/api/55-describe-quorum.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { isObject } from '../base/json/value.ts'
 import type { System } from '../base/ports.ts'
 import { pause } from '../base/time.ts'
 import { Client, type Transport } from '../client/client.ts'
@@ -87,7 +88,7 @@ function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boo
 }
 
 function kindsToIgnore(options: FindingsOptions): readonly FindingKind[] {
-  if (typeof options !== 'object' || options === null || Array.isArray(options))
+  if (!isObject(options))
     throw new TypeError("the options of findings are an object such as { ignore: ['idle-members'] }")
   checkOptionNames(options, ['ignore'])
   const { ignore = [] } = options

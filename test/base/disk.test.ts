@@ -4,6 +4,7 @@ import t from 'tap'
 import { type Disk, DiskError } from '../../src/base/disk.ts'
 import { createSystemDisk } from '../../src/base/system/disk.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
+import { until } from '../until.ts'
 
 const kinds: Record<string, (root: string) => Disk> = {
   'the system disk': () => createSystemDisk(),
@@ -187,7 +188,7 @@ t.test(
     disk.removeTree(path.join(root, 'partition'))
     t.same(disk.list(root), [])
     t.ok(held() >= 2, 'the first one may be free already')
-    while (held() > 0) await new Promise((resolve) => setTimeout(resolve, 10))
+    await until(() => held() === 0)
   },
 )
 

@@ -1,3 +1,5 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+
 /** Returns functions that call the HTTP routes of the web console, as the console's web page does. */
 export function routesAt(url: string | undefined, headers: Record<string, string> = {}) {
   const send = async (method: string, path: string, body?: object) => {
@@ -26,7 +28,7 @@ export function routesAt(url: string | undefined, headers: Record<string, string
         const { status, json } = await send('GET', path)
         if (status === 200 && test(json as T)) return json as T
         if (Date.now() > deadline) throw new Error(`${path} still returns ${JSON.stringify(json)}`)
-        await new Promise((resolve) => setTimeout(resolve, 20))
+        await sleep(20)
       }
     },
   }

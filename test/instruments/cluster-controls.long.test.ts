@@ -2,6 +2,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { startCluster } from '../../src/library/start-cluster.ts'
 import { runCommand } from '../cli/command.ts'
+import { until } from '../until.ts'
 import { clientOf, QUICK, valuesOf } from './setup.ts'
 
 t.test('the test control API of a cluster', async (t) => {
@@ -104,6 +105,6 @@ t.test('a follower leaves the ISR while its fetches fail, and rejoins it afterwa
   await producer.send({ topic: 'orders', messages: [{ value: 'a' }] })
   t.same(await isr(), [1, 3], 'acks=all has waited for it')
   fault.remove()
-  while ((await isr()).length < 3) await new Promise((resolve) => setTimeout(resolve, 10))
+  await until(async () => (await isr()).length >= 3)
   await Promise.all([producer.disconnect(), admin.disconnect()])
 })

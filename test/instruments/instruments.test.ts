@@ -1,4 +1,5 @@
 import t from 'tap'
+import { until } from '../until.ts'
 import { QUICK, start } from './setup.ts'
 
 t.test(
@@ -43,7 +44,7 @@ t.test(
     const values: string[] = []
     await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) })
     await Promise.all(faults.map((fault) => fault.hit()))
-    while (values.length < 3) await new Promise((resolve) => setTimeout(resolve, 10))
+    await until(() => values.length >= 3)
     await consumer.disconnect()
     t.same(values, ['a', 'b', 'c'])
   },
@@ -62,14 +63,14 @@ t.test('advancing the clock by a week applies retention and expires sessions', a
   const joins: number[] = []
   consumer.on(consumer.events.GROUP_JOIN, () => joins.push(broker.clock.now.getTime()))
   await consumer.run({ eachMessage: async () => {} })
-  while (joins.length < 1) await new Promise((resolve) => setTimeout(resolve, 10))
+  await until(() => joins.length >= 1)
   const before = broker.clock.now.getTime()
   await broker.clock.advance('8d')
   t.ok(broker.clock.now.getTime() - before >= 8 * 86_400_000)
   const { low, high } = (await admin.fetchTopicOffsets('orders'))[0]!
   t.same([low, high], ['1', '1'])
   // The member's session has expired, so the member joins the group again. This loop waits for that second join.
-  while (joins.length < 2) await new Promise((resolve) => setTimeout(resolve, 10))
+  await until(() => joins.length >= 2)
   await Promise.all([producer.disconnect(), consumer.disconnect(), admin.disconnect()])
 })
 

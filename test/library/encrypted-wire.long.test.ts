@@ -4,7 +4,6 @@ import http from 'node:http'
 import https from 'node:https'
 import net from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import t, { type Test } from 'tap'
 import { silentLogger } from '../../src/base/logger.ts'
@@ -12,6 +11,7 @@ import type { HostPort, Network } from '../../src/base/network.ts'
 import { createSystem } from '../../src/base/system/create-system.ts'
 import { Cluster } from '../../src/library/cluster.ts'
 import { localSecurity } from '../../src/library/local-security.ts'
+import { until } from '../until.ts'
 
 const HOST = '127.0.0.1'
 const RECORD = 'a record that must stay secret'
@@ -108,7 +108,7 @@ async function wireOf(t: Test, dir: string, protocol: 'SASL_PLAINTEXT' | 'SSL' |
   const { leader } = cluster.nodes[0]!.broker!.components!.quorum
   await cluster.nodes.find(({ id }) => id !== leader.id)!.stop({ handOver: false })
   const isUsed = (link: string) => cluster.controls!.activity.requests().some(({ clientId }) => clientId.includes(link))
-  while (!isUsed('-rebalancer')) await sleep(50)
+  await until(() => isUsed('-rebalancer'))
   t.ok(isUsed('-transactions'))
   await cluster.stop()
   return seen.map((chunks) => Buffer.concat(chunks))

@@ -132,7 +132,7 @@ t.test('when the broker is started through npm or npx', { skip: !linux }, async 
         async (t) => {
           const { npm, port } = await start(args)
           npm.kill(signal)
-          while (await serves(port)) await new Promise((resolve) => setTimeout(resolve, 100))
+          await until(async () => !(await serves(port)))
           t.pass('the port is free')
         },
       )
@@ -150,7 +150,7 @@ t.test('when the broker is started through npm or npx', { skip: !linux }, async 
       t.ok(await serves(port))
       const pid = readFileSync(join(home, `${directories - 2}`, 'pid'), 'utf8')
       process.kill(Number(pid), 'SIGTERM')
-      while (await serves(port)) await new Promise((resolve) => setTimeout(resolve, 100))
+      await until(async () => !(await serves(port)))
     },
   )
 })

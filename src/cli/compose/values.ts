@@ -1,3 +1,5 @@
+import { isObject } from '../../base/json/value.ts'
+
 /** The content of a YAML node. Every scalar is text, and an empty value is ''. */
 export type Value = string | Value[] | Mapping
 
@@ -5,8 +7,7 @@ export interface Mapping {
   [key: string]: Value
 }
 
-export const isMapping = (value: unknown): value is Mapping =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
+export const isMapping = (value: unknown): value is Mapping => isObject(value)
 
 /** Compares two values. The order of keys does not matter. */
 export function isEqual(one: Value | undefined, other: Value | undefined): boolean {

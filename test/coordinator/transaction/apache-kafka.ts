@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
@@ -63,7 +64,7 @@ export class ApacheKafka implements TranscriptTarget {
   }
 
   wait(ms: number): Promise<void> {
-    return new Promise((resolve) => setTimeout(resolve, ms))
+    return sleep(ms)
   }
 
   close(): void {
