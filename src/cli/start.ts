@@ -91,7 +91,8 @@ export const START_OPTIONS = {
     type: 'string',
     array: true,
     nargs: 1,
-    describe: 'subject=file with a schema to register; starts the schema registry; may be repeated',
+    describe:
+      'register a schema file under a subject, as in orders-value=order.avsc; starts the schema registry; may be repeated',
   },
   brokers: {
     type: 'number',

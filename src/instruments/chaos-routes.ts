@@ -9,7 +9,10 @@ const CHAOS_FIELDS = {
   seed: optional('integer', 'The number from which the failures are drawn; default: a random seed.'),
   duration: optional('string', 'About how long the failures go on; default 20s.'),
   expect: {
-    ...optional('array', 'Pairs such as orders:invoices. Each key of the input must reach the output.'),
+    ...optional(
+      'array',
+      'Pairs of input and output topics, such as orders:invoices. Each record key of the input must reach the output.',
+    ),
     items: text,
   },
   exactlyOnce: optional('boolean', 'A key that reaches the output twice is a verdict.'),

@@ -55,7 +55,7 @@ function asVersionSetting(release: string | undefined): Record<string, string> {
 function controlsSettings(port: number | undefined): Record<string, string> {
   if (port === undefined) return {}
   if (!(Number.isInteger(port) && port >= 0 && port <= MAX_PORT))
-    throw new ConfigError(`controls must be a port, 0 for a free one; got ${port}`)
+    throw new ConfigError(`controls must be a port number, or 0 for a free port; got ${port}`)
   return { 'odradek.admin.listener': String(port), 'odradek.controls.enable': 'true' }
 }
 

@@ -1,6 +1,7 @@
 // Turns the library's `schemaRegistry` option into broker settings and a list of schemas to register. This module is
 // loaded only if a schema registry is started.
 import { readFileSync, statSync } from 'node:fs'
+import { isObject } from '../base/json/value.ts'
 import { decodeTextFile } from '../base/text-file.ts'
 import { ConfigError } from '../node/config/config-sources.ts'
 import { MAX_SCHEMA_BYTES } from '../registry/formats/limits.ts'
@@ -26,8 +27,8 @@ export function registrySetup(given: true | SchemaRegistryOptions, config: Confi
   checkOptions('schemaRegistry', options, ['port', 'schemas'])
   const { port, schemas = {} } = options
   if (port !== undefined && !(Number.isInteger(port) && port >= 0 && port <= 65_535))
-    throw new ConfigError(`schemaRegistry: port must be a port, 0 for a free one; got ${port}`)
-  if (typeof schemas !== 'object' || schemas === null || Array.isArray(schemas))
+    throw new ConfigError(`schemaRegistry: port must be a port number, or 0 for a free port; got ${port}`)
+  if (!isObject(schemas as unknown))
     throw new ConfigError("schemaRegistry: schemas must be an object, such as { 'orders-value': 'order.avsc' }")
   const key = 'odradek.schema.registry.listener'
   return {

@@ -108,7 +108,7 @@ export class Roller {
     const { segments, producers, gaps, logEndOffset } = this.#log
     const { active } = segments
     if (active.baseOffset === baseOffset) {
-      assert(active.sizeBytes === 0, 'cannot begin a segment at the base offset of one with records')
+      assert(active.sizeBytes === 0, 'cannot roll: the active segment has the same base offset and is not empty')
       this.#recreate(active)
       return
     }

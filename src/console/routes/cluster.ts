@@ -24,7 +24,7 @@ export const CLUSTER = [
   endpoint({
     method: 'GET',
     path: '/api/cluster',
-    doc: 'Returns the nodes, the quorum, the partitions that lack replicas, and the reassignments.',
+    doc: 'Returns the nodes, the quorum, the partitions with replicas out of sync, and the reassignments.',
     fields: { sizes: optional('string', 'With none, the answer is quicker and has no bytes.') },
     readsAll: true,
     returns: Cluster,
@@ -55,7 +55,7 @@ export const CLUSTER = [
   endpoint({
     method: 'GET',
     path: '/api/broker/configs',
-    doc: 'Returns the configuration of a broker, its own values first. Passwords are null.',
+    doc: 'Returns the configuration of a broker. Overrides are listed before defaults. Passwords are null.',
     fields: { id: required('integer', 'Id of the broker.') },
     returns: list(Config),
     run: ({ client }, { id }) => shownConfigs(client, { resourceType: RESOURCE.BROKER, resourceName: String(id) }),

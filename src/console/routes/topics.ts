@@ -177,7 +177,7 @@ export const TOPICS = [
   endpoint({
     method: 'GET',
     path: '/api/topics/{topic}/configs',
-    doc: 'Returns the configuration of a topic, its own values first.',
+    doc: 'Returns the configuration of a topic. Overrides are listed before defaults.',
     returns: list(Config),
     run: ({ client, topic }) => shownConfigs(client, topicResource(topic)),
   }),

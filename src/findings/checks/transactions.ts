@@ -99,7 +99,7 @@ function hanging(survey: Survey, parts: readonly OpenTransaction[]): Finding[] {
       summary: `A transaction of producer ${producerId} hangs, and holds up the readers of ${topic}.`,
       evidence: [
         ...heldUpText(survey, parts),
-        `Its last record is ${duration(idleMs)} old, and no coordinator lists it.`,
+        `No coordinator lists the transaction, and its last record is ${duration(idleMs)} old.`,
       ],
       advice: `Abort it: odradek transactions abort --topic ${topic} --partition ${partition} --start-offset ${startOffset}`,
       topic,

@@ -45,7 +45,7 @@ export function clientQuotaMetrics({ meters }: ClientQuotas, nowMs: number): Met
     ),
     gauge(
       `${QUOTA}_tokens`,
-      'Partitions that clients with a quota may still create or delete at once.',
+      'Partitions that may still be created or deleted under this quota before requests are throttled.',
       samples(mutation, (meter) => meter.tokens(nowMs)),
     ),
     gauge(`${QUOTA}_throttle_time`, 'Average milliseconds of recent throttle times.', [

@@ -25,7 +25,7 @@ export function refuseShared(dir: string): void {
   const nodes = nodesIn(dir)
   if (nodes.length > 0)
     throw new LogDirError(
-      `${dir} holds the directories of other nodes (${nodes.join(', ')}): give --processes or --brokers as before, or use another directory.`,
+      `${dir} holds the directories of other nodes (${nodes.join(', ')}): give --processes or --brokers as in the run that created them, or use another directory.`,
     )
 }
 

@@ -131,23 +131,20 @@ t.test(
   },
 )
 
-t.test(
-  'a file range that is marked isUrgent and is in the page cache is sent without pauses, even while other clients are active',
-  async (t) => {
-    if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
-    const fresh = join(t.testdir(), 'fresh')
-    writeFileSync(fresh, CONTENT)
-    const cached = createSystemDisk().open(fresh)
-    t.teardown(() => cached.close())
-    const { writer, peer } = await connected()
-    const timers = t.capture(globalThis, 'setTimeout', setTimeout)
-    for (const connection of [-1, -2]) noteReceived(connection, false)
-    writer.write(Array(12).fill(rangeOf(0, CONTENT.length, { file: cached, isUrgent: true })))
-    writer.end()
-    t.equal((await buffer(peer)).length, 12 * CONTENT.length)
-    t.same(
-      timers().filter(({ args: [, delayMs] }) => delayMs === 1),
-      [],
-    )
-  },
-)
+t.test('sending records from the page cache to a follower is not slowed down in favour of other clients', async (t) => {
+  if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
+  const fresh = join(t.testdir(), 'fresh')
+  writeFileSync(fresh, CONTENT)
+  const cached = createSystemDisk().open(fresh)
+  t.teardown(() => cached.close())
+  const { writer, peer } = await connected()
+  const timers = t.capture(globalThis, 'setTimeout', setTimeout)
+  for (const connection of [-1, -2]) noteReceived(connection, false)
+  writer.write(Array(12).fill(rangeOf(0, CONTENT.length, { file: cached, isUrgent: true })))
+  writer.end()
+  t.equal((await buffer(peer)).length, 12 * CONTENT.length)
+  t.same(
+    timers().filter(({ args: [, delayMs] }) => delayMs === 1),
+    [],
+  )
+})

@@ -84,7 +84,7 @@ t.test('partition.metadata has a version and the topic id', async (t) => {
   }
 })
 
-t.test('meta.properties is written as by Apache Kafka, and read back', async (t) => {
+t.test("meta.properties is written in Apache Kafka's format, and can be read back", async (t) => {
   const properties: MetaProperties = { version: 1, clusterId: ID, nodeId: 3, directoryId: 'ihO27jsjQPCJTWkFlzQqgw' }
   const text = encodeMetaProperties(properties, 1700000000000)
   t.equal(

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { readInt16, readInt32, readInt64, writeInt64 } from '../../../protocol/records/integers.ts'
 
-t.test('integers are encoded to the same bytes as by the methods of Buffer', async (t) => {
+t.test('integers are encoded to the same bytes that the methods of Buffer write', async (t) => {
   const property = fc.property(fc.maxSafeInteger(), fc.nat(4), (value, at) => {
     const buffer = Buffer.alloc(8)
     writeInt64(buffer, value, 0)

@@ -82,7 +82,7 @@ for (const [name, codec] of Object.entries(CODECS)) {
   )
 }
 
-t.test('an uncompressed batch is encoded to the same bytes as by the Java client', async (t) => {
+t.test('an uncompressed batch is encoded to the same bytes that the Java client writes', async (t) => {
   t.equal(buildBatch({ ...HEADER, records: RECORDS }).toString('hex'), golden('v2_none').toString('hex'))
   const stamped = buildBatch({
     baseOffset: 5,

@@ -94,14 +94,14 @@ export function UnhealthyPartitions(cluster: Cluster) {
   if (unhealthy.length === 0) return null
   const isUrgent = unhealthy.some(({ health }) => health !== 'under-replicated')
   return (
-    <Section title="Partitions that lack replicas">
+    <Section title="Partitions with replicas out of sync">
       <p>
         {causesOf(cluster).join(' ')} {!isUrgent && 'All of these partitions still have a leader.'}
       </p>
       <details key={isUrgent} open={isUrgent}>
         <summary>List of the partitions</summary>
         <Table<Unhealthy>
-          label="Partitions that lack replicas"
+          label="Partitions with replicas out of sync"
           rows={unhealthy}
           first={8}
           keyOf={placeOf}

@@ -108,7 +108,7 @@ function remarksOfControls({ faults, clockAheadMs, hasControls }: About): Remark
   const isNamed = faults.length === 1 && hasControls
   const texts = [
     faults.length > 0 && (isNamed ? `A fault is on: ${faults[0]}.` : `${counted(faults.length, 'fault')} switched on.`),
-    clockAheadMs > NOTICEABLE_MS && `The clock is ${duration(clockAheadMs)} ahead.`,
+    clockAheadMs > NOTICEABLE_MS && `The broker's clock was advanced by ${duration(clockAheadMs)}.`,
   ]
   return texts.flatMap((text) => (text ? { tone: 'warn', text, page: 'controls' } : []))
 }
