@@ -1,7 +1,8 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { NetworkError } from '../base/network.ts'
-import { formatHostPort } from '../net/listener.ts'
+import { portHolder } from '../base/system/port-holder.ts'
+import { formatHostPort, portProblem } from '../net/listener.ts'
 import type { HttpAddress } from './address.ts'
 import { readJsonBody } from './body.ts'
 import { BodyLease } from './body-budget.ts'
@@ -53,7 +54,8 @@ export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions
     await once(server.listen(at.port, at.host).unref(), 'listening')
   } catch (error) {
     const { code = 'EIO', message } = error as NodeJS.ErrnoException
-    throw new NetworkError(code, `${key} ${formatHostPort(at)}: ${message}`)
+    const problem = portProblem({ code, holder: code === 'EADDRINUSE' ? portHolder(at.port) : undefined }, at)
+    throw new NetworkError(code, `${key} ${formatHostPort(at)}: ${problem ? `${code}: ${problem}` : message}`)
   }
   // Ignore errors in accepting a connection, such as EMFILE (too many open files). Without a listener they would end
   // the process.

@@ -1,4 +1,4 @@
-import type { HostPort } from '../base/network.ts'
+import type { HostPort, NetworkError } from '../base/network.ts'
 
 export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const
 export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number]
@@ -147,4 +147,19 @@ function clash(one: string, other: string): boolean {
 
 function names(endpoints: readonly Endpoint[]): string {
   return endpoints.map(({ name }) => name).join(', ')
+}
+
+/**
+ * Explains to the user why a port cannot be opened, and what to do. Returns undefined if the port is not the cause of
+ * the error.
+ */
+export function portProblem(
+  { code, holder }: Pick<NetworkError, 'code' | 'holder'>,
+  address: HostPort,
+): string | undefined {
+  if (code === 'EADDRINUSE')
+    return `port ${address.port} on ${address.host || 'this machine'} is in use by ${holder ?? 'another program'}. Stop it, or choose another port (port 0 lets the operating system choose)`
+  if (code === 'EACCES')
+    return `no permission to listen on ${formatHostPort(address)}; use a port above 1023, or run as a user with more rights`
+  return undefined
 }

@@ -17,7 +17,15 @@ import { type AcceptRates, AcceptThrottle } from './accept-throttle.ts'
 import { RequestBudget, UnsentBytes } from './budget.ts'
 import { type NetConfig, parseOverrides } from './config.ts'
 import { Connection, type ConnectionOptions } from './connection.ts'
-import { formatHostPort, isWildcard, type ListenerSpec, type SecurityProtocol, usesSasl, usesTls } from './listener.ts'
+import {
+  formatHostPort,
+  isWildcard,
+  type ListenerSpec,
+  portProblem,
+  type SecurityProtocol,
+  usesSasl,
+  usesTls,
+} from './listener.ts'
 
 /** The maximum number of attempts to find a port that is free on both loopback addresses. */
 const MAX_PORT_TRIES = 20
@@ -411,14 +419,12 @@ const cut = (text: string): string => (text.length <= MAX_CLIENT_TEXT ? text : `
 function describeBindError(error: NetworkError, { name }: ListenerSpec, address: HostPort): NetworkError {
   const where = formatHostPort(address)
   const texts: Record<string, string> = {
-    EADDRINUSE: `port ${address.port} on ${address.host || 'this machine'} is in use by ${error.holder ?? 'another program'}. Stop it, or choose another port (port 0 lets the operating system choose)`,
-    EACCES: `no permission to listen on ${where}; use a port above 1023, or run as a user with more rights`,
     EADDRNOTAVAIL: `listener ${name}: ${address.host} is not an address of this machine`,
     ENOTFOUND: `listener ${name}: the host name ${address.host} cannot be resolved`,
   }
   return new NetworkError(
     error.code,
-    texts[error.code] ?? `listener ${name} cannot listen on ${where}: ${error.message}`,
+    portProblem(error, address) ?? texts[error.code] ?? `listener ${name} cannot listen on ${where}: ${error.message}`,
     error,
   )
 }

@@ -23,6 +23,15 @@ async function ask(url: string, headers: Record<string, string> = {}, method = '
   return `${response.statusCode} ${await text(response)}`.trim()
 }
 
+t.test('if the port is in use, the error names the program that uses it, and says what to do', async (t) => {
+  const port = Number(new URL(await serve(t, [])).port)
+  const holder = process.platform === 'linux' ? `.* \\(pid ${process.pid}\\)` : 'another program'
+  await t.rejects(openHttpServer({ at: { host: '127.0.0.1', port }, key: 'key', tables: [] }), {
+    code: 'EADDRINUSE',
+    message: new RegExp(`^key .*port ${port} on 127.0.0.1 is in use by ${holder}. Stop it, or choose another port`),
+  })
+})
+
 t.test('a request is routed by its path and method', async (t) => {
   const echo: Route['run'] = ({ query }, path) => jsonReply({ ...path, ...Object.fromEntries(query) })
   const url = await serve(t, [
