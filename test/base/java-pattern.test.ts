@@ -40,6 +40,26 @@ t.test('a pattern matches the same texts as in Java', async (t) => {
   }
 })
 
+t.test('the flag m makes ^ and $ match at each line, but does not change the other anchors', async (t) => {
+  // Each bar marks a position at which the pattern matches in Java 17.
+  for (const [source, marked] of [
+    ['^', '|a\nb\rc'],
+    ['$', 'a\nb\rc|'],
+    ['(?m)^', '|a\n|b\r|c'],
+    ['(?m)$', 'a|\nb|\rc|'],
+    ['(?md)^', '|a\n|b\rc'],
+    ['(?md)$', 'a|\nb\rc|'],
+    ['(?m)\\A', '|a\nb\rc'],
+    ['(?m)\\z', 'a\nb\rc|'],
+    ['(?m)\\Z', 'a\nb\rc|'],
+  ] as const)
+    t.equal(
+      new JavaPattern(source).replaceAll('a\nb\rc', () => '|'),
+      marked,
+      source,
+    )
+})
+
 t.test('JavaPattern throws a SyntaxError for regular expressions that are invalid in Java', async (t) => {
   const invalid = ['(', 'a)', '[a', '[]', '*a', 'a**', 'a{', 'a{2,1}', '[z-a]', '\\y', '\\', '\\p{No such}', '(?P<a>b)']
   for (const source of invalid) t.throws(() => new JavaPattern(source), SyntaxError, source)

@@ -1,5 +1,8 @@
 import t from 'tap'
 import { Codec } from '../../protocol/compression/codec.ts'
+import type { History } from '../../src/chaos/evidence/history.ts'
+import { PartitionHistory } from '../../src/chaos/evidence/partition-history.ts'
+import { Report } from '../../src/chaos/verdicts/report.ts'
 import { until } from '../until.ts'
 import { SAME_TIME, Scene } from './recorded-cluster.ts'
 
@@ -176,6 +179,46 @@ t.test(
 )
 
 t.test(
+  'the chaos report finds no reordering if a retry follows a higher sequence number of another idempotent producer',
+  async (t) => {
+    const scene = await Scene.open(t)
+    const producer = { ...(await scene.initProducer()), ...SAME_TIME }
+    const other = await scene.initProducer()
+    await scene.sendRefused(['a'], producer)
+    await scene.send(['x'], other)
+    await scene.send(['y'], { ...other, baseSequence: 1 })
+    await scene.send(['a'], producer)
+    t.match(await scene.recorder.judge(), { verdicts: { length: 0 }, counts: { stored: 3 } })
+  },
+)
+
+t.test('the chaos report compares the sequence numbers of an idempotent producer only within one epoch', async (t) => {
+  for (const [producerEpoch, expected] of [
+    [0, ['reordered a@2']],
+    [1, []],
+  ] as const) {
+    const scene = await Scene.open(t)
+    const producer = { ...(await scene.initProducer()), ...SAME_TIME }
+    await scene.sendRefused(['a'], producer)
+    await scene.send(['b'], { ...producer, producerEpoch })
+    await scene.send(['c'], { ...producer, producerEpoch, baseSequence: 1 })
+    t.equal(await scene.send(['a'], { ...producer, producerEpoch, baseSequence: 2 }), 0)
+    t.same(await scene.summary(), expected)
+  }
+})
+
+t.test(
+  'the chaos report lists a retried record as reordered if a record with the same timestamp has overtaken it on the same connection',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.sendRefused(['a'], SAME_TIME)
+    await scene.send(['b'], SAME_TIME)
+    await scene.send(['a'], SAME_TIME)
+    t.same(await scene.summary(), ['reordered a@1'])
+  },
+)
+
+t.test(
   'the chaos report says that a producer gave up on a refused record if the producer sends later records but never retries the refused one',
   async (t) => {
     const scene = await Scene.open(t, { stallMs: 20 })
@@ -263,3 +306,33 @@ t.test(
     t.match(await scene.notes(), /The history was full at .* it holds 4 records.* were not checked/)
   },
 )
+
+/** Returns the verdicts of a report with one problem for each of `counts`, which affects that many records. */
+function verdictsWith(counts: readonly number[]) {
+  const report = new Report({ records: { keyText: () => null } } as unknown as History)
+  const partition = new PartitionHistory('orders', '', 0)
+  const lost = { kind: 'lost', client: undefined, atMs: undefined, cause: undefined, remedy: '' } as const
+  for (const [index, count] of counts.entries()) {
+    const charge = { ...lost, what: `of client ${index}` }
+    for (let offset = 0; offset < count; offset++) report.add(charge, partition, offset, offset)
+  }
+  return report.verdicts
+}
+
+t.test('the chaos report counts all records of a problem, but lists only the first 10,000', async (t) => {
+  t.same(
+    verdictsWith([10_000, 10_001]).map(({ records, text }) => [records.length, text]),
+    [
+      [10_000, '10,000 records of client 0: orders-0, offsets 0 to 9999'],
+      [10_000, '10,001 records of client 1: orders-0, offsets 0 to 9999; and more'],
+    ],
+  )
+})
+
+t.test('once the chaos report lists 100,000 records, it lists only the first record of each new problem', async (t) => {
+  const lastTwo = verdictsWith([...Array(10).fill(9999), 20, 20]).slice(-2)
+  t.same(
+    lastTwo.map(({ count, records }) => `${records.length} of ${count}`),
+    ['10 of 20', '1 of 20'],
+  )
+})

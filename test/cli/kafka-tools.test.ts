@@ -84,6 +84,31 @@ t.test('a change that can damage an internal topic needs --allow-internal', asyn
   t.equal((await connected('kafka-topics --list --topic _s.*')).stdout, '\n')
 })
 
+t.test('kafka-configs accepts --entity-* options or shorthands such as --user, but not both together', async (t) => {
+  const alter = 'kafka-configs --alter --user alice --client shop --add-config producer_byte_rate=1024'
+  t.match(await connected(alter), { code: 0 })
+  const long = '--entity-type users --entity-name alice --entity-type clients --entity-name shop'
+  t.equal(
+    (await connected(`kafka-configs --describe ${long}`)).stdout,
+    "Quota configs for user-principal 'alice', client-id 'shop' are producer_byte_rate=1024.0\n",
+  )
+  const stderr = '--entity-{type,name,default} should not be used in conjunction with specific entity flags'
+  for (const option of ['--entity-type clients', '--entity-name shop', '--entity-default'])
+    t.match(await connected(`kafka-configs --describe --user alice ${option}`), { code: 1, stderr }, option)
+})
+
+t.test('kafka-configs refuses invalid entity types and names, and says what is wrong', async (t) => {
+  for (const [options, stderr] of [
+    ['--entity-type users --entity-type users', 'Duplicate entity type(s) specified: users'],
+    ['--entity-type queues', 'Invalid entity type queues'],
+    ['--entity-name alice', 'At least one entity type must be specified'],
+    ['--user alice --topic orders', "Only 'users' and 'clients' entity types may be specified together"],
+    ['--entity-type users --entity-name alice --entity-name bob', 'More entity names specified than entity types'],
+    ['--broker one', 'must be a valid integer broker id, but it is: one'],
+  ] as const)
+    t.match(await connected(`kafka-configs --describe ${options}`), { code: 1, stderr }, options)
+})
+
 t.test('an option of Kafka’s tools that odradek does not support is refused with an error that names it', async (t) => {
   for (const [line, stderr] of [
     ['kafka-topics --list --zookeeper zk:2181', /--zookeeper\. There is no ZooKeeper: give --bootstrap-server/],

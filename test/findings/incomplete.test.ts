@@ -10,6 +10,7 @@ import type { Finding } from '../../src/findings/finding.ts'
 import type { Nodes } from '../../src/findings/nodes.ts'
 import { reportOf, Unchecked } from '../../src/findings/report.ts'
 import { Survey } from '../../src/findings/survey.ts'
+import { NoAnswer } from '../../src/findings/time-limit.ts'
 import { PeerError } from '../../src/net/peer.ts'
 import { start } from '../instruments/setup.ts'
 import { connect, doctor } from './setup.ts'
@@ -156,6 +157,40 @@ t.test(
       t.same(findingsOf(withLeader(7, error)), [])
       t.match(findingsOf(withLeader(-1, error)), [{ kind: 'no-quorum' }])
     }
+  },
+)
+
+const quorumSummaries = (nodes: Nodes) => lostQuorum(nodes, downNodes(nodes)).map(({ summary }) => summary)
+
+t.test('if DescribeQuorum times out, a lost quorum is reported only if no broker knows a running leader', async (t) => {
+  const brokerOf = (id: number, leaderId: number) => ({
+    ...BROKER,
+    id,
+    evidence: { metadataOffset: 0, quorum: { leaderId, voters: [1, 2, 3] }, outOfSync: [] },
+  })
+  const summaries = (...brokers: Nodes['brokers']) =>
+    quorumSummaries({ ...withControllers(), brokers, quorum: new NoAnswer(0) })
+  const dead = { ...BROKER, id: 3, failure: new NoAnswer(0) }
+  t.same(summaries(brokerOf(1, -1), brokerOf(2, 3), brokerOf(3, 3)), [])
+  t.same(summaries(brokerOf(1, -1), brokerOf(2, -1), brokerOf(3, -1)), ['The cluster has no active controller.'])
+  t.same(summaries(brokerOf(1, -1), brokerOf(2, 3), dead), ['The cluster has no active controller: voter 3 is down.'])
+})
+
+t.test('a lost quorum is reported if exactly half of the voters are down', async (t) => {
+  t.same(quorumSummaries(withControllers(60_000, 60_000, 60_000, -1)), [])
+  t.same(quorumSummaries(withControllers(60_000, 60_000, -1, -1)), [
+    'The cluster has no quorum and no active controller: voters 9, 10 are down.',
+  ])
+})
+
+t.test(
+  'with Apache Kafka brokers, a DescribeQuorum timeout counts as a lost quorum only if a node is down',
+  async (t) => {
+    const allUp = { ...withControllers(), quorum: new NoAnswer(0) }
+    const oneDown = { ...allUp, brokers: [BROKER, { ...BROKER, id: 2, isFenced: true }] }
+    t.same(quorumSummaries(allUp), [])
+    t.same(quorumSummaries(oneDown), ['The cluster has no active controller.'])
+    t.same(quorumSummaries({ ...oneDown, quorum: new ClientError('It failed.') }), [], 'another error does not count')
   },
 )
 

@@ -46,6 +46,37 @@ t.test(
   },
 )
 
+const withKey = (key: string | null, length: number, partition = 0) =>
+  Array.from({ length }, () => ({ key, value: 'x', partition }))
+
+t.test(
+  'one of two partitions is hot only if it has at least 1,000 records and five times as many as the other',
+  async (t) => {
+    const two = { partitions: 2 }
+    const { broker, kafka } = await start(t, { hot: two, small: two, spread: two, single: { partitions: 1 } })
+    const producer = await producerOf(t, kafka)
+    await producer.send({ topic: 'single', messages: withKey('guest', 1000) })
+    await producer.send({ topic: 'small', messages: withKey('guest', 999) })
+    await producer.send({ topic: 'spread', messages: [...withKey('alice', 201), ...withKey('guest', 1000, 1)] })
+    await producer.send({ topic: 'hot', messages: [...withKey('alice', 200), ...withKey('guest', 1000, 1)] })
+    t.same(
+      (await broker.findings()).map(({ summary }) => summary),
+      ['Partition 1 has 83% of the records of topic hot.'],
+    )
+  },
+)
+
+t.test('a large partition is hot only if more than half of its last 500 records have the same key', async (t) => {
+  const { broker, kafka } = await start(t, { half: { partitions: 3 }, most: { partitions: 3 } })
+  const producer = await producerOf(t, kafka)
+  await producer.send({ topic: 'half', messages: [...withKey('guest', 750), ...withKey(null, 250)] })
+  await producer.send({ topic: 'most', messages: [...withKey(null, 749), ...withKey('guest', 251)] })
+  t.same(
+    (await broker.findings()).map(({ topic, evidence }) => [topic, evidence[1]]),
+    [['most', '251 of 500 recent records have the key "guest".']],
+  )
+})
+
 t.test('the health checks report that compaction is overdue if a transaction stays open in the topic', async (t) => {
   const config = { 'cleanup.policy': 'compact', 'segment.ms': 1000 }
   const { broker, kafka } = await start(t, { prices: { config }, healthy: { config } })
@@ -91,6 +122,20 @@ t.test(
     t.same(others.filter(areTwins), [])
   },
 )
+
+t.test('a topic name is similar to its plural if the singular has at least three letters', async (t) => {
+  const names = new SimilarNames(['jobs', 'user', 'ids'])
+  t.same(names.of('job'), ['jobs'])
+  t.same(names.of('users'), ['user'])
+  t.same(names.of('id'), [])
+})
+
+t.test('a wrong character in a topic name counts as a typo only in a word of at least five letters', async (t) => {
+  const names = new SimilarNames(['stock', 'cart', 'shard-10000'])
+  t.same(names.of('stack'), ['stock'])
+  t.same(names.of('part'), [])
+  t.same(names.of('shard-20000'), [])
+})
 
 t.test(
   'if a producer writes to a missing topic, the health checks suggest an existing topic with a similar name',

@@ -199,6 +199,29 @@ t.test("ssl.cipher.suites accepts Java's cipher suite names, and the admin liste
   await node.stop()
 })
 
+for (const allowsWeak of ['false', 'true']) {
+  const setting = `odradek.ssl.allow.weak.certificates=${allowsWeak}`
+  const nodeWith = (t: Test, ...suites: string[]) =>
+    secureNode(t, { 'ssl.cipher.suites': suites.join(), 'odradek.ssl.allow.weak.certificates': allowsWeak })
+  const [suite12, suite13] = ['TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256', 'TLS_AES_128_GCM_SHA256']
+
+  t.test(`with ${setting}, a listener accepts only the suites in ssl.cipher.suites`, async (t) => {
+    const { node, shown } = await nodeWith(t, suite12, suite13)
+    t.equal((await shown()).cipher, suite13)
+    t.equal((await shown({ maxVersion: 'TLSv1.2' })).cipher, suite12)
+    await t.rejects(shown({ maxVersion: 'TLSv1.2', ciphers: 'ECDHE-ECDSA-AES256-GCM-SHA384' }), /handshake failure/)
+    await t.rejects(shown({ minVersion: 'TLSv1.3', ciphers: 'TLS_AES_256_GCM_SHA384' }), /handshake failure/)
+    await node.stop()
+  })
+
+  t.test(`with ${setting}, a listener that has only TLS 1.3 suites refuses a TLS 1.2 client`, async (t) => {
+    const { node, shown } = await nodeWith(t, suite13)
+    t.equal((await shown()).cipher, suite13)
+    await t.rejects(shown({ maxVersion: 'TLSv1.2' }), /protocol version/)
+    await node.stop()
+  })
+}
+
 t.test(
   'a server closes a connection whose TLS handshake does not complete in time, and a client checks the host name in the certificate of the server',
   async (t) => {
