@@ -36,9 +36,9 @@ const WARM_UP_REQUESTS = 30_000
 const GIGABIT_BYTES = 125 * MB
 
 /**
- * Measures how other work in the broker affects the broker's memory and the latency of a producer that sends at a
- * constant rate. The other work is either serving a consumer that reads old records, or compacting those records. The
- * benchmark also compares how well compaction keeps up with a busy producer in Odradek and in Apache Kafka.
+ * Measures how background work affects the broker's memory use and a steady producer's latency. Two kinds of work are
+ * tried: serving old records to a consumer, and compaction. Also compares how well Odradek's and Apache Kafka's
+ * compaction keep up with a busy producer.
  */
 export async function background({ megabytes, perSecond, rounds }: Settings): Promise<object> {
   const measure = async (broker: StartedBroker, dir: string) => {
@@ -61,7 +61,7 @@ export async function background({ megabytes, perSecond, rounds }: Settings): Pr
     await load.ask('lap')
     await read()
     await read()
-    // The phases in this loop are repeated, and the latency percentiles of each phase cover all rounds.
+    // Measure each phase several times. A phase's latency percentiles are computed over all rounds together.
     for (let round = 0; round < rounds; round++) {
       const isEvicted = evictFromPageCache(join(dir, `${KEYED}-0`))
       await phases.measure('idle', () => sleep(IDLE_MS))

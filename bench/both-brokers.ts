@@ -10,8 +10,8 @@ const JVM_FLAGS = [
   '-XX:+UseG1GC',
   '-XX:MaxGCPauseMillis=20',
   '-XX:InitiatingHeapOccupancyPercent=35',
-  // Apache Kafka's start script does not set the next flag. The benchmark adds the flag to keep the JIT compiler
-  // threads alive, because the CPU time of those threads shows when the JVM has warmed up.
+  // Keeps the JIT compiler threads alive, so that the benchmark can tell from their CPU time when the JVM is warm.
+  // Apache Kafka's start script does not set this flag.
   '-XX:-UseDynamicNumberOfCompilerThreads',
 ]
 const CONFIG = {

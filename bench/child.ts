@@ -77,7 +77,7 @@ function endOf(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   })
 }
 
-/** Runs `work` with a broker whose directory is removed afterwards. */
+/** Runs `work` against a fresh broker, then stops the broker and deletes its data. */
 export async function withBroker<T>(
   work: (broker: StartedBroker, dataDir: string) => Promise<T>,
   args: readonly string[] = [],

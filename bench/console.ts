@@ -221,8 +221,8 @@ async function besideProducer(
     perSecond,
     check: { apiKey: 0, version: PRODUCE_VERSION },
   })
-  // Wait until the load generator has written its first record. The loop below asks the generator for its latencies,
-  // and a generator that is still starting would miss that request.
+  // The load generator misses commands that arrive while it is still starting. Its first record in the log shows that
+  // it is ready.
   while ((await endOffset()) === before) await sleep(100)
   await sleep(2000)
   for (let done = 0; done < rounds; done++) {
@@ -239,8 +239,7 @@ const p99In = (latencies: Latencies, name: string): number =>
   percentilesOf({ latenciesMs: latencies.get(name)!, lateMs: 0 }).p99
 
 /**
- * Returns the producer's p99 latency during each kind of load on the console, and the ratio of that latency to the p99
- * latency while the console is idle.
+ * Returns the producer's p99 latency under each console workload, both in milliseconds and relative to an idle console.
  */
 function p99Of(latencies: Latencies): object {
   const p99 = (name: string) => p99In(latencies, name)
@@ -276,8 +275,8 @@ async function filledWithRecords({ address, output }: StartedBroker): Promise<Ca
   // measurement.
   spawnSync('sync')
   const call = routesAt(/^console: (\S+)/m.exec(output)![1]!)
-  // This call loads Node's HTTP client, so that the loading time is not part of a measurement. The call uses the route
-  // `about`, because the real console page also requests that route first.
+  // Warm up Node's HTTP client, so that its loading time is not measured. `about` is also the first request that the
+  // real console page makes.
   await call('about')
   return call
 }

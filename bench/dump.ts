@@ -14,9 +14,10 @@ const TOPIC = 'orders'
 const PARTITIONS = 4
 const BATCH_BYTES = 64 * 1024
 /**
- * The benchmark of `odradek dump`, which copies topics into files, fails if a result exceeds one of these limits.
- * `growth` is the factor by which the time may grow for ten times the data. `megabytes` is the command's peak memory.
- * `perKcat` is the command's running time divided by the time that kcat needs to read the same topic.
+ * The limits that `odradek dump` must meet for the benchmark to pass:
+ * - `growth`: ten times the data may take this many times as long.
+ * - `megabytes`: the peak memory use.
+ * - `perKcat`: the running time, relative to kcat reading the same topic.
  */
 const MAX = { growth: 15, megabytes: 200, perKcat: 1 }
 const LOOK_AT_MEMORY_MS = 10

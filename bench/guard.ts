@@ -12,8 +12,8 @@ const MAX_LOSS = 0.1
 const TOPIC = 'guard'
 const SMALL_RECORD_BYTES = 1024
 /**
- * The workload with small requests sends only this fraction of the usual amount of data. The full amount would take too
- * long, because one small request costs about as much as 100 KB of data in a large request.
+ * Scales down the amount of data for the workload with small requests, which would otherwise take too long. One small
+ * request takes about as long as sending 100 KB in bulk.
  */
 const SMALL_SHARE = 0.01
 /**

@@ -3,10 +3,10 @@ import { decodeResponse } from '../protocol/frame.ts'
 import { Connection } from './connection.ts'
 
 /**
- * The options of the load generator, which runs in its own process. The generator sends the same encoded request
- * `requests` times, and keeps `inFlight` requests pending on each connection. If `perSecond` is set, the generator
- * instead sends at that constant rate without waiting for responses, and measures the latency of each request. When the
- * parent process sends a message, the generator replies with the measurements taken since the previous message.
+ * Options for the load generator, a child process that sends a pre-encoded request over and over. It has two modes:
+ * - By default, it keeps `inFlight` requests pending on each connection.
+ * - With `perSecond`, it sends at a constant rate without waiting for responses, and measures latency.
+ * The parent polls it by sending a message. Each reply has the measurements since the last poll.
  */
 export interface LoadOptions {
   address: string

@@ -90,8 +90,8 @@ async function withSchemas(size: number, rounds: number): Promise<object> {
 }
 
 /**
- * Measures the latency of Produce requests, each sent on a new connection. It does so both on an idle broker and while
- * large schemas are being registered.
+ * Measures how much the registration of large schemas slows down Produce requests, compared with an idle broker. Each
+ * request uses a new connection.
  */
 async function besideLargeSchemas(broker: StartedBroker): Promise<object> {
   const produce = produceRequest('orders', 1, batchOf(100, 80))

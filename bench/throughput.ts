@@ -19,8 +19,8 @@ import {
 const MIB = 1024 * 1024
 export const BATCH_BYTES = 64 * 1024
 /**
- * The number of partitions of the topic. Produce accepts only one batch per partition, so a request of 1 MiB with
- * batches of 64 KiB needs 16 partitions.
+ * The topic's partition count. A Produce request holds at most one batch per partition, so it takes 16 partitions to
+ * fill a 1 MiB request with 64 KiB batches.
  */
 export const PARTITIONS = 16
 const SMALL_ANSWER_BYTES = 600
@@ -76,9 +76,8 @@ function summary(rows: readonly Row[]): object {
 }
 
 /**
- * Divides the broker's throughput by the baseline server's throughput for each round, and returns the median of these
- * ratios. The median of the ratios is more stable than the ratio of the two medians, because the machine's speed
- * changes little within a round.
+ * Returns the broker's throughput relative to the baseline server's. The ratio is computed for each round, and the
+ * median is taken. Comparing within a round cancels out changes in the machine's speed.
  */
 function ratio(ours: readonly Row[], raw: readonly Row[]): number | null {
   return round(median(ours.map((row, index) => row.mbPerSecond / raw[index]!.mbPerSecond)), 3)
@@ -104,10 +103,10 @@ export function touchPageCache(bytes: number): void {
 }
 
 /**
- * Measures the throughput and CPU time of Produce with acks=1, using pipelined requests of 1 MiB and batches of 64 KiB.
- * There are two baselines, both servers that only append the same bytes to files. `raw` uses one file and one write per
- * request. `rawSameWrites` uses as many files and writes as the broker. Each run has its own process and files, and the
- * files are deleted before the next run.
+ * Measures the throughput and CPU time of Produce with acks=1, using pipelined 1 MiB requests and 64 KiB batches. Every
+ * run starts with a fresh process and fresh files. The baselines are two servers that just append the bytes to files:
+ * - `raw` writes each request to a single file in one call.
+ * - `rawSameWrites` uses as many files and writes as the broker.
  */
 export async function produce(settings: Settings): Promise<object> {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))

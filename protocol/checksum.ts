@@ -7,8 +7,8 @@ import { Crc32cFolder } from './crc32c-folder.ts'
 /** Below this size plain JavaScript is faster than a call into native code. */
 const NATIVE_FROM_BYTES = 400
 /**
- * If the input of `crc32c` has at least this size, `Crc32cFolder` first computes a short buffer that yields the same
- * CRC-32C. Computing and checksumming the short buffer is faster than checksumming a large input directly.
+ * From this size on, it is faster to compute a checksum in two steps: `Crc32cFolder` reduces the input to a short
+ * buffer that yields the same CRC-32C, and only that buffer is checksummed.
  */
 const SHORTEN_FROM_BYTES = 32 * 1024
 /**
@@ -32,8 +32,8 @@ let native: NativeChecksums | null | undefined
 let bytesWithoutNative = 0
 
 /**
- * Loads the native checksum package, or returns null if it has no binary for this platform. It also returns null until
- * the process has checksummed enough bytes to justify the load time, which keeps start-up and small tests fast.
+ * Loads the native checksum package once the process has checksummed enough bytes to justify the load time. This keeps
+ * start-up and small tests fast. Returns null until then, and on platforms without a binary.
  */
 function nativeChecksums({ length }: Buffer): NativeChecksums | null {
   if (native === undefined) {
@@ -51,9 +51,8 @@ function nativeChecksums({ length }: Buffer): NativeChecksums | null {
 let folder: Crc32cFolder | null | undefined
 
 /**
- * Returns the shared `Crc32cFolder` instance, and creates it on first use. The instance speeds up checksums by
- * "folding": it reduces a large buffer to a small buffer that has the same CRC-32C. Returns null if this process cannot
- * run the WebAssembly code for that.
+ * Returns the shared WebAssembly helper for fast checksums, or null if it cannot run in this process. It "folds" a
+ * large buffer into a small one with the same CRC-32C.
  */
 function crc32cFolder(): Crc32cFolder | null {
   if (folder === undefined) {

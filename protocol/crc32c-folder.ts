@@ -2,16 +2,17 @@ import { compileWasm, instantiateWasm } from './compression/webassembly.ts'
 import { CRC32C_FOLDING } from './crc32c-folding.ts'
 
 /**
- * The degree of P = x^5275 + x^4508 + x^2751 + 1, the shortest four-term multiple of the CRC-32C polynomial. P^8 is
- * also a multiple, and equals P with each exponent multiplied by 8. The terms of P^8 thus lie whole bytes apart, so
- * `Crc32cFolder` can XOR bytes instead of bits.
+ * The input is shortened to this many bytes before its CRC is computed. That is done by XORing in a multiple of the
+ * CRC-32C polynomial, which leaves the CRC unchanged.
+ * The multiple is x^5275 + x^4508 + x^2751 + 1, the shortest one with four terms. Scaling all exponents by 8 gives
+ * another multiple, so the code can work on bytes instead of bits.
  */
 const DEGREE = 5275
 /** The input is processed in chunks of this size, which is small enough to stay in the processor's cache. */
 const CHUNK_BYTES = 32 * 1024
 /**
- * The address in the WebAssembly memory to which each chunk of input is copied. The end of the previous chunk is kept
- * directly before this address.
+ * Each chunk of input is copied to this address in the WebAssembly memory. The bytes just below it hold the tail of the
+ * previous chunk.
  */
 const CHUNK_AT = 8 * 1024
 const HISTORY_AT = CHUNK_AT - DEGREE
@@ -43,11 +44,11 @@ export class Crc32cFolder {
   }
 
   /**
-   * Reduces `bytes` to a buffer of DEGREE bytes, which the next call overwrites. To get the checksum, call `crc32c` on
-   * the returned buffer with the initial checksum 0xffffffff.
-   *
-   * @param bytes the data to checksum, at least DEGREE + 4 bytes long
-   * @param sofar the checksum of preceding data that the final checksum must also cover, or 0
+   * Shrinks a long input to a few kilobytes, from which its CRC-32C is faster to compute. To finish, call `crc32c` on
+   * the returned buffer with the initial checksum 0xffffffff. The buffer has DEGREE bytes, and the next call overwrites
+   * it.
+   * @param bytes the input, at least DEGREE + 4 bytes long
+   * @param sofar the checksum of the data that precedes the input, or 0
    */
   shorten(bytes: Buffer, sofar: number): Buffer {
     const memory = this.#memory
@@ -57,22 +58,24 @@ export class Crc32cFolder {
     memory.fill(0, HISTORY_AT, CHUNK_AT)
     for (let at = 0; at < cleared; at += CHUNK_BYTES) {
       const length = bytes.copy(memory, CHUNK_AT, at, Math.min(at + CHUNK_BYTES, cleared))
-      // Merge the checksum of the preceding data into the input. Continuing a CRC is equivalent to XORing the inverted
-      // checksum into the next four bytes.
+      // Continue from `sofar`, the CRC of the preceding data. With a CRC, this can be done by XORing `~sofar` into the
+      // first four bytes of the new data.
       if (at === 0) memory.writeInt32LE(memory.readInt32LE(CHUNK_AT) ^ ~sofar, CHUNK_AT)
-      // XOR each byte with three earlier bytes, at distances of 767, 2524 and 5275. These distances come from the
-      // polynomial described at `DEGREE`.
+      // Do a polynomial division, by XORing each byte with the bytes 767, 2524 and 5275 positions before it. The
+      // divisor is a multiple of the CRC-32C polynomial, so the remainder has the same checksum as the data.
       this.#fold(CHUNK_AT, CHUNK_AT + length, HISTORY_AT)
       memory.copyWithin(HISTORY_AT, HISTORY_AT + length, CHUNK_AT + length)
     }
-    // The `#fold` call below also reads up to DEGREE bytes at CHUNK_AT. Zero those bytes, so that they do not affect
-    // the result.
+    // Zero the start of the chunk buffer. The last step of the CRC reads these bytes, and leftovers from the previous
+    // chunk would corrupt the checksum.
     memory.fill(0, CHUNK_AT, CHUNK_AT + DEGREE)
-    // Copy the last DEGREE bytes of the input, and XOR the already processed bytes into that copy.
+    // Finish the polynomial division on a copy of the input's last DEGREE bytes. They become the remainder, from which
+    // the caller computes the checksum.
     bytes.copy(memory, RESULT_AT, cleared)
     this.#fold(RESULT_AT, RESULT_AT + DEGREE, HISTORY_AT)
-    // The result omits the leading bytes that were turned into zeros, because leading zeros do not change a CRC that
-    // starts from 0. To start from 0, the caller passes the initial checksum 0xffffffff, which CRC-32C inverts.
+    // Return only the last DEGREE bytes. The bytes before them have been turned into zeros, which do not affect a CRC
+    // whose internal state is 0. CRC-32C inverts its initial value, so the caller must pass 0xffffffff to get that
+    // state.
     return memory.subarray(RESULT_AT, RESULT_AT + DEGREE)
   }
 }

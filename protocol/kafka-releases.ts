@@ -36,8 +36,8 @@ interface Changes {
    */
   readonly apis?: Readonly<Partial<Record<ApiName, number | Range | null>>>
   /**
-   * The features whose levels changed in this release. A pair gives the new highest level, and then the level that a
-   * newly formatted cluster starts with. A single number is used if those two levels are equal.
+   * The features whose levels changed in this release. `[1, 0]` means that levels up to 1 are supported, and that a new
+   * cluster starts at level 0. A plain `1` is short for `[1, 1]`.
    */
   readonly features?: Readonly<Record<string, number | readonly [highest: number, fresh: number]>>
   /** Maps each configuration key whose default changed in this release to the default that it had before. */
@@ -137,8 +137,8 @@ const CHANGES: Readonly<Record<KafkaRelease, Changes>> = {
         'org.apache.kafka.coordinator.group.assignor.RangeAssignor',
       ],
       'group.consumer.migration.policy': 'disabled',
-      // Kafka 3.8 and 3.9 declare a default of 10 ms, but append the records of classic groups without any delay. In
-      // Odradek, -1 means no delay.
+      // Kafka 3.8 and 3.9 declare a default of 10 ms, but never apply it to classic groups. To match that behavior, use
+      // -1, which turns lingering off.
       'group.coordinator.append.linger.ms': -1,
       'group.coordinator.rebalance.protocols': ['classic'],
       'group.coordinator.threads': 1,

@@ -51,8 +51,8 @@ export interface ObservedRequests {
 }
 
 /**
- * The broker's diagnostics list each client's failed requests by API name. A connection that the broker closes before
- * the client has logged in is listed under this made-up API name.
+ * A pseudo API name for connections that the broker closed before the client had logged in. It lets diagnostics list
+ * them along with failed requests.
  */
 export const LOGIN = 'Login'
 /**
@@ -72,8 +72,8 @@ export const LOGIN_ERROR = {
 export interface Refusal {
   readonly api: string
   /**
-   * The name of the error. The broker remembers a fencing error even if a later request succeeds, because that request
-   * may come from another producer with the same client id.
+   * The name of the error. The broker normally forgets an error once the client's request succeeds. It keeps fencing
+   * errors, though: two producers can share a client id, so one may succeed while the other stays fenced.
    */
   readonly error: string
   readonly topic?: string | undefined
@@ -89,8 +89,8 @@ interface TopicUse {
   readonly topic: string
   readonly lastMs: number
   /**
-   * The timestamp of a record that the client has recently produced to this topic. This field is set only if the
-   * timestamp seems to be in seconds instead of milliseconds.
+   * Set if the client seems to write timestamps in seconds instead of milliseconds. The value is a recent example from
+   * this topic.
    */
   readonly inSeconds?: number | undefined
 }
@@ -123,8 +123,7 @@ export interface ClientEvidence {
    */
   readonly metadataMs?: number | undefined
   /**
-   * This field is set if the client seems to open a new connection for every write. The sign of this is a recent series
-   * of Produce requests in which each request was the first Produce request on its connection.
+   * Set if the client seems to reconnect for every write: each of its recent Produce requests came on a new connection.
    */
   readonly singleUse?: { readonly connections: number; readonly withinMs: number; readonly atMs: number } | undefined
   /**
@@ -133,8 +132,8 @@ export interface ClientEvidence {
    */
   readonly hasArrived: boolean
   /**
-   * Present if the client seems unable to reach the advertised broker addresses. Such a client has asked for the
-   * addresses several times within a few seconds, but has never got past bootstrapping.
+   * Set if the client seems unable to reach the brokers at their advertised addresses. The sign is that it asks for the
+   * addresses several times within seconds, but never gets past bootstrapping.
    */
   readonly search?: { readonly listener: string; readonly addresses: readonly string[]; readonly sinceMs: number }
   /**
@@ -146,28 +145,28 @@ export interface ClientEvidence {
 
 export interface GroupEvidence {
   readonly groupId: string
-  /** The time since which the group has had members. A short gap without members does not reset this time. */
+  /**
+   * When the group became active, that is, got its first member. If the group is empty only briefly, this time is not
+   * reset.
+   */
   readonly activeSinceMs: number
   /** The last time at which a member of the group sent a heartbeat, joined or left. */
   readonly activeMs: number
   /** The last time at which a member joined the group or the group rebalanced. */
   readonly changedMs: number
   /**
-   * The rebalances that happened because a member missed a timeout, or because a member left the group and rejoined it
-   * on the same connection.
+   * The rebalances caused by an unstable member: one that timed out, or one that left and rejoined without its client
+   * restarting.
    */
   readonly dropouts: readonly { readonly atMs: number; readonly reason: string }[]
-  /**
-   * The number of one-minute intervals within the last RECENT_MS milliseconds in which the group has rebalanced at
-   * least once.
-   */
+  /** How many of the last 30 minutes (RECENT_MS) had at least one rebalance of the group. */
   readonly rebalanceMinutes: number
   readonly lastReason: string | null
   /** The group's committed offsets that have not changed for at least ten minutes (`STALL_MS`). */
   readonly stalled: readonly { topic: string; partition: number; offset: number; sinceMs: number }[]
   /**
-   * The clients that seem to read a topic for the first time in this group. A client is listed if it asked for the
-   * group's committed offset of a partition, and the group had none.
+   * The clients that are probably new to a topic: they asked for the group's committed offset of a partition, and there
+   * was none.
    */
   readonly newReaders: readonly { readonly clientId: string; readonly topic: string }[]
 }
@@ -179,9 +178,8 @@ export interface PartitionEvidence {
   /** The last stable offset that the partition had ten minutes (`STALL_MS`) ago. */
   readonly earlierEnd?: number | undefined
   /**
-   * Describes records that consumers have skipped. This field is set if the first consumer to fetch from the partition
-   * started at the end of the log, and no consumer has read an earlier record since. `offset` is where that first
-   * consumer started.
+   * Describes records that no consumer has read, because the partition's first consumer started at the end of the log.
+   * `offset` is where it started. The field is cleared as soon as any consumer reads an earlier record.
    */
   readonly skip?: { readonly clientId: string; readonly offset: number; readonly atMs: number } | undefined
   /**
@@ -190,14 +188,11 @@ export interface PartitionEvidence {
    */
   readonly gaps?: readonly { readonly clientId: string; readonly from: number; readonly to: number }[] | undefined
   /**
-   * The client id of the last consumer that fetched from this partition with read_committed. It is set only if that
-   * fetch was recent, and the last stable offset is below the high watermark.
+   * Set if an open transaction is holding back a read_committed consumer that has recently fetched from this partition.
+   * The value is the consumer's client id. If there are several, it names the one that fetched last.
    */
   readonly committedReader?: string | undefined
-  /**
-   * Describes an overdue compaction. It is set if compaction of the partition has been due for at least ten minutes
-   * (`STALL_MS`).
-   */
+  /** Set if the partition's compaction is at least ten minutes overdue. */
   readonly compaction?:
     | { readonly dueSinceMs: number; readonly dirtyBytes: number; readonly obstacle: CompactionObstacle | null }
     | undefined
@@ -211,9 +206,10 @@ export interface TruncationEvidence {
   readonly partition: number
   readonly atMs: number
   /**
-   * Says why the records that the log truncation removed may have been acknowledged to a producer. `acks=1`: this
-   * broker acknowledged them before replication. `replicated`: they were below the high watermark. `unknown`: they were
-   * written before this broker started, so it cannot tell.
+   * Why the truncated records may already have been acknowledged to a producer:
+   * - `acks=1`: this broker acknowledged them before they were replicated.
+   * - `replicated`: they were below the high watermark.
+   * - `unknown`: they were written before this broker started, so it cannot tell.
    */
   readonly reason: 'acks=1' | 'replicated' | 'unknown'
   readonly leaderEpoch: number
@@ -231,10 +227,7 @@ export interface Evidence {
   readonly partitions: readonly PartitionEvidence[]
   /** The topics that this broker has created because a client asked for their metadata. */
   readonly autoCreated: readonly { readonly topic: string; readonly clientId: string; readonly atMs: number }[]
-  /**
-   * The log truncations on this broker within the last RECENT_MS milliseconds that may have removed acknowledged
-   * records.
-   */
+  /** The log truncations on this broker in the last 30 minutes that may have deleted acknowledged records. */
   readonly truncations: readonly TruncationEvidence[]
   /** The replicated partitions that this broker leads and that a client writes to with acks=1. */
   readonly acksOne: readonly { readonly topic: string; readonly partition: number; readonly clientId: string }[]
@@ -261,7 +254,7 @@ export interface NodeEvidence {
  * time is a multiple of this interval.
  */
 export const TREND_STEP_MS = 5000
-/** The number of samples that a broker keeps, which covers five minutes. */
+/** The number of offset samples that a broker keeps: one every five seconds, for five minutes. */
 export const TREND_STEPS = 61
 
 /** The recent values of a partition's high watermark, or of a group's committed offset if `groupId` is set. */
@@ -270,8 +263,8 @@ export interface OffsetTrend {
   readonly topic: string
   readonly partition: number
   /**
-   * One entry for each change of the offset, oldest first. `sample` is the Unix time in units of TREND_STEP_MS.
-   * `offset` is null if this broker no longer had the partition or the committed offset at that time.
+   * The offset's history: one entry per change, oldest first. `sample` is the Unix time, in units of five seconds. A
+   * null `offset` means that the partition or the committed offset disappeared from this broker.
    */
   readonly changes: readonly (readonly [sample: number, offset: number | null])[]
 }
@@ -279,7 +272,8 @@ export interface OffsetTrend {
 /** The high watermarks and committed offsets of the past five minutes, which the broker samples every five seconds. */
 export interface Trends {
   /**
-   * The Unix times of the oldest and the newest sample, in units of TREND_STEP_MS. Null if the broker has no samples.
+   * When the oldest and the newest sample were taken, as the number of 5-second intervals since the Unix epoch. Null if
+   * there are no samples.
    */
   readonly samples: { readonly first: number; readonly last: number } | null
   readonly offsets: readonly OffsetTrend[]
@@ -316,8 +310,8 @@ export function parseObservationKey(key: string): { question: keyof Observations
 }
 
 /**
- * The maximum length of one config value in a DescribeConfigs response. The values are ASCII, with one byte per
- * character, so this length stays below the Kafka protocol's limit of 32767 bytes for a string.
+ * Diagnostic data is sent as DescribeConfigs values, split into strings of this length. The text is ASCII, so each
+ * string stays below the protocol's limit of 32767 bytes.
  */
 const VALUE_LENGTH = 32_000
 

@@ -30,9 +30,8 @@ const ANY_VALUE = { string: 1 }
 const CUMULATIVE = 2
 
 /**
- * Calls `isWanted` with the name of each metric, and yields the metric's data points if the result is true. Histograms
- * and summaries are skipped, because no Kafka client sends them. Attributes whose values are not text are skipped too.
- *
+ * Yields the data points of the metrics whose names pass `isWanted`. Only string attributes are kept. Histograms and
+ * summaries are skipped, because no Kafka client sends them.
  * @throws DecodeError if `metricsData` is not valid Protobuf
  */
 export function* dataPoints(metricsData: Buffer, isWanted: (name: string) => boolean): Generator<DataPoint> {

@@ -8,19 +8,20 @@ export const REQUEST_LIMITS = {
   /** The maximum total number of array elements and tagged fields in a request. */
   elements: 1_000_000,
   /**
-   * The most array elements that the broker handles without yielding to other work. A request may have more elements
-   * only if the broker can divide it into parts, for example by topic or by group. The limit then applies to each part.
+   * The maximum number of array elements that the broker processes without yielding to the event loop. It splits a
+   * larger request into pieces within this limit, for example by topic or group, and refuses the request if that is
+   * impossible.
    */
   pieceElements: 100_000,
   /**
-   * The maximum of (array elements in a request) * (bytes in its longest string). A request names a topic only once,
-   * but the broker may copy the name for each listed partition. This product is an upper bound on the memory for those
-   * copies.
+   * Caps the memory that copies of a request's strings can take. A request names a topic once, but the broker may copy
+   * that name for every partition. The limit applies to the worst case: (number of array elements) * (size of the
+   * longest string).
    */
   elementTextBytes: 1024 * MIB,
   /**
-   * Some requests list many independent items, such as the groups in DescribeGroups. The broker answers a long list in
-   * parts, and joins the answers into one response. This is the maximum size of such a response.
+   * The maximum size of a response that is built in parts. The broker does that for requests with many independent
+   * items, such as DescribeGroups with a long list of groups.
    */
   responseBytes: 128 * MIB,
   /** The maximum total size of the batches of one Produce request after decompression. */
@@ -29,12 +30,12 @@ export const REQUEST_LIMITS = {
    * The maximum size of one key in a compressed batch. It is limited because compaction holds each key in memory whole.
    */
   compressedKeyBytes: 16 * MIB,
-  /**
-   * Once a Produce response lists this many invalid records, it lists only the first invalid record of each further
-   * batch.
-   */
+  /** A Produce response lists up to this many invalid records. After that, it lists only one per rejected batch. */
   recordErrors: 1000,
-  /** The most bytes of records that are converted to a legacy message format for one Fetch request below v4. */
+  /**
+   * Fetch versions below 4 need their records converted to a legacy message format. This limits the bytes converted per
+   * request. The last batch may overshoot the limit.
+   */
   convertedBytes: 16 * MIB,
 } as const
 
@@ -46,13 +47,13 @@ export const BROKER_LIMITS = {
    */
   largeRequestElements: 10_000,
   /**
-   * The maximum total number of array elements and tagged fields in all large requests in progress (see
-   * `largeRequestElements`). The limit applies separately to requests from clients and requests from cluster nodes.
+   * The limit on the total number of array elements and tagged fields in all large requests in progress. Requests from
+   * clients and requests from cluster nodes are counted separately.
    */
   elements: 2_000_000,
   /**
-   * The maximum total size of the responses that a broker is still assembling. This applies to responses that are built
-   * in several steps, such as a DescribeGroups response for many groups.
+   * Some large responses are built in several steps, such as DescribeGroups for many groups. This limits the total size
+   * of all such unfinished responses on a broker.
    */
   responseBytes: 256 * MIB,
   /**

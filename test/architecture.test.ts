@@ -6,8 +6,8 @@ const read = (path: string): string => readFileSync(path, 'utf8')
 const PATH =
   /^[\w.-]+(?:\/[\w.-]+)*(?:\/|\.(?:ts|js|json|md))$|^(?:protocol|src|test|bench|compat|scripts|docs)\/[\w./-]+$/
 /**
- * Matches text in the documentation that looks like the name of a function, class or member. An all-lowercase word does
- * not match. Directly after a file path, NAME_AFTER_PATH is used instead, which also matches all-lowercase words.
+ * Matches code identifiers in the documentation, such as `Log`, `Log.append` or `startBroker`. All-lowercase words are
+ * not matched.
  */
 const NAME = /^(?:[A-Z][a-z]\w*(?:\.#?\w+)?|[a-z]+[A-Z]\w*)$/
 const NAME_AFTER_PATH = /^\w+(?:\.#?\w+)?$/
@@ -26,9 +26,10 @@ function declares(source: string, name: string): boolean {
 }
 
 /**
- * Checks the file paths and identifiers that a Markdown text has in backticks, and returns a message for each wrong
- * one. A path must exist. An identifier directly after a path must be declared in that file. Any other identifier must
- * be declared in a file that is named earlier in the same paragraph, list item or table row.
+ * Checks the paths and identifiers that a Markdown text puts in backticks, and returns a message for each broken one.
+ * - A path must exist.
+ * - An identifier right after a path must be declared in that file.
+ * - Any other identifier must be declared in one of the files named earlier in its paragraph, list item or table row.
  */
 function wrongReferences(text: string): string[] {
   const found: string[] = []

@@ -12,10 +12,7 @@ const filesIn = (folder: string, ending: string): string[] =>
 
 const manifest: { files: string[]; devDependencies: Record<string, string> } = JSON.parse(read('package.json'))
 
-/**
- * Maps the name of each lazily loaded npm package to a function that loads the bundled copy of that package. The build
- * puts these loader functions into the files in dist/program/packages.
- */
+/** Maps the name of each lazily loaded npm package to a function that loads its bundled copy. */
 const lazyPackages: Record<string, () => object> = Object.assign(
   {},
   ...filesIn('dist/program/packages', '.cjs').map((file) => createRequire(import.meta.url)(resolve(file))),

@@ -11,8 +11,8 @@ import { Reader } from './released/reader.ts'
 import { RELEASES, readReleaseFile, releasedLines } from './released/releases.ts'
 import { stateOf } from './released/state.ts'
 
-// The current broker must serve the data directories that earlier releases have written. Each release has a folder with
-// archives of such directories.
+// Tests that the broker can still serve data written by earlier releases. The fixtures are archived data directories,
+// in one folder per release.
 
 /** The data that the test expects to find in each data directory that a release has written. */
 interface Expected {
@@ -21,8 +21,8 @@ interface Expected {
     Record<string, (readonly [key: string, value: string | null, n: string, timestamp: string])[]>
   >
   /**
-   * The records that a read_committed consumer must get, keyed by topic. Each of these topics has one partition, and
-   * has been written with transactions, compacted, or truncated.
+   * The records that a read_committed consumer must get, by topic. These single-partition topics are the fixtures for
+   * transactions, compaction and truncation.
    */
   readonly committed?: Readonly<Record<string, (readonly [offset: number, key: string, value: string])[]>>
   /** The committed offsets for the partitions of the topic `orders`, keyed by group id. */
@@ -72,8 +72,8 @@ async function checkContents(t: Test, reader: Reader, expected: Expected, run: s
 }
 
 /**
- * Enables the consumer group protocol of KIP-848, as docs/groups.md describes. Then joins `groupId` with that protocol.
- * The join converts the classic group that an earlier release has stored into a consumer group.
+ * Enables the KIP-848 consumer protocol with the command given in docs/groups.md, and joins `groupId` using that
+ * protocol. An earlier release stored this group as a classic group, so the join converts it.
  */
 async function switchConsumerProtocolOn(t: Test, port: number, release: string, groupId: string): Promise<void> {
   const reader = new Reader(port)

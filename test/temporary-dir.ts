@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path'
 import t from 'tap'
 
 /**
- * Creates a directory for all tests of one file, and removes it when the process has run its tests. Use it in place of
- * a top-level `t.testdir()`: test files that share a process would get the same directory, and each call empties it.
- *
+ * Creates a directory for all tests of one file, and removes it when the process has run its tests. A top-level
+ * `t.testdir()` is unsafe for this: test files in the same process would get the same directory and wipe each other's
+ * files.
  * @param files the contents of files to create, by their paths within the directory
  */
 export function temporaryDir(files: Record<string, string | Buffer> = {}): string {

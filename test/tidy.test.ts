@@ -45,12 +45,15 @@ const PROCESS = /\bprocess\s*\.|\bconsole\s*\./
 const REAL_PORTS = /^src\/base\/system\//
 const PROCESS_FOLDERS = /^src\/(?:dump|node|instruments|console|library|process|cli|executable)\//
 
-/** The files that may read from disk directly, because they load the code of a package that `import` cannot load. */
+/**
+ * Files that are exempt from the ban on direct disk access. They have to read an npm package's code themselves, because
+ * `import` cannot load it.
+ */
 const PACKAGE_LOADERS = ['protocol/compression/packages.ts']
 
 /**
- * Matches the folders that must reach the cluster through the functions of src/client, because those functions refuse
- * changes that would damage an internal topic.
+ * Code in these folders must use src/client instead of building Kafka requests itself. src/client protects the internal
+ * topics from harmful changes.
  */
 const CLIENT_USERS = /^src\/(?:cli|console|findings|instruments)\//
 /** Matches code that builds a Kafka request. Such code names an API key, either as a constant or as a number. */
@@ -185,8 +188,8 @@ const DECISIONS = readdirSync('docs/adr').map((name) => `ADR ${Number.parseInt(n
 const NO_REFERENCES = ['V8', 'S3']
 
 /**
- * Returns a file's broken references to decision records (such as `ADR 14`) and test scenarios (such as `scenario F1`).
- * Only files in test/scenarios may omit the word `scenario`.
+ * Finds references in a file to decision records or test scenarios that do not exist. References look like `ADR 14` or
+ * `scenario F1`. Inside test/scenarios, a scenario's id alone is accepted too.
  */
 function unknownReferences(path: string, source: string): string[] {
   const citesScenario = (id: string, before: string) =>

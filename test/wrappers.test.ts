@@ -1,6 +1,6 @@
-// The packages for Python, JUnit and Go each have their own client for the broker's HTTP control API, and these clients
-// are not generated. These tests read the clients' sources, and check that each covers every route and field of the
-// OpenAPI description. The suites in compat/pip, compat/junit and compat/go run the clients.
+// The Python, JUnit and Go packages each have a hand-written client for the broker's HTTP control API. These tests scan
+// their source code to check that no route or field of the OpenAPI description is missing. The clients are actually run
+// in compat/pip, compat/junit and compat/go.
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { startBroker } from '../src/index.ts'

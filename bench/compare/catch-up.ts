@@ -12,15 +12,14 @@ const FOLLOWER = 2
 const POLL_MS = 20
 const TIMEOUT_MS = 120_000
 /**
- * After each measurement, a reassignment removes the follower's replicas again. This is how long to wait for the
- * follower to learn of that reassignment and to start deleting the files of those replicas.
+ * The pause after the follower's replicas are removed at the end of a measurement. It gives the follower time to notice
+ * and to start deleting their files.
  */
 const REMOVAL_MS = 500
 
 /**
- * This workload measures how fast new replicas catch up. It adds a second replica to partitions whose records are in
- * the leader's page cache. It measures the time from the reassignment request until all new replicas are in sync, and
- * the CPU time of all nodes.
+ * Measures how fast new replicas catch up, by giving each partition a second replica. It reports the time until all are
+ * in sync, and the CPU time of all nodes. The leader serves the records from its page cache.
  */
 export const catchUp: Workload = {
   partitions: PARTITIONS,

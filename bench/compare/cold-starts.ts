@@ -15,7 +15,7 @@ import type { Row } from './testbed.ts'
 import { RECORD_BYTES } from './values.ts'
 
 const FIRST_REQUESTS = 1000
-/** The number of rounds is multiplied by this factor for the cold-start measurements, because they are short. */
+/** Cold-start measurements are short, so they run this many times the usual number of rounds. */
 const ROUNDS_FACTOR = 3
 
 /**

@@ -72,8 +72,8 @@ export const manySmallRequests: Workload = {
 }
 
 /**
- * A workload that warms up the sendfile code of Odradek and Apache Kafka with thousands of Fetch requests. Odradek does
- * not use sendfile for small responses, so the fetch size is set just high enough for sendfile.
+ * Warms up the sendfile path of both brokers with thousands of small Fetch requests. Each fetch is just above the size
+ * at which Odradek starts to use sendfile.
  */
 export const manyOldFetches: Workload = {
   ...javaConsume(1, 0.25),
@@ -102,14 +102,14 @@ export async function startFromEarliest(address: string, groupId: string): Promi
 }
 
 /**
- * Returns a workload that measures the latency of one Java producer that sends at a steady rate. `config` holds
- * producer settings. With the default settings, the latency includes up to 5 ms that a record waits in the producer.
+ * Returns a workload that measures the latency of one Java producer at a steady send rate. `config` holds producer
+ * settings. The latency includes a wait of up to linger.ms, which is 5 ms by default.
  */
 export const javaLatency = (...config: string[]): Workload => ({
   partitions: 1,
   share: 0.01,
-  // The benchmark normally creates a new topic for each round, but keeps one topic for all rounds if the workload has a
-  // `prepare` function. This workload writes too little data to need new topics, so it has an empty `prepare`.
+  // Defining `prepare`, even as a no-op, makes the benchmark reuse one topic for all rounds. This workload writes too
+  // little to need a fresh topic each time.
   prepare: async () => {},
   async measure({ contender, java, files, settings, topic }) {
     const perSecond = 1000

@@ -17,8 +17,8 @@ export async function rebalanceMs(address: string, groupId: string, count: numbe
   const members = (await Connection.openMany(address, count)).map((connection) => new Member(connection, groupId))
   const [first, ...others] = members
   await until(TIMEOUT_MS, 'the group had no coordinator', () => first!.askForId(), Boolean)
-  // A new group's first rebalance does not wait for all members, so let one member complete it before the measurement.
-  // Each rebalance needs a different argument, and the loop below uses 0 to REBALANCES - 1.
+  // A new group's first rebalance does not wait for all members, so get it out of the way before measuring. The
+  // argument is just a round number that the measured rounds do not use.
   await first!.rebalance(REBALANCES)
   for (const member of others) await member.askForId()
   const times: number[] = []
@@ -60,8 +60,8 @@ class Member {
   }
 
   /**
-   * Sends JoinGroup with metadata that is different for each value of `round`. Because the metadata has changed, the
-   * request starts a rebalance even if this member is not the group's leader.
+   * Sends JoinGroup with new metadata in each round, to force a rebalance. With unchanged metadata, only the group
+   * leader could trigger one.
    */
   #join(round: number) {
     return this.connection.call(API_KEY.JOIN_GROUP, 5, {

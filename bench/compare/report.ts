@@ -25,8 +25,8 @@ function withSpread(values: readonly number[]): string {
 }
 
 /**
- * Builds three table cells for a benchmark: Odradek's result, the other broker's result, and the first divided by the
- * second. Each cell shows the median and the range of its per-round values.
+ * Returns three table cells for each measurement: Odradek, the other broker, and their ratio. Each cell shows the
+ * median and the range over all rounds.
  */
 export function summarize(rounds: readonly (readonly Figures[])[]): Summary {
   return Object.fromEntries(

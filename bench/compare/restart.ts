@@ -13,9 +13,9 @@ const topicsOf = (partitions: number): string[] =>
   Array.from({ length: partitions / TOPIC_PARTITIONS }, (_, at) => `idle-${at}`)
 
 /**
- * Returns a row of the comparison table that measures the restart of a node with `partitions` empty partitions. All
- * restart rows use the same nodes, so they must run in ascending order of `partitions`. `maxRounds` limits the number
- * of restarts, for rows in which Apache Kafka takes a long time to start.
+ * Defines a benchmark of the restart time of a node with `partitions` empty partitions. These benchmarks share their
+ * nodes and only ever add partitions, so they must run from smallest to largest.
+ * @param maxRounds caps the number of restarts, for sizes at which Apache Kafka is slow to start
  */
 export const restartRow = (name: string, partitions: number, maxRounds = Number.POSITIVE_INFINITY): Row => ({
   name,

@@ -33,8 +33,7 @@ export async function settling(contender: Contender, topic: string, group: strin
       settled += Number(member.partitions === 1) - Number(before === 1)
       if (settled === count)
         figures ??= { ms: performance.now() - startedMs, 'CPU s': cpuSecondsOf(contender) - cpuBefore }
-      // If a member's assignment has changed, the member sends its next heartbeat without waiting, because real clients
-      // confirm a new assignment at once.
+      // Like a real client, confirm a new assignment at once. Otherwise wait until the next heartbeat is due.
       if (member.partitions === before) await sleep(untilNextMs() + 1)
     }
     await member.leave()

@@ -35,16 +35,16 @@ export type PairName = keyof typeof PAIRS
 type ContendersOf<Name extends PairName> = Awaited<ReturnType<(typeof PAIRS)[Name]>>['contenders']
 
 /**
- * The workloads that run on a pair of brokers before its first measurement, so that the JVM and V8 compile the brokers'
- * hot code.
+ * The warm-up workloads for each benchmark setup. They run before the first measurement, so that the JVM and V8 have
+ * compiled the hot code.
  */
 const WARM_UPS: Partial<Record<PairName, readonly Workload[]>> = {
   'one node': [manySmallRequests, manyOldFetches],
   'three nodes': [manySmallRequests],
 }
 /**
- * The benchmark gives up on a pair of brokers after this many failed starts, because each attempt can take minutes.
- * Later measurements on those brokers fail at once.
+ * The benchmark gives up starting the two brokers under comparison after this many failures, because each attempt can
+ * take minutes. The remaining measurements on those brokers then fail immediately.
  */
 const MAX_FAILED_STARTS = 2
 
@@ -56,10 +56,7 @@ export interface Row {
    * brokers.
    */
   readonly pair?: PairName
-  /**
-   * Returns one array per round. Each array holds Odradek's results at index 0, and the results of the broker that
-   * Odradek is compared with at index 1.
-   */
+  /** Returns a pair of results for each round: [Odradek, the other broker]. */
   measure(testbed: Testbed): Promise<Figures[][]>
 }
 
@@ -113,8 +110,8 @@ export class Testbed {
   }
 
   /**
-   * Cleans up after a failed measurement, whose clients may still be sending requests. Stops the Java clients, and all
-   * brokers of the setup that the measurement ran on. They are started again when a later measurement needs them.
+   * Stops the Java clients and the brokers of a failed measurement, since the clients may still be sending requests.
+   * Later measurements restart them as needed.
    */
   async discard(pair: PairName | undefined): Promise<void> {
     await this.#java?.end()

@@ -5,8 +5,8 @@ import { SeededRandom } from '../../src/testing/seeded-random.ts'
 
 export const RECORD_BYTES = 1000
 /**
- * The total size of the distinct record values, which producers send over and over. The size is larger than a batch, so
- * no batch contains a value twice, and compression gains nothing from the repetition.
+ * The size of the pool of record values that producers cycle through. It is larger than a batch, because repeated
+ * values within a batch would compress unrealistically well.
  */
 const DISTINCT_BYTES = 8_000_000
 

@@ -3,8 +3,8 @@ import { type Contender, cpuSecondsOf, type Figures, jitSecondsOf } from './cont
 /** A measured value counts as improved if it beats the value of every earlier round by more than this fraction. */
 const IMPROVEMENT = 0.03
 /**
- * The next two constants are thresholds for the share of a JVM's CPU time that the JIT compiler threads use. Up to
- * `IDLE_JIT_SHARE`, the compiler counts as idle. Up to `LOW_JIT_SHARE`, the compiler counts as nearly done.
+ * These two thresholds say when the JIT compiler counts as idle, and when as nearly done. Both are fractions of the
+ * JVM's CPU time.
  */
 const IDLE_JIT_SHARE = 0.02
 const LOW_JIT_SHARE = 0.1
@@ -47,7 +47,10 @@ export async function warmUp(round: () => Promise<WarmUpRound>): Promise<WarmUpR
   }
 }
 
-/** Returns whether any figure has improved. Higher is better for MB/s, and lower is better for all other units. */
+/**
+ * Returns whether this warm-up round clearly beats all earlier rounds in at least one measurement. Higher is better for
+ * MB/s, and lower is better for all other units.
+ */
 function improves({ figures }: WarmUpRound, earlier: readonly WarmUpRound[]): boolean {
   return Object.entries(figures).some(([unit, value]) =>
     earlier.every(({ figures: before }) => {

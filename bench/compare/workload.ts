@@ -56,9 +56,9 @@ export interface Workload {
 let names = 0
 
 /**
- * Waits until each partition's leader answers ListOffsets, which shows that a producer can safely start. Apache Kafka
- * reports a broker as leader before that broker has created the partition's log. If a producer starts that early, its
- * first batch can fail while its second batch succeeds. The broker then refuses every retry of the first batch.
+ * Waits until every partition's leader answers ListOffsets. Metadata alone is not enough, because Apache Kafka
+ * announces a leader before its log exists. A producer that starts too early may have its first batch rejected and its
+ * second accepted. Every retry of the first is then out of sequence.
  */
 export async function untilServed({ bootstrap }: Contender, topic: string, partitions: number): Promise<void> {
   const ask = () => Promise.all(bootstrap.map((address) => endOffsets(address, topic, partitions)))
@@ -81,7 +81,8 @@ class Rounds {
     const topic = this.#topic ?? (await this.#createTopic())
     const run = { ...this.#run, topic, group: `group-${names++}` }
     const round = await withJitShare(run.contender, () => this.#workload.measure(run))
-    // Delete a single-use topic now, so that the kernel does not flush the topic's records during a later round.
+    // If the topic was created just for this round, delete it now. Otherwise the kernel would flush its records to disk
+    // in the middle of a later measurement.
     await (this.#workload.prepare === undefined ? this.deleteTopic() : settle(run.contender))
     return round
   }

@@ -14,8 +14,8 @@ export interface Stall {
   /** The longest response time that this client has measured. */
   readonly waitMs: number
   /**
-   * The most CPU time that the broker's main thread used while this client waited for a single response. Unlike
-   * `waitMs`, this figure does not grow when other processes keep the machine busy.
+   * The longest wait for one response, measured in CPU time of the broker's main thread. Unlike wall-clock time, this
+   * does not grow when other processes keep the machine busy.
    */
   readonly cpuMs: number
   /** False if the broker closed the connection. */

@@ -4,13 +4,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 export interface GrowthCase {
   readonly n: number
   /**
-   * The condition for passing. `ratio` is the largest factor by which the cost may grow from the size `n` to ten times
-   * that size. `stallMs` is the longest time for which the event loop may be blocked at the larger size.
+   * What the case must achieve when its input grows tenfold. Either its cost grows by at most the factor `ratio`, or it
+   * blocks the event loop for at most `stallMs` at a time.
    */
   readonly limit: { ratio: number } | { stallMs: number }
   /**
-   * If true, the case first runs at the larger of its two sizes without being measured. Otherwise V8's compile time
-   * would be added to the cost at the smaller size, and the cost would seem to grow more slowly than it does.
+   * Whether to warm up V8 first, with an unmeasured run on the large input. Otherwise JIT compilation inflates the time
+   * for the small input, and the code seems to scale better than it does.
    */
   readonly warmsUp?: boolean
   /** Runs the measured operation on an input of size `n`, and returns its cost in milliseconds. */

@@ -36,8 +36,8 @@ async function ratesOf(program) {
       `producer_byte_rate=${QUOTA}`,
       `consumer_byte_rate=${QUOTA}`,
     )
-    // A Fetch response may end in a truncated batch, which counts against the quota although the consumer discards the
-    // batch. Small batches keep the discarded bytes few, and thus keep the measured rate accurate.
+    // Use small batches to keep the measured rate accurate. A Fetch response can end in a partial batch, which uses up
+    // quota although the consumer discards it.
     await kcat('free', ['-P', '-t', 'read', '-X', 'batch.size=16384'], LINES)
     return await Promise.all([
       kcat('limited', ['-P', '-t', 'written'], LINES),

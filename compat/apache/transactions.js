@@ -15,8 +15,8 @@ const CONFIG = {
 }
 const APACHE = 2
 /**
- * The process roles of the cluster's Odradek node and its Apache Kafka node. The key says which of the two is the
- * controller.
+ * The test cluster has one Odradek node and one Apache Kafka node. The key says which of them is the controller. The
+ * value holds the `process.roles` of both nodes, Odradek first.
  */
 const ROLES = {
   Odradek: [['broker', 'controller'], ['broker']],

@@ -3,10 +3,8 @@
 import assert from 'node:assert/strict'
 
 /**
- * Computes what the report of `odradek chaos` should say about the application under test. For each kind of problem,
- * such as `lost`, returns two lists of record keys. The report must include all keys of the list `certain`, and no key
- * outside the list `possible`.
- *
+ * Works out which records `odradek chaos` should report. For each kind of problem, such as `lost`, it returns the keys
+ * that must be reported (`certain`) and those that may be (`possible`).
  * @param account the application's event log, with an event and a key on each line
  * @param topics the committed records of the topics `orders` and `invoices`
  */
@@ -22,16 +20,16 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // 'gave up' means that the application did not retry a failed write. `odradek chaos` can miss an unanswered write,
-    // because that write may never have reached a broker.
+    // The failed writes that the application did not retry. If a broker refused the write, `odradek chaos` must report
+    // it. If the write got no response, reporting it is optional, because it may never have reached a broker.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // 'skipped' means that no broker sent the record to the consumer. `odradek chaos` must report an unread record if
-    // it was written between an application restart and the next partition assignment. The client library may have
-    // prefetched and dropped any other unread record.
+    // A record is 'skipped' if no broker ever sent it to the consumer. An unread record is only possibly skipped,
+    // because the client library may have fetched and dropped it. That is ruled out for records written while the
+    // restarted consumer was still rejoining its group.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
-    // 'twice' means that the application wrote two invoices for one order. `odradek chaos` need not report this if the
-    // order itself is duplicated in the topic `orders`.
+    // Orders that the application invoiced twice. `odradek chaos` must report them (`certain`). If the order itself
+    // appears twice in the input topic, reporting it is optional (`possible`).
     twice: { certain: without(billedAgain, extraCopies(ordered)), possible: billedAgain },
   }
 }
@@ -58,8 +56,8 @@ const within = (keys, others) => keys.filter((key) => others.includes(key))
 const extraCopies = (keys) => keys.filter((key, at) => keys.indexOf(key) < at)
 
 /**
- * Returns the keys of the orders that are out of sequence: each is stored in its partition after an order that was sent
- * later.
+ * Returns the keys of the records that were overtaken: a record that was sent later has a lower offset in the same
+ * partition.
  */
 function overtaken(orders, sent) {
   const isOvertaking = (one, other) =>

@@ -28,9 +28,10 @@ const EXPECT = ['--kill-app', '--expect', 'orders:invoices']
 const EXACTLY_ONCE = [...EXPECT, '--exactly-once']
 
 /**
- * The deliberate bugs of the sample applications. Each entry has the argument that turns the bug on, the kind of
- * problem that `odradek chaos` must report for it (the verdict), and the client libraries whose application has the
- * bug.
+ * The bugs that can be switched on in the sample applications.
+ * - `bug`: the argument that switches it on.
+ * - `verdict`: the problem that `odradek chaos` must then report.
+ * - `clients`: the client libraries for which the bug is implemented.
  */
 export const BUGS = [
   { bug: 'acks-1', title: 'acks=1', verdict: 'lost', clients: ['kafkajs', 'Java', 'librdkafka'], flags: [] },

@@ -23,10 +23,7 @@ const { values: options, positionals: words } = parseArgs({
   },
 })
 const FIRST_SEED = Number(options.seed)
-/**
- * A test fails if `odradek chaos` has not found a deliberate bug after this many runs, each with a different random
- * seed.
- */
+/** How many runs `odradek chaos` gets to find a planted bug. Each run uses a different random seed. */
 const SEEDS_FOR_A_BUG = 5
 const TOPICS = ['--topic', 'orders:3', '--topic', 'invoices:3']
 const here = (path) => fileURLToPath(new URL(path, import.meta.url))
@@ -46,8 +43,8 @@ function chaos(args, { env = {} } = {}) {
 }
 
 /**
- * Runs a sample application under `odradek chaos` with one seed. Asserts that the problems that the command reports
- * agree with the application's own event log, and resolves with the report.
+ * Runs a sample application under `odradek chaos`, and resolves with the chaos report. Asserts that the report agrees
+ * with the application's own log of what happened.
  */
 async function runShop(command, flags, seed, kinds) {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-chaos-'))

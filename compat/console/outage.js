@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { eventually, scenario } from '../lib/runner.js'
 import { PAGES } from './pages.js'
 
-/** The time within which a page must show what has happened to the cluster. */
+/** How long the console may take to show a change in the cluster's state. */
 const SHOWN_WITHIN_MS = 10_000
 
 /**

@@ -1,6 +1,5 @@
 /**
- * The pages of the console. Each entry has a name, a path and an optional query that selects data written by the sample
- * shop application.
+ * The console's pages, as [name, path, optional URL query]. The queries refer to the test data that shop.js creates.
  */
 export const PAGES = [
   ['overview', ''],

@@ -37,8 +37,8 @@ const parcel = (schemaId, id) =>
   ])
 
 /**
- * Declares the scenarios for the console's record and schema views. If the environment variable SCREENSHOTS names a
- * folder, a screenshot of each view that is checked for accessibility is saved there.
+ * Declares the scenarios for the console's record and schema views. Set the environment variable SCREENSHOTS to a
+ * folder to save a screenshot at each accessibility check.
  */
 export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
   const { page, button, rows, sees } = tab

@@ -31,8 +31,9 @@ export class Transformer {
   exits = 0
 
   /**
-   * @param client the client library with which to copy the topic `input` to the topic `output` in transactions
-   * @param logFile the file to which the client's stderr is appended each time its process ends
+   * Sets up a client process that copies the topic `input` to `output` in transactions.
+   * @param client the name of the client library
+   * @param logFile collects the process's stderr after each exit
    */
   constructor(client, bootstrap, logFile) {
     this.#logFile = logFile

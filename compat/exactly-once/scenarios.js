@@ -17,7 +17,7 @@ import { CLIENTS, readOutput, Transformer } from './clients.js'
 
 const KILLS = Number(process.env.KILLS)
 const PARTITIONS = 3
-/** The upper limit of the random pause between the commit of a transaction and the next kill of a process. */
+/** After a transaction commits, the test waits a random time of up to this long before it kills the next process. */
 const PAUSE_MS = 200
 /**
  * Usually the test kills one process at a time. With a probability of 1 / ALL_TOGETHER, it kills all processes at once.
@@ -65,8 +65,8 @@ async function transformAndKill(client, size, { note }) {
     transformer.start()
     note(await killAround(transformer, nodes, random))
     await load.stop()
-    // The test's input is reliable only if the producer that wrote the input had no errors. After an error kafkajs
-    // reuses sequence numbers, and the broker would then drop new input records as duplicates.
+    // A single produce error could leave the test's input incomplete. After an error, kafkajs reuses sequence numbers,
+    // so the broker would drop new records as duplicates.
     assert.deepEqual(load.errors, [], 'errors of the producer that writes the input')
     const input = await readInput(cluster, ledger)
     await commitsReach(nodes.bootstrap, input)

@@ -31,8 +31,8 @@ async function consume(groupId, topic, eachBatch) {
   })
   await consumer.connect()
   await consumer.subscribe({ topics: [topic], fromBeginning: true })
-  // An error ends the process. Otherwise kafkajs would deliver the same batch again, although its records are already
-  // in the open transaction.
+  // Exit on any error. Otherwise kafkajs would redeliver the batch, and its records would be written twice in the same
+  // transaction.
   await consumer.run({ autoCommit: false, eachBatch: async (payload) => eachBatch(payload).catch(fail) })
 }
 
@@ -44,9 +44,9 @@ async function transform() {
     transactionTimeout: 3000,
   })
   await producer.connect()
-  // The consumer must not read the group's committed offsets while a transaction of an earlier process may still change
-  // them. kafkajs cannot ask the broker for stable offsets (KIP-447). The new transaction therefore begins before the
-  // consumer starts: `producer.transaction()` waits until any earlier transaction has ended.
+  // Begin a transaction before starting the consumer. This waits for any transaction left by a previous process, which
+  // could still change the group's committed offsets. The usual safeguard is to fetch only stable offsets (KIP-447),
+  // but kafkajs cannot do that.
   let transaction = await producer.transaction()
   await consume('transformers', 'input', async ({ batch: { topic, partition, messages } }) => {
     const transformed = messages.map(({ offset, value }) => {

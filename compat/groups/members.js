@@ -57,14 +57,12 @@ export class Members {
     return new Set(this.#lines('read').map(({ member }) => member.client))
   }
 
-  /**
-   * Fails if a member got a partition while another member still owned that partition. Returns how many times in total
-   * a member got a partition.
-   */
+  /** Asserts that no partition ever had two owners at once. Returns the total number of partition assignments. */
   checkOwners() {
     const byTime = (one, other) => one.words[2] - other.words[2]
     const owners = new Map()
-    // If two events happened in the same millisecond, the 'gave' event is sorted before the 'got' event.
+    // A partition can change owners within one millisecond. The old owner's 'gave' event must still sort before the new
+    // owner's 'got' event, so put the 'gave' events first.
     const events = [...this.#lines('gave'), ...this.#lines('got')].sort(byTime)
     for (const { member, words } of events) {
       const [event, partition] = words

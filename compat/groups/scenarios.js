@@ -130,7 +130,7 @@ groupScenario(
   },
 )
 
-/** The partitions of a member that exits without leaving the group are reassigned after this session timeout. */
+/** Shortens the session timeout, so that the partitions of a crashed member are reassigned sooner. */
 const SHORT_SESSION = { 'group.consumer.session.timeout.ms': '12000', 'group.consumer.min.session.timeout.ms': '12000' }
 
 groupScenario(

@@ -19,7 +19,8 @@ const CONFIG = {
   'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
   'group.share.heartbeat.interval.ms': '500',
   'group.share.min.heartbeat.interval.ms': '500',
-  // No lock expires during a scenario, so a record that is delivered again must have been released.
+  // Record locks last longer than any scenario. A redelivery therefore proves that the record was released, rather than
+  // that its lock timed out.
   'group.share.record.lock.duration.ms': '600000',
   'group.share.max.record.lock.duration.ms': '600000',
   'offsets.topic.num.partitions': '1',
@@ -68,7 +69,10 @@ class Queue {
     return value
   }
 
-  /** Waits until each group has received the record with this value, with exactly these delivery counts. */
+  /**
+   * Waits until every share group has received the record `value`. `counts` lists the expected delivery counts: `[1,
+   * 2]` means a first delivery and one redelivery.
+   */
   async delivered(value, counts) {
     const seen = () => this.groups.map((workers) => workers.deliveries(value).map(({ count }) => count))
     const what = () => `${value} was delivered with the counts ${JSON.stringify(seen())}, not ${counts}`
@@ -133,7 +137,8 @@ class Queue {
    * `change` makes that change.
    */
   async holdDuring(change) {
-    // Each share group releases this record twice, and then holds the third delivery without acknowledging it.
+    // The record's value tells the test's share consumers what to do with it: release it on the first two deliveries,
+    // and leave the third unacknowledged.
     const value = await this.write('release,release,hold')
     await this.delivered(value, [1, 2, 3])
     await change()
@@ -141,15 +146,15 @@ class Queue {
     const resumeAt = Date.now() + HOLD_MS
     // Returns whether each share group has received the record again.
     const hasReturned = () => {
-      // A consumer in this test stops polling while it holds a record, so it cannot receive a redelivery. After
-      // HOLD_MS, tell the consumers to accept the held record and poll again.
+      // The consumers stop polling while they hold the record unacknowledged. After HOLD_MS, tell them to accept it and
+      // poll again, so that they can receive its redelivery.
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
       return this.groups.every((workers) => later(workers).length > 0)
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // The record was delivered three times, so its next delivery count should be 4. A count of 3 is also allowed: the
-    // third delivery was not acknowledged, so a new partition leader may not know of it.
+    // The record was delivered three times, so its next delivery count should be 4. A second 3 is fine too: the third
+    // delivery was not acknowledged, so a new partition leader may not have counted it.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)
@@ -237,8 +242,8 @@ shareScenario('a share group moves to Apache Kafka and back with its state', MIX
     // written.
     await queue.holdDuring(() => move(to, OFFSETS, STATE, 'jobs'))
     assert.deepEqual(await queue.describe(), before)
-    // Move only the share coordinator, to test a partition leader on Odradek with a share coordinator on Apache Kafka,
-    // or the other way round.
+    // Move only the share coordinator back. Now it and the partition leader run on different implementations: one on
+    // Odradek, the other on Apache Kafka.
     await move(from, STATE)
     await queue.reject()
   }

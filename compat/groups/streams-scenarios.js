@@ -84,8 +84,8 @@ class Application {
   }
 
   /**
-   * Waits until the group is stable with `instances` as its members, and then until each instance has counted more
-   * words. Returns the group's description.
+   * Waits until these instances of the word-count application form a stable group and each has produced new output.
+   * Returns the group's description.
    */
   async settle(...instances) {
     let group
@@ -93,8 +93,8 @@ class Application {
       const peer = await this.cluster.peer((await this.cluster.partition(OFFSETS)).leader)
       const request = { groupIds: ['counter'], includeAuthorizedOperations: false }
       group = (await peer.send(API_KEY.STREAMS_GROUP_DESCRIBE, request)).groups[0]
-      // The group's description must include the partition count of the repartition topic. In Apache Kafka, a new
-      // coordinator omits that count until it has received a heartbeat from a group member.
+      // Also wait for the repartition topic's partition count to appear. In Apache Kafka, a new coordinator omits it
+      // until the first member heartbeat.
       const internal = group.topology?.subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
       return internal?.[0].partitions > 0 && group.groupState === 'Stable' && group.members.length === instances.length
     }

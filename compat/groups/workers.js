@@ -1,7 +1,7 @@
-// Runs share consumers ("workers") of the topic `jobs`. A record's value tells a worker what to do with the record. For
-// example, `7,release,accept` means: this is record 7, release it at its first delivery, and accept it at any later
-// delivery. The action `hold` means: wait for a line on standard input, and then accept the record. For each delivery,
-// a worker prints the value, the delivery count and the offset.
+// Runs share consumers ("workers") of the topic `jobs`. Each record's value is a script for the worker:
+// `7,release,accept` is record 7, to be released on its first delivery and accepted after that. The action `hold` waits
+// for a line on standard input before accepting.
+// Workers print the value, delivery count and offset of each delivery.
 import { fileURLToPath } from 'node:url'
 import { Program } from '../../dist/test/node/broker-process.js'
 import { JAVA } from './members.js'

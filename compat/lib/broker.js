@@ -1,6 +1,8 @@
-// This file provides the broker under test. It starts bin/odradek.js as a user would, unless BOOTSTRAP_SERVERS names a
-// running broker. With such a broker, the restart scenarios need RESTART_COMMAND, a command that restarts the broker
-// with its data. The checks of record batches on disk need DATA_DIR, the broker's log directory.
+// Provides the broker under test. By default it starts bin/odradek.js as a user would. To test a broker that is already
+// running, set:
+// - BOOTSTRAP_SERVERS: its address
+// - RESTART_COMMAND: a command that restarts it and keeps its data (for the restart scenarios)
+// - DATA_DIR: its log directory (for the checks of record batches on disk)
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -10,9 +10,10 @@ const QUOTED = PASSWORD.replaceAll('"', '\\"')
 export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 
 /**
- * Runs the SASL scenarios for a client. `roundTrip(bootstrap, topic, sasl, values)` produces the values and returns
- * what it consumed. `refusal(bootstrap, sasl)` returns the client's error after a failed authentication. `sasl` is {
- * mechanism, username, password }.
+ * Runs the SASL scenarios for a client library. The caller supplies two functions:
+ * - `roundTrip(bootstrap, topic, sasl, values)` produces the values, consumes them, and returns what it read.
+ * - `refusal(bootstrap, sasl)` attempts a login that must fail, and returns the error message.
+ * In both, `sasl` is `{ mechanism, username, password }`.
  */
 export async function saslScenarios(client, { roundTrip, refusal }) {
   const needsOwnBroker = ({ external }) => {

@@ -83,9 +83,10 @@ export async function produce({
 }
 
 /**
- * Reads `count` messages as a member of a new group, or of the group `options.groupId`. If `settleMs` is set, it then
- * keeps reading until no message has arrived for that long. `stream` holds options for the client's consume(). Keys and
- * values are Buffers unless deserializers are given.
+ * Reads `count` messages, by default in a new consumer group and with keys and values as Buffers.
+ *
+ * @param settleMs if set, reading continues after `count` messages, until none has arrived for this long
+ * @param stream options for the client library's consume()
  */
 export async function consume({
   bootstrap,

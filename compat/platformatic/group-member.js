@@ -2,7 +2,10 @@
 // contact with its group coordinator, because version 1.35.0 of @platformatic/kafka never looks for a new coordinator.
 import { Consumer, stringDeserializers } from '@platformatic/kafka'
 
-/** The member exits after this long without a heartbeat, well before the session timeout reassigns its partitions. */
+/**
+ * The member exits after this long without a heartbeat. This is well below the session timeout, so it stops consuming
+ * before its partitions go to another member.
+ */
 const MAX_SILENCE_MS = 5000
 
 const consumer = new Consumer({
@@ -26,8 +29,9 @@ function assign(next) {
   for (const partition of before) if (!owned().includes(partition)) console.log('gave', partition, Date.now())
   for (const partition of owned()) if (!before.includes(partition)) console.log('got', partition, Date.now())
 }
-// Print each assignment change, so that the test can check that no two members own a partition at once. The client sets
-// this property before it confirms a revocation, so the old owner always prints first.
+// Print a line whenever this member gains or loses a partition, so that the test can check that no partition has two
+// owners at once. The old owner always prints first, because the client library sets `assignments` before it tells the
+// broker that it has released a partition.
 Object.defineProperty(consumer, 'assignments', { get: () => assignments, set: assign })
 process.on('exit', () => assign(null))
 

@@ -1,4 +1,4 @@
-// Implements with @platformatic/kafka the client operations that ../lib/node-scenarios.js needs.
+// Adapts @platformatic/kafka to the shared test scenarios in ../lib/node-scenarios.js.
 import assert from 'node:assert/strict'
 import { sharedEvenly } from '../lib/node-scenarios.js'
 import { eventually } from '../lib/runner.js'
@@ -39,7 +39,7 @@ export async function committed(bootstrap, groupId, topic) {
     .map(({ committedOffset }) => Number(committedOffset))
 }
 
-/** Returns the names of all Kafka errors in an error of this client, including nested errors. */
+/** Collects the Kafka error names from a @platformatic/kafka error and its nested errors. */
 export const errorNames = (error) =>
   [error?.apiId, ...(error?.errors ?? []).flatMap(errorNames), ...(error?.cause ? errorNames(error.cause) : [])].filter(
     Boolean,
@@ -76,9 +76,9 @@ export async function read({ groupId, fromEnd, seek, ...rest }) {
 }
 
 /**
- * Starts a group member that passes its messages to `sink`. `assigned()` returns the member's current partitions. The
- * member commits every 100 ms, or only when it leaves if `commitAtLeave` is set. That option exists because this client
- * stops consuming if a rebalance makes a commit fail.
+ * Starts a group member that appends its messages to `sink` and commits every 100 ms.
+ * @param commitAtLeave commit only when leaving the group. This works around the Platformatic client, which stops
+ *   consuming when a commit fails during a rebalance.
  */
 export async function member(bootstrap, groupId, topic, sink, { commitAtLeave = false, ...options } = {}) {
   const consumer = connectConsumer(bootstrap, { groupId, ...options })

@@ -7,9 +7,10 @@ import { scenario } from '../lib/runner.js'
 
 const LONG = { deadlineMs: 180_000 }
 /**
- * Command lines of two programs that run Confluent's serializers. Each program takes a JSON list of cases, and prints a
- * list of results. If a case has the field `bytes`, the program decodes those bytes. Otherwise it registers the schema
- * and encodes `value` (printed as Base64).
+ * Commands that run Confluent's Python and JavaScript serializers. Each takes a JSON list of test cases and prints a
+ * list of results:
+ * - A case with `bytes` is decoded.
+ * - Any other case registers its schema, encodes its `value`, and gives the result as Base64.
  */
 const PROGRAMS = { python: ['target/bin/python', '-B', 'values.py'], javascript: [process.execPath, 'values.cjs'] }
 const CASES = [
@@ -19,8 +20,8 @@ const CASES = [
     schema: readFileSync('schemas/payment.avsc', 'utf8'),
     value: { total: '1234567890123456.78', notes: { a: 'b' }, payer: { name: 'Jörg' } },
   },
-  // values.py and values.cjs give the option `java_package` different values. The registry therefore stores their
-  // otherwise equal Protobuf schemas separately.
+  // The Python and Node.js clients (values.py, values.cjs) use the same Protobuf schema, except for its `java_package`
+  // option. That difference makes the registry store a separate schema for each client.
   {
     type: 'PROTOBUF',
     message: 'shop.Basket',
@@ -77,8 +78,8 @@ for (const [name, program] of Object.entries(PROGRAMS)) {
       valueEncoding ? value : Buffer.from(value).toString('base64'),
     )
     assert.deepEqual(await ask(cases.map((each, index) => ({ ...each, bytes: written[index] }))), values)
-    // Protobuf cases are also compared by their bytes. The Python client decodes a value as the message type that its
-    // caller names, so it would not notice if the value's prefix (the message index) named a different type.
+    // For Protobuf, compare the raw bytes too, to catch a wrong message index (the prefix that identifies the message
+    // type). The Python client would miss that mistake, because it is told which type to decode.
     const protobuf = (all) => all.filter((_, index) => cases[index].type === 'PROTOBUF')
     assert.deepEqual(
       protobuf(written),

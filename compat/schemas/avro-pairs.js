@@ -8,8 +8,8 @@ const KINDS_BY_DEPTH = [[...KINDS, ...Array(30).fill('record')], KINDS, KINDS]
 /** Generates a random schema from `seed`. If `isChanged` is true, returns a slightly altered version of that schema. */
 function schemaOf(seed, isChanged) {
   const declared = new Set()
-  // Picks a random item for one place in the schema. Each place has its own seed, so a different pick at one place does
-  // not affect the others.
+  // Makes a random choice for one position (`place`) in the schema. Each position has its own seed, so that one choice
+  // can be changed while the rest of the schema stays the same.
   function pick(place, items) {
     const hash = [...place].reduce((sum, character) => Math.imul(sum, 31) + character.charCodeAt(0), seed)
     const random = new SeededRandom(hash)
@@ -48,8 +48,8 @@ function schemaOf(seed, isChanged) {
       const branch = type(`${place}|${index}`, depth + 1, true)
       const key = branch.name ?? branch.type ?? branch
       if (keys.size < keys.add(key).size) return [branch]
-      // The union already has a member of this type, so the new member is left out. The rest of the schema must not
-      // refer to the named types that the new member has declared.
+      // Drop this union branch, since its type is a duplicate. Also forget the named types that it declared, so that
+      // the rest of the schema cannot refer to them.
       for (const name of declared) if (!before.has(name)) declared.delete(name)
       return []
     })

@@ -33,8 +33,8 @@ scenario(
       // Values of more than 500 bytes are skipped. A random value of a recursive type may be so large that it exceeds
       // the registry's limits.
       if (hex === '-' || hex.length > 1000) continue
-      // Decoding the value and encoding it again must give the original bytes. This is trivially true if the whole Avro
-      // schema is "bytes", because Odradek passes such values through unchanged, as Confluent's serializers do.
+      // Decoding and re-encoding must give back the original bytes. This is trivially true if the whole schema is
+      // "bytes". Like Confluent's serializers, Odradek passes such values through unchanged.
       assert.equal(writer.encode(writer.decode(Buffer.from(hex, 'hex'))).toString('hex'), hex, printed)
       counts.values++
     }

@@ -114,9 +114,9 @@ function javaProperties({ server, ca: trusted, identity, user, password, jwt, to
 const withJava = async (clients) => (await java('Login', ...clients.map(javaProperties))).trim().split('\n')
 
 /**
- * Returns the client configurations to test, by name. Each has an expected `outcome`. The outcome 'read' means that a
- * client can write a record and read it back. Any other outcome is the exception that the Java client must throw.
- * Clients of other libraries must then fail too, but with any error.
+ * Returns the client configurations to test, by name. Each has an expected `outcome`:
+ * - 'read': the client can write a record and read it back.
+ * - An exception name: the Java client throws that exception. Other clients just have to fail.
  */
 function clientsOf({ bootstrap, saslBootstrap }) {
   const ssl = { server: bootstrap, ca: ca.trustStore, outcome: 'read' }
@@ -152,9 +152,9 @@ async function checkJava(program, clients) {
 }
 
 async function checkOthers(program, [name, client]) {
-  // kcat is skipped in two cases. The first is SCRAM with Apache Kafka 4: librdkafka before 2.6.1 repeats the nonce,
-  // which Apache Kafka 4 refuses and Odradek accepts. The second is signed OAuth tokens: Debian's build of kcat makes
-  // only unsigned tokens.
+  // Skip kcat where it cannot log in:
+  // - SCRAM on Apache Kafka 4, which rejects the repeated nonce sent by librdkafka before 2.6.1. Odradek accepts it.
+  // - Signed OAuth tokens. Debian's kcat can only make unsigned ones.
   const kcat = (program === 'apache' && name === 'SCRAM') || client.tokenUrl ? [] : [withKcat]
   const trying = [withKafkajs, ...kcat, withFranzGo].map(async (use) => {
     const failure = await use(client).then(() => undefined, String)

@@ -24,7 +24,7 @@ const dir = mkdtempSync(join(tmpdir(), 'odradek-security-'))
 process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
 const [oldCa, newCa] = [testCa(dir, 'old'), testCa(dir, 'new')]
 const both = oldCa.write('both.pem', oldCa.cert + newCa.cert)
-/** The TLS options of the producer, whose certificate is also replaced during the run. */
+/** The producer's TLS options. It starts with a certificate from the old CA, which the test later replaces. */
 const ssl = { ca: [oldCa.cert, newCa.cert], ...oldCa.issue({ name: 'node' }) }
 
 /**
@@ -51,8 +51,8 @@ async function reloadApacheKafka(port, store) {
 }
 
 /**
- * Connects with `identity`, and returns the issuer of the node's certificate. Rejects if the node refuses the identity,
- * which with TLS 1.2 happens during the handshake.
+ * Connects with the client certificate in `identity`, and returns the issuer of the node's certificate. Rejects if the
+ * node refuses the client. This needs TLS 1.2, because in TLS 1.3 the refusal arrives after the handshake.
  */
 async function issuerAt(port, identity) {
   const socket = tls.connect({ host: '127.0.0.1', port, ca: ssl.ca, ...identity, maxVersion: 'TLSv1.2' })
@@ -81,8 +81,8 @@ scenario(
         'super.users': 'User:CN=node',
         'allow.everyone.if.no.acl.found': false,
         'min.insync.replicas': 2,
-        // Each network thread of Apache Kafka reloads the stores separately, and a test connection reaches only one
-        // thread.
+        // Apache Kafka reloads its TLS stores separately in each network thread. With just one thread, a single test
+        // connection shows whether the reload is done.
         'num.network.threads': 1,
       }),
     )
@@ -138,8 +138,8 @@ scenario(
         () => newCa.cert,
         (port) => issuerAt(port, oldIdentity).then(() => false, Boolean),
       )
-      // The nodes have replaced their certificates while running. Restart the nodes one by one, to check that a
-      // restarted node can connect to peers that have kept running since the replacement.
+      // The running nodes have reloaded their certificates, but only new connections use the new ones. Restart the
+      // nodes one by one, so that each has to reconnect to the others.
       for (const [place, node] of nodes.entries()) {
         await node.kill()
         await node.start(PROGRAMS[place])

@@ -37,8 +37,8 @@ function certify(name, { key, subject = name, by, extensions = LEAF, days = 36_5
   if (key === undefined) makeKey(name)
   else concatenate(`${name}.key`, `${key}.key`)
   openssl(`req -new -key ${name}.key -subj /CN=${subject} -out ${name}.csr`)
-  // If `extensions` is empty, key identifiers are turned off explicitly, because OpenSSL versions later than 3.0 add
-  // key identifiers by default.
+  // OpenSSL after 3.0 adds key identifiers by default. To get a certificate with no extensions, they must be turned off
+  // explicitly.
   writeFileSync(`${name}.ext`, extensions || 'subjectKeyIdentifier=none\nauthorityKeyIdentifier=none')
   const signer = by === undefined ? `-signkey ${name}.key` : `-CA ${by}.crt -CAkey ${by}.key`
   openssl(`x509 -req -in ${name}.csr ${signer} -days ${days} -extfile ${name}.ext ${options} -out ${name}.crt`)
@@ -65,9 +65,9 @@ function pkcs12(name, leaf, issuers, { options = '', password = PASSWORD } = {})
 }
 
 /**
- * Prepares the key stores to test, and returns `{ stores, commands }`. `stores` maps the name of each key store to its
- * broker settings. Some of the key stores do not exist yet: `commands` lists the commands that Stores.java must run to
- * create them with keytool.
+ * Prepares the key stores to test. Returns:
+ * - `stores`: the broker settings for each key store, by name
+ * - `commands`: the keytool commands that Stores.java must still run to create some of them
  */
 export function keyStores() {
   const commands = []

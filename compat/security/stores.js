@@ -25,9 +25,7 @@ const ONLY_ODRADEK_LOADS = [
   'pbes2-pem',
   'scrypt-pem',
 ]
-/**
- * Key stores for which the certificates that Odradek presents to a client differ from those that Apache Kafka presents.
- */
+/** The key stores for which Odradek does not send clients the same certificates as Apache Kafka does. */
 const OTHER_CERTIFICATES = ['with-trust-store-pem', 'former-issuer-p12', 'two-keys-p12']
 /**
  * True if the running version of Node refuses certificates with short keys. Node 24.5 and later do, because their
@@ -56,8 +54,8 @@ const dir = mkdtempSync(join(tmpdir(), 'odradek-stores-'))
 process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
 
 /**
- * Returns the names of the key stores in `stores` that Apache Kafka cannot load. Before loading them, Stores.java runs
- * `commands`, such as keytool calls, to create the store files that are still missing.
+ * Tries to load each key store with Apache Kafka's code, and returns the names of those that fail. `commands`, such as
+ * keytool calls, run first to create any missing store files.
  */
 function runJava({ stores, commands }) {
   const loads = Object.entries(stores).map(([name, settings]) => [

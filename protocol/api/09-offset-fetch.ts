@@ -33,9 +33,8 @@ export const OffsetFetchRequest = message(
 export type OffsetFetchRequest = typeof OffsetFetchRequest.T
 
 /**
- * The wire type of a committed offset. Encoding accepts any 64-bit value, so that the broker can return an offset above
- * 2^53 exactly as the client committed it. Decoding, which only the receiver of the response does, yields a JavaScript
- * number.
+ * The wire type of a committed offset. It decodes to a plain number, but can encode any int64. That lets the broker
+ * return an offset above 2^53 exactly as the client committed it.
  */
 const committedOffset: Field<number, Int64> = int53
 

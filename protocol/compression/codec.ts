@@ -9,16 +9,15 @@ export type Magic = 0 | 1 | 2
 export interface Decoding {
   readonly magic: Magic
   /**
-   * If true, data that the Java client cannot read is refused, even if Odradek's decoders can read it. The option is
-   * true for records from a producer. It is false for stored records, because earlier releases of Odradek may have
-   * stored data that the Java client cannot read.
+   * If true, accept only data that the Java client could decompress too. New records from producers are checked this
+   * way. Stored records are not, because earlier releases of Odradek were more lenient.
    */
   readonly strict: boolean
 }
 
 /**
- * The values of `compression.type` that name a codec, which are all values except `producer`. In this config, the value
- * for no compression is `uncompressed`. Kafka does not accept the value `none`.
+ * The values of the topic config `compression.type`, except `producer`. Note that Kafka calls no compression
+ * `uncompressed` here, not `none`.
  */
 export type CompressionType = 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 

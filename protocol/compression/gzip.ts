@@ -9,8 +9,8 @@ import { type ZlibStream, zlibStream } from './zlib-stream.ts'
 const HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff])
 const TRAILER_BYTES = 8
 /**
- * Node's zlib is used if the decompressed data has at most this size, and pako is used otherwise. zlib is three times
- * as fast as pako, but cannot stream synchronously.
+ * Data that decompresses to at most this size is decompressed in one call to Node's zlib. Larger data is streamed
+ * through pako, which takes three times as long. zlib has no synchronous streaming API.
  */
 const MAX_BYTES_AT_ONCE = 16 * 1024 * 1024
 const MAX_EXPANSION = 1032
@@ -25,8 +25,8 @@ const GZIP_WINDOW_BITS = 31
  */
 const AFTER_EMPTY_MEMBER = Buffer.concat([Buffer.alloc(TRAILER_BYTES), HEADER.subarray(0, 2)])
 /**
- * Strict decoding accepts at most this many empty members (concatenated gzip streams). Java's GZIPInputStream recurses
- * for each empty member, and overflows its stack after a few thousand.
+ * gzip data can consist of several concatenated streams, called members. Java's GZIPInputStream overflows its stack
+ * after a few thousand empty members, so strict decoding rejects data with more than this many.
  */
 const MAX_EMPTY_MEMBERS = 1000
 
@@ -64,11 +64,11 @@ export class GzipEncoder {
 
 /** Decompresses one or more concatenated gzip members. Each yielded buffer may overwrite the previous buffer. */
 export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
-  // Like the Java client, strict mode refuses data with too many empty gzip members (see MAX_EMPTY_MEMBERS). Node's
-  // zlib cannot count members, so data that may contain an empty one goes to `inflateInPieces`, which counts them.
+  // Gzip data may consist of several concatenated streams. Strict mode limits how many of them may be empty, as the
+  // Java client does. Node's zlib cannot count them, so if there may be an empty stream, use the decoder that can.
   if (strict && data.includes(AFTER_EMPTY_MEMBER)) return yield* inflateInPieces(data, strict)
-  // The reusable buffer is removed from `idleOutput` while the caller reads from the buffer. Otherwise another call of
-  // `gzipPieces` could overwrite the buffer in the meantime.
+  // Take the shared buffer for exclusive use, so that another decompression cannot overwrite it while the caller is
+  // still reading.
   const output = idleOutput ?? Buffer.allocUnsafeSlow(PIECE_BYTES)
   idleOutput = undefined
   try {
@@ -90,9 +90,8 @@ function declaredBytes(data: Buffer): number {
 }
 
 /**
- * Decompresses small data into `output`, with a zlib stream that is reused for every call. Returns a result only if
- * zlib consumes all of `data`, and produces exactly as many bytes as the gzip trailer declares. Otherwise returns
- * undefined, and the slower functions below decode or refuse the data.
+ * The fast path for small data: decompresses into `output` with a reused zlib stream. Returns undefined for anything
+ * unusual, such as leftover input or a wrong size in the gzip trailer. The caller then takes a slower path.
  */
 function inflateInto(output: Buffer, data: Buffer): Buffer | undefined {
   const declared = declaredBytes(data)
@@ -109,12 +108,12 @@ function inflateInto(output: Buffer, data: Buffer): Buffer | undefined {
 }
 
 /**
- * Decompresses with Node's zlib in one call. Returns undefined if the size that the gzip trailer declares exceeds
- * MAX_BYTES_AT_ONCE, or if the output does not fit in the buffer that was allocated for the declared size.
+ * Tries to decompress everything in one zlib call, into a buffer sized from the gzip trailer. Returns undefined if the
+ * output is too large for a single call, or overflows that buffer.
  */
 function inflateAtOnce(data: Buffer): Buffer | undefined {
-  // The size that the gzip trailer declares may be wrong, but it usually lets zlib allocate a single buffer of the
-  // right size.
+  // The gzip trailer states the uncompressed size. It may be wrong, but it is a good guess for the size of the output
+  // buffer, and usually lets zlib allocate just once.
   const declared = Math.min(declaredBytes(data), data.length * MAX_EXPANSION)
   if (declared > MAX_BYTES_AT_ONCE) return undefined
   const chunkSize = Math.max(declared + 1, MIN_CHUNK_BYTES)

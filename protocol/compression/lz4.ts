@@ -5,9 +5,9 @@ import type { Scratch } from './scratch.ts'
 import { xxhash32 } from './xxhash32.ts'
 
 /**
- * The npm package lz4-napi puts a 4-byte prefix before each raw LZ4 block. The prefix holds the decompressed size
- * (little-endian). `uncompressSync` treats that size as an upper limit, and may overwrite the prefix in the buffer that
- * is passed in.
+ * The API of the npm package lz4-napi. Its compressed format is a 4-byte little-endian prefix with the decompressed
+ * size, followed by a raw LZ4 block. `uncompressSync` treats the size as an upper limit, and may overwrite the prefix
+ * in its input.
  */
 interface Lz4Package {
   compressSync(data: Buffer): Buffer
@@ -44,9 +44,8 @@ const FLAG_BLOCK_CHECKSUM = 0x10
 const FLAG_INDEPENDENT = 0x20
 
 /**
- * The WebAssembly package that is used if the native package lz4-napi is missing. Both packages wrap the same LZ4
- * library. The WebAssembly package has an older release of that library, which must be told the exact decompressed size
- * of a block.
+ * The WebAssembly fallback for the native package lz4-napi. It wraps an older release of the same LZ4 library, and that
+ * release must be told a block's exact decompressed size.
  */
 const FALLBACK = {
   packageName: 'lz4-wasm-nodejs',
@@ -95,16 +94,16 @@ function measure(block: Buffer): BlockLayout {
 }
 
 /**
- * Throws if the last match (a copy of earlier output) of an LZ4 block is too close to the end of the block. The
- * reference library liblz4 refuses such blocks. The npm packages that this file uses to decompress would accept them.
+ * Throws if an LZ4 block has a back-reference (a "match") too close to its end. liblz4 refuses such a block, but the
+ * npm decoders in this file would accept it.
  */
 function checkBlockEnd(block: Buffer, maxBytes: number): void {
   const { size, lastMatch } = measure(block)
   if (lastMatch === undefined) return
   if (size - lastMatch.end < LAST_LITERALS)
     throw undecodable('lz4', `a block has fewer than ${LAST_LITERALS} literals after its last match`)
-  // The LZ4 format forbids a match that starts in a block's last 12 bytes. Like liblz4, apply this rule as if the block
-  // had the maximum size.
+  // In LZ4, no match (back-reference) may start in the last 12 bytes of a block. Like liblz4, check this against the
+  // maximum block size, not the actual size.
   if (maxBytes - lastMatch.start < LAST_MATCH_DISTANCE)
     throw undecodable('lz4', `a match begins in the last ${LAST_MATCH_DISTANCE} bytes of a full block`)
 }
@@ -225,8 +224,8 @@ function readFrameHeader(data: Buffer, magic: Magic): FrameHeader {
   if (sizeId < 4) throw undecodable('lz4', `unknown block size id ${sizeId}`)
   const descriptorEnd = (flags & FLAG_CONTENT_SIZE) === 0 ? 6 : 14
   if (data.length <= descriptorEnd) throw undecodable('lz4', 'truncated frame header')
-  // The header checksum is not verified for record format 0. In that format some clients include the frame's magic
-  // number in the checksum, as Kafka's first LZ4 implementation wrongly did.
+  // Do not verify the header checksum in record format 0, where some clients get it wrong. Like Kafka's first LZ4
+  // implementation, they include the frame's magic number in it.
   if (magic !== 0 && data[descriptorEnd] !== headerChecksum(data, 4, descriptorEnd)) {
     throw undecodable('lz4', 'wrong header checksum')
   }

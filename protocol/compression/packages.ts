@@ -77,8 +77,8 @@ export function resolvePackage(packageName: string): string {
 }
 
 /**
- * Reads a source file of an npm package. The file is program code, so it is read directly from the file system, as an
- * imported module is. The read does not go through the broker's `Disk` interface.
+ * Reads a source file of an npm package. This is code, not broker data, so it bypasses the broker's disk abstraction,
+ * as `import` does.
  */
 export function readPackageFile(path: string): Buffer {
   return require('node:fs').readFileSync(path)

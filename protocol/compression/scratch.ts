@@ -10,8 +10,8 @@ const MAX_BLOCK_BYTES = 4 * 1024 * 1024
  */
 const SLACK_BYTES = 64
 /**
- * The address in the WebAssembly memory to which a compressed block is copied for decoding. The decompressed bytes are
- * written to the start of that memory.
+ * Where the compressed input block goes in the WebAssembly memory. It follows the output area, which starts at address
+ * 0.
  */
 const BLOCK_AT = SCRATCH_BYTES + SLACK_BYTES
 
@@ -49,9 +49,8 @@ export class Scratch {
   }
 
   /**
-   * Appends decompressed bytes to this buffer's content, or returns false if they do not fit. The method `decode`
-   * writes its output directly after the current content. So if `piece` comes from `decode`, no copy is needed, and
-   * only the content's length is updated.
+   * Appends decompressed bytes to the scratch buffer, or returns false if they do not fit. The output of `decode` is
+   * already in the right place, so it is not copied.
    */
   add(piece: Buffer): boolean {
     if (this.#used + piece.length > SCRATCH_BYTES) return false
@@ -61,9 +60,9 @@ export class Scratch {
   }
 
   /**
-   * Decompresses one LZ4 or snappy block into this buffer, after the buffer's current content, and returns the
-   * decompressed bytes. Returns undefined if the block could not be decompressed here. The caller then passes the block
-   * to the codec's npm package, which either decodes the block or reports why the block is invalid.
+   * Decompresses one LZ4 or snappy block into this buffer's free space, and returns the decompressed bytes. Returns
+   * undefined on failure. The caller then falls back on the codec's npm package, which decodes the block or explains
+   * the error.
    */
   decode(codec: keyof Decoders, block: Buffer, maxBytes: number): Buffer | undefined {
     if (this.#decoders === undefined || block.length > MAX_BLOCK_BYTES) return undefined

@@ -22,8 +22,8 @@ const XERIAL_HEADER_BYTES = 16
 const XERIAL_VERSION = 1
 const XERIAL_BLOCK_BYTES = 32 * 1024
 /**
- * A raw snappy block is invalid if its declared decompressed length is more than this many times its compressed length.
- * The limit is safe because snappy's best ratio is lower: 3 compressed bytes expand to at most 64 bytes.
+ * A snappy block that claims to expand by more than this factor is rejected as corrupt. Valid data stays below the
+ * limit: at best, 3 bytes expand to 64, a factor of about 21.
  */
 const MAX_EXPANSION = 32
 
@@ -84,8 +84,8 @@ function* xerialBlocks(data: Buffer, strict: boolean, scratch: Scratch | undefin
   let at = XERIAL_HEADER_BYTES
   while (at < data.length) {
     if (isXerial(data.subarray(at))) {
-      // Another snappy stream begins here, with a header of its own. The Java client checks the format version in every
-      // header except the first. With `strict`, make the same check, to refuse data that the Java client cannot read.
+      // This is the header of a second, concatenated snappy stream. The Java client ignores the version in the first
+      // header but checks it in later ones, so `strict` mode does too.
       const version = data.readInt32BE(at + XERIAL_MAGIC.length)
       if (strict && version < XERIAL_VERSION) throw undecodable('snappy', `unsupported framing version ${version}`)
       at += XERIAL_HEADER_BYTES
@@ -115,8 +115,8 @@ function decompressBlock(block: Buffer, scratch: Scratch | undefined): Buffer {
 }
 
 /**
- * Reads the decompressed length with which a raw snappy block begins, an unsigned varint of at most 32 bits. Returns
- * that length and the position after it.
+ * Reads the preamble of a raw snappy block, which is the decompressed length as an unsigned 32-bit varint. Returns the
+ * length and the position after the preamble.
  */
 function readPreamble(block: Buffer): { length: number; elementsAt: number } {
   let length = 0

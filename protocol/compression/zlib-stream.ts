@@ -1,9 +1,9 @@
 import type { Transform } from 'node:stream'
 
 /**
- * A stream of `node:zlib`, with the private properties that let one decoder serve many synchronous calls (ADR 22).
- * Node's public synchronous functions create a new decoder and buffer for each call. For a batch of 16 KiB, that takes
- * about as long as the decoding itself.
+ * The private API of a `node:zlib` stream. It allows synchronous decompression with a reused decoder (ADR 22). Node's
+ * public synchronous functions create a new decoder and buffer on every call, which about doubles the time for a 16 KiB
+ * batch.
  */
 export interface ZlibStream {
   readonly _handle: {

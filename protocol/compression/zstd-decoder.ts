@@ -5,9 +5,8 @@ import { INPUT_BYTES, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zs
 import { canDecodeNatively, nativePieces } from './zstd-native.ts'
 
 /**
- * This file decompresses zstd with a WebAssembly build of libzstd, which works on every version of Node. This decoder
- * is the fallback for Node's native decoder (zstd-native.ts). The fallback is used for large frames, for concatenated
- * frames, and whenever the native decoder is missing or fails.
+ * Decompresses zstd with a WebAssembly build of libzstd, which works on every Node version. It takes over when Node's
+ * native decoder (zstd-native.ts) is missing or fails. It is also used for large or concatenated frames.
  */
 
 /** The C functions of libzstd. Their pointer arguments are addresses in `memory`. */
@@ -93,8 +92,9 @@ class Decoder {
   }
 
   /**
-   * The output limit to pass to `next` in strict mode. The limit is chosen so that this decoder refuses the same frames
-   * as the Java client (see `outputBytesAt`).
+   * The output buffer size to use in strict mode, which must reject the same frames as the Java client. The buffer size
+   * affects what is rejected: libzstd skips its check of a frame's window size when the whole output fits in the
+   * buffer.
    */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)
@@ -152,8 +152,8 @@ export function* wasmPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
     decoder.reset()
     for (let at = 0; at < data.length; at += INPUT_BYTES) {
       decoder.feed(data.subarray(at, at + INPUT_BYTES))
-      // Looping until the input is used up also drains the output, because libzstd consumes the last byte of a frame
-      // only after it has returned all of that frame's output.
+      // No flush is needed after this loop, because libzstd returns all of a frame's output before it consumes the
+      // frame's last byte.
       while (decoder.hasInput) yield decoder.next(strict ? decoder.strictOutputBytes : PIECE_BYTES)
     }
     if (!decoder.isBetweenFrames) throw undecodable('zstd', 'truncated frame')

@@ -21,8 +21,8 @@ const FLAG_SINGLE_SEGMENT = 0x20
 const FLAG_CHECKSUM = 0x04
 const CHECKSUM_BYTES = 4
 /**
- * These two arrays give the size in bytes of two fields of the frame header: the dictionary id and the content size.
- * The header's descriptor byte has a two-bit flag for each field, and the flag's value is the index into the array.
+ * The possible sizes in bytes of the frame header's dictionary id and content size. Each array is indexed by a two-bit
+ * flag from the descriptor byte.
  */
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4]
 const CONTENT_SIZE_BYTES = [0, 2, 4, 8]
@@ -34,11 +34,12 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Returns the output buffer size for a frame. libzstd validates a frame's window size only if the output does not fit
- * in the buffer. Using the Java client's buffer size therefore makes Odradek refuse the same frames as that client.
+ * Returns the output buffer size for a frame, chosen so that Odradek accepts the same frames as the Java client. The
+ * buffer size matters because libzstd skips its check of the window size when the whole output fits in the buffer.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
-  // A single-segment frame has no window size to validate, so its buffer can be larger than the Java client's.
+  // The Java client's buffer size is used only so that libzstd checks the frame's window size as it does for that
+  // client. A single-segment frame has no window size, so it can have a larger buffer.
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES
 
 /** Returns whether the headers in `data` describe one frame that ends exactly where `data` ends. */

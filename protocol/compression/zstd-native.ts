@@ -9,8 +9,8 @@ import { INPUT_BYTES, isOneFrame, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES 
  */
 const CONTINUE = 0
 /**
- * A zstd frame that holds the text "ok". This file decodes the frame as a test before decoding any real data. The test
- * is needed because this file relies on private properties of Node's zlib streams.
+ * The text "ok", compressed with zstd. The decoder relies on private properties of Node's zlib streams, so it is tried
+ * on this sample before it gets real data.
  */
 const SAMPLE_FRAME = '28b52ffd20021100006f6b'
 
@@ -27,9 +27,7 @@ export function canDecodeNatively(data: Buffer): boolean {
   return isUsable && data.length <= INPUT_BYTES && isOneFrame(data)
 }
 
-/**
- * Tests whether this runtime's zstd stream works as this file needs, by decoding a sample frame twice with one stream.
- */
+/** Tests whether this runtime's native zstd stream can be reused, by decoding a sample frame with it twice. */
 function decodesSample(): boolean {
   const decodes = () => Array.from(nativePieces(Buffer.from(SAMPLE_FRAME, 'hex'), true), String).join() === 'ok'
   try {
@@ -40,9 +38,8 @@ function decodesSample(): boolean {
 }
 
 /**
- * Decompresses one frame. Each yielded buffer overwrites the previous buffer. The generator's return value is undefined
- * if the whole frame was decoded. If libzstd refuses the frame, the return value is the number of bytes that were
- * yielded before the error.
+ * Decompresses one frame piece by piece. Each yielded piece overwrites the previous one.
+ * @returns undefined on success, or the number of bytes yielded before libzstd reported an error
  */
 export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer, number | undefined, void> {
   const stream = idleStream ?? zlibStream(zlib.createZstdDecompress())
@@ -51,8 +48,8 @@ export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer,
   idleOutput = undefined
   let [read, yielded] = [0, 0]
   try {
-    // Looping until the input is used up also drains the output, because libzstd consumes the last byte of a frame only
-    // after it has returned all of that frame's output.
+    // No final flush is needed after this loop: libzstd does not consume a frame's last byte until it has returned all
+    // of the output.
     for (let room = strict ? outputBytesAt(frame, 0) : PIECE_BYTES; read < frame.length; room = PIECE_BYTES) {
       stream._handle.writeSync(CONTINUE, frame, read, frame.length - read, output, 0, room)
       const [bytes, readNow] = [room - stream._writeState[0]!, frame.length - stream._writeState[1]!]

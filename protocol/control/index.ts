@@ -11,9 +11,9 @@ import { SnapshotHeaderRecord } from './snapshot-header-record.ts'
 import { VotersRecord } from './voters-record.ts'
 
 /**
- * This file encodes and decodes the values of control records: transaction markers, and the control records of the
- * metadata log. Each value begins with an int16 version. The schemas for the metadata log declare that version as a
- * field. The schema of a transaction marker does not, so this file reads and writes a marker's version itself.
+ * Encodes and decodes the values of control records: transaction markers and the KRaft control records. Every value
+ * starts with an int16 version. The KRaft schemas declare it as a field. The EndTxnMarker schema does not, so for
+ * markers this file reads and writes the version itself.
  */
 
 const MESSAGES = {
@@ -58,8 +58,8 @@ export function decodeControlRecord(type: number, value: Buffer): ControlRecord 
   const reader = new Reader(value)
   const version = reader.int16()
   if (version < 0) throw new DecodeError(`control record: invalid version ${version}`)
-  // The version has just been read. Every schema except that of a transaction marker has the version as its first
-  // field, so rewind to let the schema read it again.
+  // Rewind, because the schema reads the version again as its first field. Transaction markers are the exception: their
+  // schema starts after the version.
   if (!isMarker(type)) reader.position = 0
   return {
     type: type as ControlType,

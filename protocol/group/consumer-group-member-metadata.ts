@@ -28,9 +28,8 @@ export const ConsumerGroupMemberMetadataValue = message(
     subscribedTopicRegex: string.nullable(),
     rebalanceTimeoutMs: int32.default(-1),
     serverAssignor: string.nullable(),
-    // This field is null for a member that does not use the classic protocol. The null must be written explicitly,
-    // because Apache Kafka reads a missing field as an empty struct, which marks a classic member. Do not add
-    // `.default(null)`: the encoder omits a tagged field that equals its default.
+    // Null for members that use the new consumer protocol. Do not add `.default(null)`: the encoder would then omit the
+    // field, and Apache Kafka reads a member without this field as a classic member.
     classicMemberMetadata: struct({
       sessionTimeoutMs: int32,
       supportedProtocols: array({ name: string, metadata: bytes }),

@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, bytes, int32, string } from '../schema/types.ts'
 
 /**
- * The subscription of a consumer in a classic group, which JoinGroup carries as the `metadata` of each protocol, after
- * an int16 version. v1 adds the owned partitions (KIP-429), v2 adds the generation (KIP-792), and v3 adds the rack
+ * The subscription of a consumer in a classic group. JoinGroup carries it in each protocol's `metadata` field, prefixed
+ * with an int16 version. v1 adds the owned partitions (KIP-429), v2 adds the generation (KIP-792), and v3 adds the rack
  * (KIP-881).
  */
 

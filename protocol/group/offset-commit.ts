@@ -2,10 +2,11 @@ import { message } from '../schema/message.ts'
 import { exactInt53, int32, int53, string, uuid } from '../schema/types.ts'
 
 /**
- * This file defines the two record types that store a committed offset. Both have the same key fields. Old Kafka
- * releases wrote type 0 (LegacyOffsetCommit). The current type is 1 (OffsetCommit), whose value has several versions.
- * Only v1 has an expire timestamp. v3 adds the leader epoch (KIP-320). v4 is flexible and may have the topic id.
- * Odradek writes v1 if the offset has an expire timestamp, and v4 otherwise.
+ * The two record types that store a committed offset. Their keys have the same fields.
+ * - Type 0 (LegacyOffsetCommit) was written by old Kafka releases.
+ * - Type 1 (OffsetCommit) is the current one. Its value has an expire timestamp only in v1. v3 adds the leader epoch
+ *   (KIP-320). v4 is flexible and may have the topic id.
+ * Odradek writes OffsetCommit v4, or v1 if the offset has an expire timestamp.
  */
 
 export const LegacyOffsetCommitKey = message(

@@ -13,8 +13,8 @@ export const HEADER_UP_TO_MAGIC = 17
 /** Size of a v2 batch's header, after which the records begin. */
 export const BATCH_OVERHEAD = 61
 /**
- * The size in bytes of the fixed part of a legacy message, indexed by the message's magic (0 or 1). The key and the
- * value are not counted. The offset field and the size field, which precede the message, are not counted either.
+ * The bytes of overhead in a legacy message, for magic 0 and magic 1. This excludes the offset and size fields that
+ * precede the message.
  */
 export const MESSAGE_OVERHEAD = [14, 22] as const
 export const MAX_SEQUENCE = 0x7fffffff
@@ -64,9 +64,9 @@ export function addToSequence(sequence: number, increment: number): number {
 }
 
 /**
- * Gives access to one log entry in a buffer, without copying it. The entry is a v2 batch or a legacy message, which may
- * wrap compressed messages. Fields are read on demand, so `buffer` needs to hold only the header if only header fields
- * are used. For a legacy message, the fields that its format lacks are -1 or false.
+ * A zero-copy view of a v2 batch or a legacy message, including a compressed wrapper message. Fields are read on
+ * demand, so a buffer with just the header is enough for reading header fields. Fields that a legacy format lacks read
+ * as -1 or false.
  */
 export class BatchView {
   readonly buffer: Buffer

@@ -5,18 +5,17 @@ import { BATCH_OVERHEAD, BatchField, type BatchView, batches, LOG_OVERHEAD, Time
 import { buildMessageSet, type LegacyInput, type LegacyMagic, readMessages } from './legacy.ts'
 import { inflateRecords, readRecords } from './record.ts'
 
-/** The fixed cost of converting one record, expressed as the number of bytes that take as long to convert. */
+/**
+ * Conversion work is measured in bytes. Each record counts as this many extra bytes, to account for its fixed overhead.
+ */
 const RECORD_COST_BYTES = 256
 /**
- * The maximum cost of converting one batch, counted as its decompressed size plus RECORD_COST_BYTES for each record.
- * The limit is needed because all records of the batch are in memory at once.
+ * The largest batch that can be converted, measured as its decompressed size plus a fixed overhead per record.
+ * Conversion holds all of a batch's records in memory at once.
  */
 const MAX_BATCH_COST_BYTES = 64 * 1024 * 1024
 
-/**
- * The number of bytes of records that may still be converted to a legacy format for one Fetch request. The batch that
- * exhausts this budget is still converted, but no later batch is.
- */
+/** How many more bytes one Fetch request may convert to a legacy format. The last batch may overshoot the budget. */
 export interface ConversionBudget {
   bytes: number
 }
@@ -101,8 +100,8 @@ function readLegacyEntry(entry: BatchView, budget: ConversionBudget): Iterable<L
 }
 
 /**
- * Runs `decompress` and returns its result. If `decompress` throws, the amount of work that it has done is unknown. In
- * that case the maximum cost of a batch is subtracted from `budget`.
+ * Runs `decompress`. If it throws, `budget` is charged the maximum cost of a batch, because the amount decompressed
+ * before the error is unknown.
  */
 function charged<T>(budget: ConversionBudget, decompress: () => T): T {
   try {
@@ -114,9 +113,8 @@ function charged<T>(budget: ConversionBudget, decompress: () => T): T {
 }
 
 /**
- * Returns `bytes` bytes of padding for a Fetch response. The padding starts like a batch header, with the offset -1 and
- * a size greater than the number of bytes that follow. A client therefore takes the padding for a truncated batch and
- * ignores it.
+ * Returns padding of the given length for a Fetch response. It looks like the start of a batch that was cut off, so
+ * clients ignore it.
  */
 function overflowHeader(bytes: number): Buffer {
   const filler = Buffer.alloc(Math.max(bytes, LOG_OVERHEAD))

@@ -5,8 +5,8 @@ import { Cursor } from './varint.ts'
 /** The maximum number of decompressed bytes that `PieceInput` reads before it pauses to let other work run. */
 const MAX_STEP_BYTES = 256 * 1024
 /**
- * `PieceInput` measures its work in decompressed bytes. Even a tiny buffer counts as this many bytes, because every
- * call of the codec takes time.
+ * The reader yields after a certain number of decompressed bytes. Every chunk counts as at least this many, since even
+ * a tiny one costs a call to the codec.
  */
 const MIN_STEP_BYTES = 512
 const EMPTY: Buffer = Buffer.alloc(0)
@@ -29,12 +29,9 @@ export class PieceInput {
   readonly #pieces: Iterator<Buffer>
   /** The most recent buffer of decompressed bytes that the codec has returned. */
   #piece = EMPTY
-  /** The position in `#piece` at which `PieceInput` will pause to let other work run. */
+  /** The position in the current decompressed buffer at which to pause and let other work run. */
   #stepEnd = 0
-  /**
-   * The number of bytes of the current decompressed buffer that have been handed to `cursor`, either in place or as a
-   * copy.
-   */
+  /** How many bytes of the current decompressed buffer have been passed to `cursor` so far. */
   #taken = 0
   /** The total size of all buffers that the codec has returned, except the most recent one. */
   #earlierBytes = 0
@@ -96,8 +93,8 @@ export class PieceInput {
   }
 
   /**
-   * Points `cursor` at the buffer that the codec returned most recently, so that no bytes need to be copied. Returns
-   * false if the next `bytes` bytes are not all in that buffer.
+   * Tries to make the next `bytes` bytes readable without copying them. This works only if they all lie in the latest
+   * buffer of decompressed data.
    */
   #readInPlace(bytes: number): boolean {
     const start = this.#taken - this.available

@@ -9,8 +9,8 @@ import type { ByteSink } from './piece-input.ts'
 export const MAX_SMALL_TIMESTAMP = 2 ** 50
 
 /**
- * Describes the record that `walkRecords` is currently visiting. The view holds the record's key and the other fields
- * that precede the record's value. The same view object is reused for all records.
+ * The current record during an iteration over a batch. It exposes the offset, timestamp and key, but not the contents
+ * of the value or headers. One instance is reused for all records.
  */
 export class RecordView {
   /** The index of this record within its batch. */
@@ -18,7 +18,9 @@ export class RecordView {
   offset = 0
   /** Timestamp in milliseconds, or -1 for none. A value beyond 2^53 is rounded. */
   timestamp = NO_TIMESTAMP
-  /** The exact timestamp, set only if `timestamp` may have been rounded. */
+  /**
+   * The exact timestamp. It is set only if the value is so large that a JavaScript number might not hold it exactly.
+   */
   largeTimestamp: bigint | undefined = undefined
   /** True if the timestamp type is LogAppendTime, which means that a broker has set the timestamp. */
   isStamped = false
@@ -36,8 +38,8 @@ export class RecordView {
   /** Size of the value and the headers together, in the encoding of a v2 record. */
   restBytes = 0
   /**
-   * If the callback of `walkRecords` sets this field, the record's value and headers are copied to the sink after the
-   * callback returns. This does not work with the option `verify`.
+   * To get the record's value and headers, a `walkRecords` callback sets this field. The bytes are written to the sink
+   * after the callback returns. This does not work together with the `verify` option.
    */
   sink: ByteSink | undefined = undefined
 
@@ -72,10 +74,11 @@ export type RecordVisitor = (record: RecordView) => boolean | void
 
 export interface WalkOptions {
   /**
-   * Turns on extra checks. (1) The value and the headers of a v2 record must end exactly where the record's declared
-   * size says. (2) A key in a compressed batch must not exceed `REQUEST_LIMITS.compressedKeyBytes`. (3) The Java client
-   * must be able to decompress the records. (4) Each legacy message inside a compressed wrapper must have a correct
-   * checksum.
+   * If true, the following is checked while the records are read:
+   * - Each v2 record has exactly its declared size.
+   * - No key in a compressed batch exceeds `REQUEST_LIMITS.compressedKeyBytes`.
+   * - The Java client could decompress the records.
+   * - Each legacy message inside a compressed wrapper has a correct checksum.
    */
   verify?: boolean
 }

@@ -30,8 +30,9 @@ export function* walkMessages(entry: BatchView, visit: RecordVisitor, verify: bo
   // The messages inside a compressed wrapper already have absolute offsets in two cases: with magic 0, and with magic 1
   // if the wrapper's own offset is 0. librdkafka before 0.9.2 wrote wrappers with the offset 0.
   if (entry.magic === 0 || entry.lastOffset === 0) return yield* walk().run(visit)
-  // With magic 1 the inner messages have relative offsets, and their compressed wrapper has the absolute offset of the
-  // last message. A first pass finds the last relative offset, from which the base offset follows.
+  // With magic 1, the messages inside a compressed wrapper have relative offsets, and the wrapper has the absolute
+  // offset of the last one. So base offset = wrapper offset - last relative offset. This first pass finds the last
+  // relative offset.
   let last = 0
   yield* walk().run(({ offset }) => {
     last = offset

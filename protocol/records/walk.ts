@@ -137,7 +137,7 @@ class BatchWalk {
     yield* input.fill(MAX_VARINT_BYTES)
     const count = cursor.varint()
     if (count < 0) throw invalidRecord(`a record with ${count} headers`)
-    // Each header has two fields with a length: its key and its value.
+    // Each header consists of two length-prefixed fields: a key and a value.
     for (let field = 0; field < 2 * count; field++) {
       if (input.available < MAX_VARINT_BYTES) yield* input.fill(MAX_VARINT_BYTES)
       const length = field % 2 === 0 ? headerKeyLength(cursor) : cursor.varint()

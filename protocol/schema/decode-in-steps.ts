@@ -8,9 +8,9 @@ import { defaultOf, type FieldSpec, minBytes, type Type } from './types.ts'
 const STEP_ELEMENTS = 2048
 
 /**
- * Decodes a message that has long arrays. This function is a generator, so that the caller can do other work at each
- * yield. It yields only after a complete element of a top-level array. The reader's `pieceElements` limits how many
- * array elements may be nested inside one top-level element.
+ * Decodes a large message in steps, so that the caller can do other work in between. Each element of a top-level array,
+ * such as a topic with all its partitions, is decoded in one go. To keep the steps short, the reader limits the number
+ * of nested elements in each.
  *
  * @throws DecodeError if the message is malformed or exceeds the reader's limits
  */

@@ -1,9 +1,8 @@
 import type { Writer } from '../wire/writer.ts'
 
 /**
- * Takes the place of an array in a message, and holds the array's elements as already encoded bytes. With this class,
- * the broker can build a long response without keeping every element in memory as an object. Only the encoder sees the
- * bytes, and all other code sees an empty array.
+ * An array field whose elements are already encoded. It lets the broker build a long response without keeping an object
+ * in memory for each element. To all code except the encoder, it looks like an empty array.
  */
 export class EncodedArray extends Array<never> {
   count = 0

@@ -27,9 +27,9 @@ export interface MessageOptions {
 }
 
 /**
- * Encodes and decodes all versions of a message. A decoded value has the fields of every version, with defaults for the
- * fields that the decoded version lacks. When a value is encoded, each field that the target version lacks must have
- * its default or be marked as ignorable. Otherwise encoding fails.
+ * Encodes and decodes every version of a message. All versions share one TypeScript type. For example, if a field was
+ * added in v2, decoding v1 fills in its default. Encoding v1 fails if the field has a non-default value, unless the
+ * field is marked as ignorable.
  */
 export class Message<F extends Fields> {
   declare readonly T: ValueOf<F>
@@ -74,8 +74,8 @@ export class Message<F extends Fields> {
   }
 
   /**
-   * Encodes elements of the array field named `field` on their own, without a surrounding message. When the whole
-   * message is encoded later, the caller can pass these bytes in an `EncodedArray` as the value of that field.
+   * Encodes the elements of an array field ahead of time. The bytes can later be used as the value of that field,
+   * wrapped in an `EncodedArray`.
    */
   encodeElements(field: string, version: number, elements: readonly unknown[]): Buffer {
     const key = `${field} ${version}`

@@ -47,8 +47,8 @@ export abstract class Source {
   }
 
   /**
-   * Returns the name of the generated function for this type and purpose. If the function does not exist yet, it is
-   * added to the source, and the callback `body` supplies its parameters and code.
+   * Adds a helper function for this `purpose` and `type` to the generated code, unless it is already there, and returns
+   * its name. `body` supplies the source text that follows the name: `(params) { ... }`.
    */
   protected function(purpose: 'struct' | 'array' | 'isDefault', type: Type, body: () => string): string {
     const names = this.#names[purpose]

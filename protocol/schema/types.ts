@@ -241,8 +241,8 @@ export function minBytes(type: Type, version: number, flexible: boolean): number
 }
 
 /**
- * Returns whether the field may be omitted when a message is encoded. The result must agree with the compile-time flag
- * `Optional` of the `Field` class.
+ * Returns whether callers may omit the field when they encode a message. Keep this in sync with the `Optional` type
+ * parameter of `Field`, which says the same thing to the compiler.
  */
 export const isOptional = (spec: FieldSpec): boolean =>
   spec.defaultValue !== undefined || spec.tag !== undefined || spec.since > 0 || spec.until < Number.POSITIVE_INFINITY

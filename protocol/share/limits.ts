@@ -7,13 +7,13 @@ export const SESSION_LIMITS = {
   partitionsOfSession: 20_000,
   partitionsOfBroker: 200_000,
   /**
-   * A share session may keep at most this many partitions that the broker does not know. The limit is not 0, because
-   * the client may learn of a new partition before the broker does.
+   * The maximum number of unknown partitions in one share session. Some must be allowed, because a client can learn of
+   * a new partition before the broker does.
    */
   unknownOfSession: 1000,
   /**
-   * A share session may not keep unknown partitions once the broker's other sessions hold this many partitions in
-   * total, whether known or unknown.
+   * A client may add partitions to its share session before the broker knows that they exist. To bound memory, these
+   * unknown partitions are dropped once the broker's other sessions hold this many partitions in total.
    */
   unknownOfBroker: 50_000,
 } as const
@@ -38,13 +38,13 @@ export const STATE_RANGES = {
    */
   ofPartition: 50_000,
   /**
-   * The most offset ranges that a broker keeps for all share partitions together. A broker may keep this many ranges as
-   * a partition leader, and as many again as a share coordinator.
+   * The maximum number of offset ranges whose delivery state a broker tracks, across all share partitions. The limit
+   * applies separately to the broker's roles as partition leader and as share coordinator.
    */
   ofBroker: 250_000,
   /**
-   * Each share partition may always keep this many offset ranges, even if other share partitions have used up the limit
-   * `ofBroker`.
+   * Share partitions track delivery state as ranges of offsets. Each may keep this many ranges, even when the
+   * broker-wide limit on ranges has been reached.
    */
   guaranteed: 500,
 } as const

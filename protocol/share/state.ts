@@ -78,7 +78,10 @@ export interface StateRequests {
   summarize: { readonly leaderEpoch: number }
 }
 
-/** The fields for one partition in the share coordinator's responses. Each API has only some of these fields. */
+/**
+ * The share coordinator's result for one partition. This type serves all share state APIs, so a given response uses
+ * only some of its fields.
+ */
 export interface StateResult extends Progress {
   readonly errorCode: ErrorCode
   readonly errorMessage: string | null
@@ -105,7 +108,7 @@ export const stateResult = (errorCode: ErrorCode, message = errorMessage(errorCo
   stateBatches: [],
 })
 
-/** The share coordinator's answer when it is asked for the summary of a share partition that has no stored state. */
+/** The response to ReadShareGroupStateSummary for a share partition that has no stored state. */
 export const NO_STATE: StateResult = { ...stateResult(ErrorCode.NONE), startOffset: NO_START_OFFSET }
 
 /** The two share session epochs that open and close a session. */

@@ -3,8 +3,8 @@ import type { Int64 } from '../records/integers.ts'
 import { uuidFromBytes } from './uuid.ts'
 
 /**
- * The maximum length of an array whose elements take no bytes. The length of any other array is limited by the number
- * of bytes left to read, but this kind of array needs a fixed limit.
+ * The length limit for arrays of zero-byte elements. Normally the reader checks an array's length against the bytes
+ * left in the buffer, but any number of zero-byte elements would pass that check.
  */
 export const MAX_EMPTY_ELEMENTS = 1024
 
@@ -23,8 +23,8 @@ export interface ElementLimits {
    */
   readonly pieceElements: number
   /**
-   * The upper limit for a product: the number of array elements in a message, multiplied by the bytes of its longest
-   * string. This bounds memory use if, for example, a topic name is copied for each partition.
+   * The maximum of (array elements in a message) * (bytes in its longest string). A topic name may be copied once per
+   * partition, so a request with a long name and many partitions could otherwise exhaust memory.
    */
   readonly elementTextBytes: number
 }
@@ -50,8 +50,8 @@ export class Reader {
    */
   limits: ElementLimits | undefined
   /**
-   * A large request is decoded piece by piece, for example one topic at a time. This field counts the array elements
-   * that precede the current piece. If the field is Infinity, `limits.pieceElements` is not enforced.
+   * The number of array elements read before the current piece of a large request, such as one topic. It is the
+   * baseline for the limit on elements per piece. Infinity turns that limit off.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0

@@ -23,8 +23,8 @@ const UUID_BYTES = 16
 const UUID_CHARACTERS = 22
 
 /**
- * A cache of recently read UUIDs, indexed by their last byte. Requests repeat a few topic ids, and a cached string
- * needs neither a call into native code nor a new hash for map look-ups.
+ * A cache of recently read UUIDs, indexed by their last byte. Requests repeat the same few topic ids. Reusing their
+ * strings saves the native base64 call, and V8 need not hash them again for Map look-ups.
  */
 const recentBytes = new Uint8Array(256 * UUID_BYTES)
 const recentTexts = new Array<string>(256).fill(ZERO_UUID)

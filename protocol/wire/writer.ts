@@ -36,7 +36,7 @@ export class Writer {
   #hasExternal = false
   #chunkBytes = 0
   #buffer: Buffer
-  /** The position of the first byte in the write buffer that has not been added to the list of chunks. */
+  /** Where the current chunk begins in the write buffer. Earlier bytes belong to finished chunks. */
   #start = 0
   #position = 0
 
@@ -110,8 +110,8 @@ export class Writer {
   }
 
   /**
-   * Like `int64`, but also accepts a JavaScript number (53 bits of precision). Java's Long.MAX_VALUE rounds up to 2^63
-   * when it is read as a number, so 2^63 is written as Long.MAX_VALUE.
+   * Writes an int64 that is given as a number or a bigint. The number 2^63 is written as Long.MAX_VALUE, because that
+   * is how Long.MAX_VALUE gets rounded in JavaScript.
    */
   int53(value: Int64): void {
     if (typeof value === 'bigint') this.int64(value)

@@ -134,7 +134,10 @@ function describe(services: Services, topic: TopicImage, context: RequestContext
   }
 }
 
-/** The entry has an error and leader id -1 if the leader is down or has no endpoint for the client's listener. */
+/**
+ * Builds a partition's entry in the Metadata response. A leader that is down, or has no endpoint for the client's
+ * listener, is reported as -1 with an error code.
+ */
 function describePartition(
   services: Services,
   partition: PartitionImage,

@@ -76,8 +76,8 @@ async function fetchSeveral(services: Services, request: OffsetFetchRequest, con
 }
 
 /**
- * Keeps only the topics that the client may describe. This matters when a request asks for all topics, because such a
- * request has no list of topics that could be checked in advance.
+ * Removes the topics that the client is not authorized to describe. This is needed when the client asks for the offsets
+ * of all topics, and so gives no topic names to authorize up front.
  */
 const visible = <T extends { name?: string | undefined }>(topics: readonly T[], mayDescribe: Right): T[] =>
   split(topics, mayDescribe, ({ name }) => name || undefined)[0]

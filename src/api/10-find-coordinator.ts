@@ -80,8 +80,8 @@ interface Coordinator {
 }
 
 /**
- * Returns the coordinator of `key`: the broker that leads the partition of the internal topic to which the key maps.
- * Creates that topic if it is missing.
+ * Returns the coordinator for `key`. Each key maps to one partition of an internal topic, and that partition's leader
+ * is the coordinator. Creates the topic if it is missing.
  */
 async function leaderOf(
   services: Services,

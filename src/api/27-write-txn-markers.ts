@@ -90,8 +90,8 @@ async function write({ replicas, groups, clock }: Services, marker: Marker): Pro
 }
 
 /**
- * Errors of the group coordinator that are reported as NOT_LEADER_OR_FOLLOWER, because transaction coordinators do not
- * expect them in this response.
+ * Transaction coordinators do not expect these group coordinator errors in a WriteTxnMarkers response, so they are sent
+ * as NOT_LEADER_OR_FOLLOWER.
  */
 const NOT_READY: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,

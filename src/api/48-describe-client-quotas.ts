@@ -60,7 +60,8 @@ function check(components: readonly Component[]): void {
 }
 
 function matches(entity: QuotaEntity, components: readonly Component[], strict: boolean): boolean {
-  // With `strict`, an entity matches only if the filter names all of the entity's types, such as user and client id.
+  // A strict filter must cover every part of the entity. For example, a strict filter on the user alone does not match
+  // a quota for a user and a client id.
   if (strict && entity.size !== components.length) return false
   return components.every(({ entityType, matchType, match }) => {
     const name = entity.get(entityType)

@@ -86,8 +86,8 @@ function controllersOf({ image, quorum }: Services) {
     throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
   return {
     nodes: [...cluster.controllers.values()].map(({ id, endpoints }) => ({ id, endpoints, rack: null, fenced: false })),
-    // The controller id is -1 until the quorum leader has registered, because `nodes` has no address for a controller
-    // that has not registered.
+    // The response lists only registered controllers. If the quorum leader has not registered yet, the client could not
+    // look up its address, so report -1.
     controllerId: cluster.controllers.has(quorum.leader.id) ? quorum.leader.id : -1,
   }
 }

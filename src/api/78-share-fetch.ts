@@ -73,7 +73,8 @@ const resultOf = ({ topicId, partition }: PartitionId, { failure, records, acqui
   topicId,
   partition,
   errorCode: failure?.errorCode ?? ErrorCode.NONE,
-  // Only the error for too many share partitions has a message. Other partition errors have none, as in Apache Kafka.
+  // As in Apache Kafka, partition errors carry no message. The one exception is the error for exceeding the limit on
+  // share partitions.
   errorMessage: failure?.errorMessage === TOO_MANY_SHARE_PARTITIONS ? TOO_MANY_SHARE_PARTITIONS : null,
   acknowledgeErrorCode: ErrorCode.NONE as ErrorCode,
   acknowledgeErrorMessage: null as string | null,
@@ -82,8 +83,8 @@ const resultOf = ({ topicId, partition }: PartitionId, { failure, records, acqui
 })
 
 /**
- * Acquires records in the partitions of a share session, and returns the results that belong in the response. Returns
- * undefined if the request would give the session too many partitions.
+ * Does the fetching for a ShareFetch request: updates the share session's list of partitions, and acquires records from
+ * them for the consumer. Returns undefined if the session would have too many partitions.
  */
 async function fetchAll(
   services: Services,
@@ -119,8 +120,8 @@ async function fetchAll(
   for (const [place, failure] of refused.entries()) {
     if (failure) results.push([all[place]!, { failure, records: [], acquiredRecords: [] }])
   }
-  // A partition with neither records nor an error is normally left out of the response. It is included once after it
-  // joins the session, and once after an error, so that the client learns that the partition works.
+  // Leave out partitions that have nothing to report. The exception is a partition that has just joined the session or
+  // recovered from an error: it is listed once, to show the client that it works.
   return results.filter(([id, { failure, records }]) => {
     const isReported = id.isUnreported || failure !== undefined || records.length > 0
     id.isUnreported = failure !== undefined

@@ -30,8 +30,8 @@ import { isLegalTopicName } from './topics.ts'
 
 const MISSING_INTERNAL_TOPICS = 3
 /**
- * The maximum length of the detail text of a status in the response. The text may list any number of topics, so it is
- * truncated to fit into a protocol string.
+ * The response's `statusDetail` text is cut to this length. It can list any number of topics, and could otherwise
+ * exceed the protocol's size limit for strings.
  */
 const MAX_DETAIL_CHARACTERS = 8000
 
@@ -45,7 +45,8 @@ export const streamsGroupHeartbeat = (services: Services) => {
     async handle(request, context) {
       const why = whyNoGroups(services, 'streams')
       if (why !== undefined) {
-        // The reason is logged too, because Kafka Streams replaces the message of this error with its own text.
+        // Kafka Streams hides the broker's error message from the user, so write the reason to the broker's log as
+        // well.
         if (!hasWarned) services.logger.warn(`refused an application with group.protocol=streams. ${why}`)
         hasWarned = true
         return failed(ErrorCode.UNSUPPORTED_VERSION, why)

@@ -127,8 +127,8 @@ function problemOfTls(services: Services, context: RequestContext, resource: Res
   const { resourceType, resourceName, configs } = resource
   if (resourceType !== RESOURCE.BROKER || resourceName === '') return undefined
   if (!replacesAll && !configs.some(({ name }) => name.includes('ssl.'))) return undefined
-  // Skip the validation if the client is not authorized, because such a client must not make the broker read key store
-  // files. The controller refuses the request later.
+  // Skip the check for an unauthorized client, which must not be able to make the broker read key store files. The
+  // controller will refuse its request anyway.
   if (refusalOfConfigs(services, context, 'ALTER_CONFIGS')(resource) !== NONE) return undefined
   const kept = new Map(replacesAll ? [] : services.image().configs.of(resourceType, resourceName))
   for (const { name, configOperation } of configs) if (configOperation === OPERATION.DELETE) kept.delete(name)

@@ -114,8 +114,8 @@ interface ConfigResource {
 }
 
 /**
- * Returns a function that gives the authorization error for a config resource, or NONE if the operation is allowed. For
- * resources other than topics and groups, the client needs permission for the operation on the cluster.
+ * Returns a function that authorizes access to a resource's configs, giving NONE or an error code. Topics and groups
+ * are checked against their own ACLs. All other resources are checked against the cluster's ACLs.
  */
 export function refusalOfConfigs(
   services: Authorizing,

@@ -16,8 +16,8 @@ export const errorOfMissing = (name: string): ErrorCode =>
   isLegalTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
 
 /**
- * Creates each given topic that is missing, if the client may describe and create it. Returns the outcome by topic
- * name. A topic that already exists, or that the client may not describe, has no outcome.
+ * Auto-creates missing topics, and returns an error code (NONE on success) by topic name. Existing topics are skipped,
+ * and so are topics that the client may not describe.
  */
 export async function createMissingTopics(
   services: Services,
@@ -61,9 +61,10 @@ export async function createMissingTopic(services: Services, name: string): Prom
 }
 
 /**
- * Creates a topic. Returns the controller's errors instead of throwing them, so that the other topics of the request
- * succeed. If the controller refuses an internal topic because there are too few brokers, the creation is retried with
- * a lower replication factor. The factor is not lowered in advance, because this broker may not know all brokers yet.
+ * Creates a topic. The controller's errors are returned rather than thrown, so that the request's other topics can
+ * still succeed.
+ * If the cluster has too few brokers for an internal topic, this retries with a lower replication factor. The factor
+ * cannot be lowered in advance, because this node may not know all brokers yet.
  */
 async function create(services: Services, name: string): Promise<ErrorCode> {
   const topic = newTopic(services, name)

@@ -22,8 +22,8 @@ export const tokenChangeHandler = <Q extends AnyMessage, S extends AnyMessage>(
     requiredClusterAccess: 'none',
     listeners: ['broker', 'controller'],
     forwarded: true,
-    // This hook runs before the broker forwards the request to the controller. Anonymous clients must be refused here,
-    // because an Apache Kafka controller would accept their forwarded requests.
+    // Reject anonymous clients here on the broker, before the request is forwarded. The controller may be running
+    // Apache Kafka, which does not make this check for forwarded requests.
     splitRequest(wanted, context) {
       requireOwnCredentials(context)
       return { forController: wanted, isUnchanged: true, mergeResponse: (answer) => answer! }

@@ -158,15 +158,15 @@ export class Dispatcher {
   }
 
   #close(incoming: IncomingRequest, reason: string): Reply {
-    // Only a generic reason for closing the connection is recorded in the client diagnostics. The real reason may name
-    // a topic that a user who reads the diagnostics is not authorized to describe.
+    // Keep the real reason out of the client diagnostics. It may name a topic that a user reading the diagnostics is
+    // not authorized to describe.
     this.#observer?.closed(incoming, "see the broker's log")
     return { kind: 'close', reason }
   }
 
   /**
-   * Returns the limits on API versions that the setting `odradek.as.version` imposes on a client. Returns undefined if
-   * there are no limits, or if the connection is from another node.
+   * Returns the API version limits of the Kafka release that the broker imitates (`odradek.as.version`), if any.
+   * Connections from other nodes are never limited.
    */
   limitsOf(connection: ClientConnection): ReleaseLimits | undefined {
     return isFromNode(connection) ? undefined : this.#limits

@@ -96,8 +96,8 @@ export async function handleForwarded(
     if (!(error instanceof ProtocolError) || error.code === ErrorCode.NOT_CONTROLLER) throw error
     response = handler.refuse(request, error.code, context)
   }
-  // The controller only reports the throttle time, and leaves it to the forwarding broker to mute the client. Muting
-  // the connection from that broker would throttle all of the broker's clients.
+  // Only report the throttle time. The broker that forwarded the request mutes the client. Muting that broker's
+  // connection to the controller would throttle all of the broker's clients.
   if (usage !== undefined) response = withThrottleTime(response, usage)
   return Buffer.concat(buffersOf(encodeResponse(handler, version, correlationId, response)))
 }

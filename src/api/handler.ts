@@ -25,9 +25,10 @@ export type AnyMessage = Message<any>
 export type ListenerKind = 'broker' | 'controller'
 
 /**
- * The ACL operation on the cluster that an API requires. A client without that permission gets
- * CLUSTER_AUTHORIZATION_FAILED for the whole request. The value `per resource` means that the handler itself authorizes
- * each resource in the request.
+ * The permission that a client needs to call an API:
+ * - An `Operation`: that ACL operation on the cluster. Without it, the whole request fails with
+ *   CLUSTER_AUTHORIZATION_FAILED.
+ * - 'per resource': the API's handler authorizes each resource in the request.
  */
 export type ClusterAccess = Operation | 'per resource' | 'none'
 
@@ -41,7 +42,7 @@ export interface SplitRequest<Request, Response> {
    * The part of the request that the broker forwards to the controller, or undefined if there is nothing to forward.
    */
   readonly forController: Request | undefined
-  /** True if `forController` is the original request. */
+  /** True if the whole request is forwarded to the controller unchanged. */
   readonly isUnchanged: boolean
   /** Merges the controller's response into the response for the client. */
   mergeResponse(answer: Response | undefined): Response
@@ -76,8 +77,8 @@ interface TypedHandler<Request, Response> {
    */
   readonly pipelined?: boolean
   /**
-   * True if the buffer that holds the request is reused once the request has been answered. If the handler needs bytes
-   * from that buffer after it has answered, the handler must retain those bytes with `hold` (base/slabs.ts).
+   * True if the request's buffer may be recycled as soon as the handler has answered. To keep any of its bytes for
+   * longer, the handler must call `hold` (base/slabs.ts).
    */
   readonly reusesRequestBuffer?: boolean
   /** The kinds of listeners that serve this API. The default is broker listeners only. */

@@ -9,9 +9,8 @@ import type { DecodedRequest, Respond } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * Describes how a large request is split into smaller requests. `asked` names the request's array that is split,
- * `answered` names the corresponding array of the response, and `elementsInPart` is the number of array elements in
- * each smaller request.
+ * How to split a large request. For example, `['resources', 'results', 1]` handles the request's `resources` one at a
+ * time, and joins the `results` of the responses.
  */
 type Division = readonly [asked: string, answered: string, elementsInPart: number]
 
@@ -21,8 +20,8 @@ type Division = readonly [asked: string, answered: string, elementsInPart: numbe
 export const DIVISIONS: Readonly<Record<string, Division>> = {
   MetadataRequest: ['topics', 'topics', 2048],
   FindCoordinatorRequest: ['coordinatorKeys', 'coordinators', 2048],
-  // The requests below are split into parts of 1 item, because the answers to such parts can be cached. If a request
-  // names one large group thousands of times, that group's answer is computed only once.
+  // The APIs below are handled one item at a time, so that each item's answer can be cached. A request that names the
+  // same large group thousands of times then computes that answer only once.
   OffsetFetchRequest: ['groups', 'groups', 1],
   DescribeGroupsRequest: ['groups', 'groups', 1],
   DescribeConfigsRequest: ['resources', 'results', 1],
@@ -40,8 +39,8 @@ export const DIVISIONS: Readonly<Record<string, Division>> = {
  */
 const MAX_UNDIVIDED = 8
 /**
- * Answers of at least this size are cached, in case a request names the same item twice. Smaller answers are cheaper to
- * recompute.
+ * A request may name the same topic or group twice. If its entry in the response has at least this size, the entry is
+ * cached and reused. Smaller entries are cheaper to compute again.
  */
 const MIN_REUSED_BYTES = 1024
 /** When a response is encoded incrementally, its small buffers are concatenated into chunks of this size. */
@@ -64,9 +63,9 @@ interface Building {
 }
 
 /**
- * Wraps `respond`, so that a request with a long array is handled as a series of smaller requests, and other clients
- * are served in between. Each partial response is encoded immediately, so that only its bytes stay in memory. Before
- * each partial response is added, the bytes built so far are checked against the limits on response size.
+ * Wraps `respond` to split a large request into smaller ones, so that other clients can be served in between. The
+ * partial responses are encoded right away to save memory, and joined into one. Size limits are enforced as that
+ * response grows.
  */
 export function inParts(respond: Respond, services: Services): Respond {
   const building: Building = { bytes: 0 }
@@ -75,12 +74,12 @@ export function inParts(respond: Respond, services: Services): Respond {
     const asked = dividedArray(handler, request)
     if (!asked?.length) return respond(decoded)
     const division = DIVISIONS[handler.request.name]!
-    // Small requests are not split. `asked` holds the request's topics, groups or similar items. `body.elements` counts
-    // the elements of all arrays in the request.
+    // Small requests are not split. To be small, a request must name few topics or groups, and also have few array
+    // elements overall, including nested ones such as partitions.
     const isSmall =
       asked.length <= Math.max(division[2], MAX_UNDIVIDED) && incoming.body.elements <= REQUEST_LIMITS.pieceElements
-    // Large requests are not split while a test has injected faults. Fault injection must edit the response as an
-    // object, but the response to a split request is already encoded.
+    // A large request is normally answered in parts, and each part is encoded as soon as it is ready. Fault injection
+    // cannot edit an encoded response, so requests stay whole while a fault is active.
     if (isSmall || services.faults?.isEmpty === false) return respond(decoded)
     const build = (answer: Respond) => new DividedResponse(services, decoded, division, building).build(answer, asked)
     return build(respond).catch((error) => {
@@ -92,8 +91,8 @@ export function inParts(respond: Respond, services: Services): Respond {
 }
 
 /**
- * Returns the request's array, such as its topics or groups, whose elements can be distributed over smaller requests.
- * Returns null or undefined if the request has no such array.
+ * Returns the request's list of items, such as its topics or groups. A large request is split into smaller ones by
+ * dividing up this list. Returns null or undefined if the request cannot be split.
  */
 export function dividedArray({ request: { name } }: Handler, request: unknown): readonly unknown[] | null | undefined {
   const division = DIVISIONS[name]
@@ -182,8 +181,8 @@ class DividedResponse {
 }
 
 /**
- * Merges the broker lists of a Metadata response that is built in several parts. If an earlier part names a broker as a
- * leader, the merged list must contain that broker, even if the broker has been fenced since that part was built.
+ * A large Metadata response is built in parts, and a broker may be fenced between two parts. This merges the parts'
+ * broker lists, so that every leader named in the response is also in its broker list.
  */
 function withBrokersOf(earlier: Struct, response: Struct): Struct {
   if (earlier.brokers === undefined) return response

@@ -10,9 +10,7 @@ export const KEY_TYPE = { GROUP: 0, TRANSACTION: 1, SHARE: 2 } as const
 /** A topic in which a coordinator stores its state (Kafka's Topic.isInternal). */
 interface InternalTopic {
   readonly name: string
-  /**
-   * The FindCoordinator key type that this topic serves. The topic's partition leaders coordinate keys of that type.
-   */
+  /** The FindCoordinator key type (group, transaction or share) whose coordinators store their state in this topic. */
   readonly keyType: number
   readonly coordinator: 'groups' | 'transactions' | 'shareCoordinator'
   settings(config: Services['config']): {

@@ -7,9 +7,10 @@ import type { Respond } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * Limits the total number of array elements in the large requests that are in progress. It also yields to the event
- * loop between decoding, handling and encoding a large request, so that other clients are served. Requests from other
- * nodes have a separate limit, so that pending client requests cannot block replication.
+ * Wraps `respond` so that large requests cannot monopolize the broker:
+ * - Together, the large requests in progress may contain only a limited number of array elements. Clients and other
+ *   nodes have separate limits, so that clients cannot block replication.
+ * - A large request yields to the event loop between decoding, handling and encoding.
  */
 export function withElementBudget(
   respond: Respond,
@@ -28,8 +29,8 @@ export function withElementBudget(
       return new CloseConnection(`the requests in progress have more than ${BROKER_LIMITS.elements} elements together`)
     usedElements[sender] += elements
     try {
-      // `pipelined` (set for Produce) lets a connection start its next request before this one is answered. Yielding to
-      // the event loop here could then let the next request overtake this one.
+      // Do not yield to the event loop for a pipelined API such as Produce: the connection's next request could
+      // overtake this one.
       if (!handler.pipelined) await giveWay()
       const response = await asWorkOf(context.usage, () => respond(decoded))
       await giveWay()

@@ -4,16 +4,17 @@ import type { RequestContext } from './handler.ts'
 const MAX_PARTITIONS = 10_000
 
 /**
- * Returns how many of a topic's new partitions are charged to the quota. The result is 0 if `partitions` exceeds
- * MAX_PARTITIONS, because the controller will refuse that topic.
+ * Returns how much quota it costs to create this many partitions. The controller will refuse a count above
+ * MAX_PARTITIONS, so nothing is charged for it.
  */
 export const chargeForCreating = (partitions: number): number => (partitions > MAX_PARTITIONS ? 0 : partitions)
 
 /**
- * Charges the client's quota for each partition that a request creates or deletes (KIP-599). Returns the topics that go
- * on to the controller, and the topics that get THROTTLING_QUOTA_EXCEEDED.
- * @param strictSince the first API version that supports this error; with older versions the client is only delayed
- * @param partitionsOf returns the number of partitions to charge (at most 0 if the controller will refuse the topic)
+ * Charges the client's quota for each partition that a request creates or deletes (KIP-599). Splits the topics into
+ * those to pass on to the controller and those to fail with THROTTLING_QUOTA_EXCEEDED.
+ * @param strictSince the first API version that has this error. Older clients are delayed instead.
+ * @param partitionsOf the number of partitions to charge for a topic. Zero or less means no charge, for a topic that
+ *   the controller will refuse anyway.
  */
 export function withinMutationQuota<Topic>(
   topics: readonly Topic[],

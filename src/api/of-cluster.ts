@@ -7,8 +7,8 @@ import type { DecodedRequest } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * APIs for which a sender can gain exemption from quotas by claiming to be a cluster node. A client gains little from a
- * false claim, because these APIs neither carry records nor change topics.
+ * APIs that both clients and cluster nodes call. A caller can become exempt from quotas by saying that it is a node. A
+ * client gains little by posing as a node, since these APIs neither carry records nor change topics.
  */
 const ALSO_OF_NODES: readonly number[] = [
   API_KEY.API_VERSIONS,
@@ -20,15 +20,16 @@ const ALSO_OF_NODES: readonly number[] = [
 type Rights = Pick<Services, 'authorizer'>
 
 /**
- * Returns whether a request comes from another node of the cluster, without reading the request body. If there is an
- * authorizer, only a sender with the CLUSTER_ACTION permission counts as a node.
+ * Returns whether a request comes from another node of the cluster, without decoding its body. With ACLs enabled, only
+ * a sender with the CLUSTER_ACTION permission is recognized as a node.
  */
 export function isOfCluster(services: Rights, handler: Handler, context: RequestContext, kind: ListenerKind): boolean {
   const isForNodes =
     handler.requiredClusterAccess === 'CLUSTER_ACTION' ||
     handler.key === API_KEY.WRITE_TXN_MARKERS ||
-    // Nodes identify themselves by their software name in ApiVersions. A client could fake that name to escape quotas.
-    // So trust the name only on a controller listener, or for a few APIs that carry no records.
+    // An Odradek node identifies itself by the software name in its ApiVersions request. A client could fake that name
+    // to escape its quotas. So the name is trusted in just two cases: on a controller listener, and for a few APIs that
+    // carry no records.
     (isFromNode(context.connection) && (kind === 'controller' || ALSO_OF_NODES.includes(handler.key)))
   return isForNodes && mayOnCluster(services, context, 'CLUSTER_ACTION')
 }

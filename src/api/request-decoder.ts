@@ -12,8 +12,8 @@ import { isOfCluster, isOfFollower } from './of-cluster.ts'
 import type { Services } from './services.ts'
 
 /**
- * Returns whether a request is so long that it might have too many array elements to decode without yielding to the
- * event loop. Each element takes at least one byte.
+ * Returns whether a request might have too many array elements to decode without blocking the event loop. Each element
+ * takes at least one byte, so the request's size is an upper bound on their number.
  */
 export const mayExceedPiece = (body: Reader): boolean => body.remaining > REQUEST_LIMITS.pieceElements
 
@@ -24,9 +24,9 @@ export class RequestDecoder {
   readonly #services: Services
   readonly #kind: ListenerKind
   /**
-   * The queue in which large requests are decoded one at a time. The broker limits the total number of array elements
-   * in the requests in progress, but it can count a request's elements only after decoding the request. Large requests
-   * that were decoded concurrently could therefore exceed the limit unnoticed.
+   * Decodes large requests one at a time. The broker caps the total number of array elements across all requests in
+   * progress. A request's elements are counted only once it is decoded, so decoding several at once could overshoot the
+   * cap.
    */
   readonly #inSteps = new TaskQueue(1)
 

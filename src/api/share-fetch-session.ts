@@ -35,7 +35,7 @@ export async function sessionOf(
   throw new ProtocolError(session)
 }
 
-/** The longest time that the broker waits before it responds with SHARE_SESSION_LIMIT_REACHED. */
+/** SHARE_SESSION_LIMIT_REACHED is delayed by up to this long, because clients retry it without a backoff. */
 const MAX_PAUSE_MS = 5000
 
 /**

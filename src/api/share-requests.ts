@@ -70,8 +70,8 @@ export const hasTooManyPartitions = (topics: readonly AskedTopic[]): boolean =>
 const failed = (errorCode: ErrorCode): Failure => ({ errorCode, errorMessage: null })
 
 /**
- * Returns a function that checks whether the client can use a partition. That function returns the error if it cannot,
- * and undefined if it can.
+ * Returns a per-partition check, which gives an error if the partition is unknown, the client may not read it, or a
+ * test has injected a fault.
  */
 export function refusals(services: Services, context: RequestContext) {
   const mayRead = rightTo(services, context, 'READ', 'TOPIC')

@@ -4,8 +4,7 @@ import { pause } from '../base/time.ts'
 import type { Services } from './services.ts'
 
 /**
- * The number of a request's partitions that the share coordinator handles in one step. Other clients are served between
- * the steps.
+ * The share coordinator works through a request this many partitions at a time, and serves other clients in between.
  */
 const PARTITIONS_AT_ONCE = 1000
 

@@ -10,8 +10,8 @@ import type { Services } from './services.ts'
 const CREATE_TOPICS_VERSION = 7
 const CREATION_TIMEOUT_MS = 30_000
 /**
- * How long a failed attempt to create topics is still remembered after its `retryAtMs` has passed. The attempt is
- * remembered so that the response to the group's next heartbeat can report the failure.
+ * A failure to create a streams group's topics is remembered, so that the next heartbeat response can report it. It is
+ * forgotten this long after the retry backoff ends.
  */
 const KEEP_FAILURE_MS = 60_000
 const FRAME_SIZE_BYTES = 4
@@ -61,8 +61,9 @@ export class StreamsTopics {
   }
 
   /**
-   * Starts to create topics, unless an attempt is running or has failed less than `pauseMs` ago. Returns a message for
-   * the member that says why the topics are still missing, if a reason is known.
+   * Starts creating a streams group's missing internal topics in the background. Attempts run one at a time, with a
+   * pause of `pauseMs` after a failure. If something is known to prevent the creation, returns an explanation for the
+   * group member.
    */
   create(
     groupId: string,

@@ -7,7 +7,10 @@ import type { Services } from './services.ts'
 
 export const isLegalTopicName = (name: string): boolean => problemOfTopicName(name) === undefined
 
-/** Returns a function that gives the name of a topic in a request, or undefined for an unknown topic id. */
+/**
+ * Returns a function that resolves a request's topics to their names. With `byId` it looks up the topic id, and gives
+ * undefined for an unknown one.
+ */
 export function topicNaming(
   { image }: Services,
   byId: boolean,
@@ -37,8 +40,8 @@ export function groupByTopic<R extends { topic: string; topicId?: string }>(
 type Client = Pick<ClientConnection, 'listener' | 'hostForPeer'>
 
 /**
- * Returns the host to advertise to a client, which is normally `host`. A client in another container cannot reach the
- * broker at `localhost`, so for such a client `localhost` is replaced by the address to which the client has connected.
+ * Returns the host to advertise to a client. `localhost` would be useless to a client in another container, so that
+ * client gets the address that it connected to instead.
  */
 export const hostFor = ({ hostForPeer }: Client, host: string): string =>
   host === 'localhost' ? (hostForPeer ?? host) : host
@@ -58,10 +61,7 @@ export function brokerEndpoint(
   return endpoint && { host: hostFor(client, endpoint.host), port: endpoint.port, rack: broker.rack }
 }
 
-/**
- * Returns the endpoint that belongs to the listener that the client uses. A request from within this process has no
- * listener, so the first endpoint is returned for it.
- */
+/** Picks the endpoint for the client's listener. An in-process client has no listener, and gets the first endpoint. */
 export const endpointFor = <Endpoint extends { readonly name: string }>(
   endpoints: readonly Endpoint[],
   { listener }: Pick<ClientConnection, 'listener'>,

@@ -12,20 +12,23 @@ interface Step {
   readonly aheadMs: number
 }
 
-/** The history of adjustments for a clock that no test has set forward. */
+/**
+ * Tests can make the clock jump forward, and the clock keeps a history of its jumps. This is the initial history: the
+ * clock has always been 0 ms ahead of real time.
+ */
 export const REAL_TIME: readonly Step[] = [{ sinceMs: Number.NEGATIVE_INFINITY, aheadMs: 0 }]
 
 /**
- * Says which jumps of the test clock a timer follows. Ordinary timers have the kind `all` and follow every jump. The
- * session timeouts of group members have the kind `sessions`, and a test can exempt them from a jump.
+ * `sessions` timers are the session timeouts of group members. A test can exempt them from a clock jump, so that the
+ * members do not expire. Ordinary timers have the kind `all`, because they follow all jumps.
  */
 type TimerKind = 'all' | 'sessions'
 
 /** Records how far a test has set the time forward. Several clocks can share one instance. */
 export class ClockShift {
   /**
-   * The history of the wall clock's forward jumps, oldest first. REAL_TIME is the history without any jump. Assigning
-   * an earlier history to this field undoes the later jumps.
+   * The history of the wall clock's forward jumps, oldest first. REAL_TIME means no jumps. To roll the clock back,
+   * restore an earlier value of this field.
    */
   steps = REAL_TIME
   /** How far the monotonic clocks are ahead of real time. Unlike the wall clock, they are never set back. */
@@ -80,11 +83,12 @@ export class AdjustableTime implements Clock, Timers {
    * created.
    */
   ageMs(timestampMs: number): number {
-    // A record timestamp ahead of the real time is assumed to come from this adjusted clock, so it needs no correction
-    // for clock jumps.
+    // Work out which clock the timestamp came from. Producers normally use the real clock. A timestamp in the real
+    // future is assumed to come from this adjustable clock, which a test can set ahead.
     const realMs = this.#clock.wallMs()
-    // Producers use the real time, so clock jumps made before a record was created must not add to its age. For
-    // example, a record produced just after a one-hour jump is new, not an hour old.
+    // Tests can make this clock jump ahead, but producers still stamp their records with the real time. Subtract the
+    // jumps made before the record was produced. Otherwise a record produced just after a one-hour jump would look an
+    // hour old.
     const aheadMs = timestampMs > realMs ? 0 : this.#shift.aheadAt(timestampMs)
     return this.wallMs() - timestampMs - aheadMs
   }
@@ -112,8 +116,8 @@ export class AdjustableTime implements Clock, Timers {
   }
 
   /**
-   * Runs the tasks that have become due because the clocks were set forward. Each task runs once, the earliest first.
-   * The other tasks are rescheduled, because less real time is left until they are due.
+   * Call this after setting the clock forward. Tasks that are now overdue run once each, earliest first. The other
+   * tasks are rescheduled, since they are now due sooner.
    */
   runDue(): void {
     const nowMs = this.monotonicMs()

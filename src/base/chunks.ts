@@ -11,8 +11,8 @@ export interface FileRange extends ExternalBytes {
   readonly file: DiskFile
   readonly position: number
   /**
-   * True if these bytes should be sent with the least delay, as in a response to a follower. If they are in the page
-   * cache, sendfile(2) is then called synchronously, even while other clients are active.
+   * True if latency matters most, as in a response to a follower. Urgent bytes that are in the page cache are sent with
+   * a synchronous sendfile(2), even if that makes other clients wait.
    */
   isUrgent?: boolean
   /**

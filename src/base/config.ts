@@ -57,8 +57,8 @@ interface KeyOptions<T> {
   /** If true, the key is validated but has no effect in Odradek. A non-default value causes a warning at start. */
   inert?: boolean
   /**
-   * If true, changing the key needs a restart in Odradek, unlike in Apache Kafka. As an exception, TLS settings with
-   * the prefix `listener.name.<listener>.` can be changed at runtime.
+   * True if changing this key needs a restart in Odradek but not in Apache Kafka. For a TLS key, the flag applies only
+   * to the plain `ssl.*` name, not to `listener.name.<listener>.ssl.*`.
    */
   needsRestart?: boolean
   /**
@@ -68,7 +68,7 @@ interface KeyOptions<T> {
   validate?: (value: T) => string | undefined
 }
 
-/** The option that gives a config key its default value, which may be null. A key without a default must be set. */
+/** The default value of a config key, which may be null. If `default` is omitted, the key is required. */
 interface Default<D> {
   default?: D
 }
@@ -118,8 +118,8 @@ export type ConfigOf<Table extends ConfigTable> = {
 }
 
 /**
- * The error for a value that a config key does not accept. Its message says which values are accepted, and is a
- * sentence fragment that the caller embeds in the full error message.
+ * Thrown for an invalid config value. The message is only a phrase that describes the valid values. The caller builds
+ * the full error message around it.
  */
 class InvalidValueError extends Error {}
 
@@ -375,7 +375,7 @@ export interface ParsedConfig<Table extends ConfigTable> {
   values: ConfigOf<Table>
   /** The error messages, one for each invalid value and one for each required key that is missing. */
   errors: string[]
-  /** Keys that are not in the table; `unknownKey` returns the warning for each. */
+  /** The config keys in the input that were not recognized. */
   unknown: string[]
 }
 

@@ -2,11 +2,11 @@ import path from 'node:path'
 import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } from './disk.ts'
 import type { Clock, Timers } from './time.ts'
 
-/** The longest time for which a new directory exists only in memory before it is created on the disk. */
+/** Creating a directory on disk is deferred for at most this long. Until then, the directory exists only in memory. */
 export const DEFER_MS = 2000
 /**
- * A new directory can stay in memory only while all writes fall within the first 60 bytes of its files. A record batch
- * header alone has 61 bytes, so records always go to the disk.
+ * Creating a new directory on disk is put off while its files are no larger than this. The limit is just below the size
+ * of a batch header (61 bytes), so records always go straight to disk.
  */
 const MAX_DEFERRED_BYTES = 60
 
@@ -14,8 +14,8 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether `dir` may be kept in memory for now. If this method returns false for a directory that has spent
-   * DEFER_MS in memory, the directory is discarded instead of being written to disk.
+   * Returns whether `dir` may be kept in memory for a while, instead of being created on disk at once. It is called
+   * again when that time is up. If it returns false then, the directory is discarded without being written.
    */
   mayDefer(dir: string): boolean
 }
@@ -32,10 +32,9 @@ interface DeferredFile {
 type DeferredDir = Map<string, DeferredFile>
 
 /**
- * A `Disk` that delays creating certain new directories, and keeps them in memory while their files are empty or tiny
- * (ADR 20). Such a directory is written to the underlying disk when an operation cannot be served from memory, or after
- * DEFER_MS at the latest. Syncing a directory that is still in memory does nothing, so `mayDefer` must accept only
- * directories that need not survive a crash.
+ * A `Disk` that creates directories lazily (ADR 20). A new directory and its first tiny files are kept in memory for up
+ * to two seconds, or until an operation needs the real disk. A crash during that time loses the directory, even if it
+ * was synced. Defer only directories for which that is acceptable.
  */
 export class DeferringDisk implements Disk {
   readonly #disk: Disk
@@ -137,8 +136,8 @@ export class DeferringDisk implements Disk {
   }
 
   /**
-   * Returns the underlying disk. If `file` is a directory that exists only in memory, or lies in such a directory, that
-   * directory is first written to the disk.
+   * Returns the real disk for an operation on `file`. If that path or its parent directory exists only in memory so
+   * far, it is written out first.
    */
   #diskFor(file: string): Disk {
     this.#store(file)
@@ -147,8 +146,8 @@ export class DeferringDisk implements Disk {
   }
 
   /**
-   * Prepares for an operation on a whole directory tree, such as listing `root`, and returns the real disk. First
-   * creates the directories whose creation was delayed: `root`, the parent of `root`, and everything below `root`.
+   * Returns the real disk, ready for an operation on the whole tree at `root`. This class creates directories lazily,
+   * so it first creates any that are still pending: `root`, its parent and its descendants.
    */
   #diskForTree(root: string): Disk {
     const prefix = root + path.sep
@@ -161,8 +160,8 @@ export class DeferringDisk implements Disk {
     try {
       this.#store(dir)
     } catch (error) {
-      // If writing `dir` to the disk fails, `dir` stays in memory. The next operation that needs `dir` on the disk
-      // repeats the write. If the write fails again, that operation throws the error.
+      // Ignore a failed write, since the directory's files are still in memory. The write is retried when they are next
+      // needed on disk, and a failure is reported then.
       if (!(error instanceof DiskError)) throw error
     }
   }
@@ -190,12 +189,12 @@ export class DeferringDisk implements Disk {
 }
 
 /**
- * An open file whose creation on the disk has been postponed. Small writes are kept in memory at first. A read or a
- * larger write creates the real file, which then gets all further calls.
+ * A handle to a lazily created file. Small writes are buffered in memory. The first read or large write creates the
+ * file on disk, and later calls go straight to it.
  */
 class Handle implements DiskFile {
   readonly path: string
-  /** The open file on the underlying disk. It is undefined while the file and its directory exist only in memory. */
+  /** The real file on disk. Its creation is deferred, and this field is undefined until then. */
   stored: DiskFile | undefined
   readonly #file: DeferredFile
   readonly #clock: Clock

@@ -49,8 +49,8 @@ export interface Disk {
 export interface DiskFile {
   readonly path: string
   /**
-   * The innermost file object, without any wrappers around it. It belongs to either the real disk or the simulated
-   * disk. Sockets use this object to send file ranges directly.
+   * A DiskFile may wrap another DiskFile. This is the innermost one, which a socket needs in order to send bytes
+   * straight from the file.
    */
   readonly underlying: DiskFile
   size(): number

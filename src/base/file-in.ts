@@ -1,16 +1,12 @@
 import path from 'node:path'
 
 let lastDir = '.'
-/**
- * The normalized form of `lastDir`, the directory that was last passed to `fileIn`. Appending a file name to this
- * prefix gives the path of the file.
- */
+/** The directory of the last `fileIn` call, normalized and ready for a file name to be appended. */
 let prefix = ''
 
 /**
- * Joins a directory and a file name like `path.join`, but caches the normalized form of the most recently used
- * directory. With plain `path.join`, the many calls at startup trigger V8's optimizing compiler, which adds 4 MiB to
- * the memory use of an idle broker.
+ * Like `path.join(dir, name)`, but cheaper when called repeatedly with the same directory. The many `path.join` calls
+ * at startup would trigger V8's optimizing compiler, which adds 4 MiB to an idle broker's memory use.
  */
 export function fileIn(dir: string, name: string): string {
   if (dir !== lastDir) {

@@ -48,7 +48,7 @@ export function ipv6Bytes(host: string): Buffer | undefined {
 
 const groupsOf = (text: string): string[] => (text === '' ? [] : text.split(':'))
 
-/** Rewrites an IPv4 address as two groups of an IPv6 address. Other text is returned unchanged. */
+/** Rewrites an IPv4 address in IPv6 notation: `192.168.0.1` becomes `c0a8:0001`. Other text is returned unchanged. */
 function asGroups(text: string): string {
   const bytes = ipv4Bytes(text)
   return bytes ? `${bytes.toString('hex', 0, 2)}:${bytes.toString('hex', 2)}` : text

@@ -25,9 +25,8 @@ export class JavaPattern {
   }
 
   /**
-   * Returns whether the whole text matches. The linear-time engine RE2 is used if it supports the pattern, so that
-   * input from a client cannot cause exponential backtracking. RE2 is run through `compilePattern`, which limits the
-   * length of the text. A text that is too long is treated as not matching.
+   * Returns whether the whole text matches. To prevent exponential backtracking on client input, it uses the RE2 engine
+   * whenever RE2 supports the pattern. A text that exceeds Odradek's length limit for RE2 is treated as no match.
    */
   matches(text: string): boolean {
     this.#test ??= this.#compile()

@@ -1,9 +1,6 @@
 import { LOG_LEVELS, type LogLevel } from './logger.ts'
 
-/**
- * The values that the minimum level of a logger can have. No message has the level `fatal`, so a logger whose minimum
- * level is `fatal` logs nothing.
- */
+/** The levels that a logger can be set to. `fatal` silences it, because nothing is logged at that level. */
 export const LOG_THRESHOLDS = ['fatal', ...LOG_LEVELS] as const
 export type LogThreshold = (typeof LOG_THRESHOLDS)[number]
 

@@ -1,7 +1,6 @@
 /**
- * The current values of one Prometheus metric. The broker counts in ordinary variables, and builds a `Metric` from
- * those variables each time the metrics are read. The metric's name and labels match those that Prometheus exporters
- * use for Apache Kafka.
+ * A snapshot of one Prometheus metric, built from the broker's plain counters on each scrape. The name and labels are
+ * the same as in the Prometheus exporters for Apache Kafka.
  */
 export interface Metric {
   readonly name: string

@@ -34,8 +34,8 @@ function editDistance(a: string, b: string, limit: number): number {
       const swapped = a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1] ? beforePrevious[j - 2]! + 1 : limit
       row.push(Math.min(replaced, swapped, previous[j]! + 1, row[j - 1]! + 1))
     }
-    // Stops early once every value in the last two rows of the distance matrix is at least `limit`. Both rows are
-    // checked because the cost of swapping two characters is computed from two rows back.
+    // Stop early if the edit distance can no longer be below `limit`. Check the last two rows of the matrix, because
+    // the cost of swapping two characters is computed from two rows back.
     if (Math.min(...row, ...previous) >= limit) return limit
     beforePrevious = previous
     previous = row

@@ -48,12 +48,11 @@ export interface TlsContext {
 }
 
 /**
- * An additional check that runs after OpenSSL has accepted or refused a peer's certificate. The check returns a reason
- * to refuse the peer, or undefined if it finds no such reason. A peer that OpenSSL has refused stays refused, whatever
- * the check returns.
- *
- * @param readChain returns the peer's certificate, its issuers, and possibly other certificates that it sent, in DER
- * @param reason why OpenSSL refuses the certificate; undefined if OpenSSL accepts it
+ * An extra check of a peer's certificate, run after OpenSSL's own. Returns a reason to refuse the peer, or undefined.
+ * It cannot overrule a refusal by OpenSSL.
+ * @param readChain returns, in DER, the peer's certificate, its issuers, and possibly other certificates that the peer
+ *   sent
+ * @param reason why OpenSSL refused the certificate; undefined if it was accepted
  */
 export type PeerCheck = (readChain: () => readonly Buffer[], reason: string | undefined) => string | undefined
 
@@ -108,11 +107,12 @@ export interface Socket {
    */
   onHandshake?(done: (outcome: Handshake) => void): void
   /**
-   * Queues all chunks as one gathered write. `onTaken` is called when the operating system has accepted all of them,
-   * which may happen during this call. It is never called if the write fails. The chunks must not change until
-   * `onTaken` is called. Returns false if the peer reads slowly, in which case the caller should wait for `onDrain`
-   * before the next write. Does nothing after `end` or once the socket is closed. If a chunk is a file range, the
-   * caller releases it after `onTaken` or `onClose`.
+   * Queues the chunks as one gathered write. Does nothing on an ended or closed socket.
+   * @param chunks must stay unchanged until `onTaken`. The caller releases any file ranges after `onTaken` or
+   *   `onClose`.
+   * @param onTaken called, possibly synchronously, when the operating system has accepted all chunks. It is not called
+   *   if the write fails.
+   * @returns false on backpressure: wait for `onDrain` before writing more
    */
   write(chunks: readonly Chunk[], onTaken?: () => void): boolean
   /**
@@ -132,8 +132,8 @@ export interface Socket {
 
 export interface SocketHandlers {
   /**
-   * Receives incoming bytes. The chunk is valid only during the call, unless it lies in a buffer that the receiver has
-   * supplied through the `space` method.
+   * Receives incoming bytes. The socket may reuse the chunk's memory after the call, so copy what you need to keep.
+   * Chunks in your own buffer (see `space`) need no copy.
    */
   onData(chunk: Buffer): void
   /**

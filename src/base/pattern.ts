@@ -7,8 +7,8 @@ const MAX_LENGTH = 50_000
 /** A pattern whose estimated cost (see `patternCost`) is above this limit is refused. */
 const MAX_COST = 40_000
 /**
- * Limits the work of one match, which is estimated as the pattern's size in RE2 instructions times the length of the
- * text. The limit lets the largest accepted pattern be matched against the longest topic name (249 characters).
+ * The limit on the cost of one match: pattern size in RE2 instructions, times text length. It is just enough to match
+ * the largest allowed pattern against the longest topic name (249 characters).
  */
 const MAX_MATCH_COST = MAX_COST * 250
 /**
@@ -51,8 +51,7 @@ export interface Search {
 }
 
 /**
- * Compiles a pattern in JavaScript's syntax with the linear-time engine RE2. Unlike with `compilePattern`, the pattern
- * may match anywhere in a text.
+ * Compiles a JavaScript regular expression for the linear-time engine RE2. The pattern may match anywhere in a text.
  */
 export function compileSearch(pattern: string): Search {
   const { size, run } = compile(pattern, (text) => re2().RE2JS.translateRegExp(text))
@@ -78,8 +77,8 @@ function compile(pattern: string, translate = (text: string): string => text): C
       `the pattern is too large: with its repetitions and classes written out, its size is above ${MAX_COST}`,
     )
   }
-  // If a pattern begins with ^, RE2 runs an extra analysis that takes cubic time. To avoid that analysis, an empty
-  // group is put in front of a large pattern, so that the pattern cannot begin with ^.
+  // RE2 runs an extra analysis on patterns that begin with ^. It takes cubic time, which is too slow for large
+  // patterns. An empty group `()` in front hides the ^ from that analysis, and does not change what matches.
   const source = cost > SMALL_COST && !/^[*+?{]/.test(translated) ? `()${translated}` : translated
   const run: Compiled['run'] = (use) => programs.run(source, cost, use)
   return { cost, run, size: orInvalid(() => run((program) => program.programSize())) }

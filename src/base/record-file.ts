@@ -52,8 +52,8 @@ export function parseRecordLine(line: string, place: string): PlacedRecord | und
 }
 
 /**
- * Parses JSON that holds Kafka records, as an array or in a field `records` or `record`. Numbers in keys, values and
- * headers keep their spelling: `{"value": 1.0}` gives the value "1.0", not 1.
+ * Parses Kafka records from JSON of the form `[...]`, `{"records": [...]}` or `{"record": {...}}`. Numbers in keys,
+ * values and headers are kept as written: `{"value": 1.0}` gives the string "1.0".
  */
 export const parseWithRecords = (text: string): unknown => parseRecords(text, 'the text')
 
@@ -82,8 +82,8 @@ function withTextsInRecords(json: Json): Json {
 }
 
 /**
- * Returns a copy of a record in which the key, the value and each header value are replaced by their JSON text. Any of
- * these fields that is a string or null is left unchanged.
+ * Returns a copy of a record with its key, value and header values serialized as JSON. Strings and nulls stay as they
+ * are.
  */
 function withTexts(record: Json): Json {
   if (!isObject(record)) return record

@@ -39,10 +39,7 @@ export interface NewRecord {
   readonly subjects?: RecordSubjects
 }
 
-/**
- * Names the schema registry subject whose schema is used to encode a record's key or value. Before that encoding, the
- * key or value holds JSON text.
- */
+/** Selects the schema in the registry with which to serialize a key or value that is given as JSON. */
 export interface RecordSubject {
   readonly subject: string
   /** The name of the Protobuf message type. The default is the first message type in the schema. */

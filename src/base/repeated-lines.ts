@@ -4,8 +4,8 @@ import type { Timers } from './time.ts'
 /** For this long after a log line was written, identical lines are only counted instead of being written. */
 const PERIOD_MS = 10_000
 /**
- * The maximum number of distinct log messages whose repetitions are suppressed at the same time. Messages beyond this
- * limit are not tracked, so all their repetitions are written.
+ * How many different log messages can be tracked at once in order to suppress repeats. Any further message is logged
+ * every time.
  */
 const MAX_KEPT = 100
 

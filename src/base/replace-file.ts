@@ -1,10 +1,9 @@
 import type { Disk } from './disk.ts'
 
 /**
- * The suffix of the temporary file that `replaceFileAsync` writes. The synchronous `Disk.replaceFile` uses another
- * suffix, because the two functions may be replacing the same file at once. With a shared suffix, `Disk.replaceFile`
- * would rename the temporary file while `replaceFileAsync` still has it open. On Windows, the renamed file could then
- * not be replaced again.
+ * This suffix must differ from that of the synchronous `Disk.replaceFile`, which may be replacing the same file at the
+ * same time. Otherwise that method could rename the temporary file into place while `replaceFileAsync` still has it
+ * open. Windows cannot replace an open file.
  */
 const TEMPORARY_SUFFIX = '.next.tmp'
 

@@ -45,7 +45,7 @@ export interface ClientConnection {
   whenClosed?(task: () => void): void
 }
 
-/** Returns whether another node has opened the connection. */
+/** Returns whether the connection comes from another Odradek node rather than from a client. */
 export const isFromNode = ({ softwareName }: Pick<ClientConnection, 'softwareName'>): boolean =>
   softwareName === NODE_SOFTWARE_NAME
 
@@ -82,8 +82,8 @@ export interface Authenticator {
   /** True if the next frame is a SASL token without a request header. */
   readonly takesToken: boolean
   /**
-   * With OAUTHBEARER, the client must acknowledge a failed authentication. Until it does, this field holds the reason
-   * for the failure. The broker logs the reason if the connection closes first.
+   * Why an OAUTHBEARER login has failed. It is set while the broker waits for the client to acknowledge the failure, so
+   * that the reason can be logged even if the client just disconnects.
    */
   readonly refusal?: string | undefined
   token(token: Buffer, connection: ClientConnection): Reply | Promise<Reply>

@@ -16,16 +16,15 @@ import { type Chunk, isFileRange } from './chunks.ts'
  */
 export const MIN_SLAB_BYTES = 8 * 1024
 /**
- * Buffers above this size are not taken from the pool of reusable buffers (slabs), because they are rare and too large
- * to keep. The limit has room for the largest Fetch response that a follower gets by default
- * (replica.fetch.response.max.bytes).
+ * The size of the largest pooled buffer. It fits a follower's Fetch response at the default
+ * replica.fetch.response.max.bytes. Larger buffers are too rare to be worth keeping.
  */
 export const MAX_SLAB_BYTES = 12 * 1024 * 1024
 /** The maximum total size of the unused slabs (pooled buffers) that are kept for reuse. */
 const MAX_FREE_BYTES = 16 * 1024 * 1024
 /**
- * The maximum total size of the pooled buffers that are reserved for requests whose size prefix has arrived, but whose
- * body has not.
+ * A buffer can be reserved for a request as soon as its size is known, before its body arrives. At most this many bytes
+ * in total may be reserved in advance.
  */
 const MAX_AHEAD_BYTES = 16 * 1024 * 1024
 
@@ -39,8 +38,8 @@ const slabs = new WeakMap<ArrayBufferLike, Slab>()
 const lent = new WeakMap<Uint8Array, Slab>()
 
 /**
- * Prevents the reuse of the pooled buffer (slab) that contains these bytes, until `release` is called with any view of
- * that slab. Both functions ignore memory that is not pooled.
+ * Keeps `part` from being overwritten. If it is a slice of a pooled buffer (a slab), the pool will not reuse that slab
+ * until `release` is called with any slice of it. Does nothing for unpooled memory.
  */
 export function hold(part: Uint8Array): void {
   const slab = slabs.get(part.buffer)
@@ -59,8 +58,9 @@ export function release(part: Uint8Array): void {
 }
 
 /**
- * Prevents the reuse of a pooled buffer (slab) until other code passes this same `part` object to `giveBack`. For
- * example, the log lends the records for a Fetch response, and the connection gives them back after sending.
+ * Marks `part` as in use, so that the pooled buffer behind it is not reused. The borrower must later call `giveBack`
+ * with the same object. For example, the log lends out records for a Fetch response, and the connection gives them back
+ * once they are sent.
  */
 export function lend(part: Uint8Array): void {
   const slab = slabs.get(part.buffer)
@@ -71,8 +71,7 @@ export function lend(part: Uint8Array): void {
 }
 
 /**
- * Releases the chunks of a response: each file range, and each pooled buffer that was protected from reuse with `lend`.
- * Other buffers are ignored.
+ * Releases the open files and pooled buffers that a response's chunks are holding. This is the counterpart of `lend`.
  */
 export function giveBack(parts: readonly Chunk[]): void {
   for (const part of parts) {
@@ -96,7 +95,10 @@ function releaseSlab(slab: Slab): void {
 /** The unused pooled buffers (slabs) of one size. */
 interface SizeClass {
   readonly free: Slab[]
-  /** The number of buffers that have stayed unused since the last call of `trim`. The next call drops that many. */
+  /**
+   * The low-water mark of the free list since the pool was last trimmed. This many buffers sat unused the whole time,
+   * so the next trim frees them.
+   */
   fewest: number
 }
 
@@ -139,10 +141,10 @@ export class SlabPool {
   }
 
   /**
-   * Returns a pooled buffer for a request whose size is known but whose body has not arrived. Returns undefined if no
-   * buffer is available. This method only hands out existing free buffers, up to a limit, so that a client cannot make
-   * the broker allocate memory by announcing large requests. If a buffer is returned, call `arrived` once the body has
-   * arrived or the request is abandoned.
+   * Lends out a free buffer for a request whose size is known but whose body is still to come. Returns undefined if
+   * none is available. Call `arrived` once the body is complete or the request is abandoned.
+   * A client could announce large requests and never send them. So this method never allocates, and limits the total
+   * bytes that it lends out.
    */
   takeAhead(bytes: number): Buffer | undefined {
     if (bytes < MIN_SLAB_BYTES || this.#aheadBytes + bytes > this.#maxAheadBytes) return undefined
@@ -211,8 +213,8 @@ export class SlabPool {
 }
 
 /**
- * Rounds a size up to the next size that a pooled buffer (slab) can have. There are four such sizes per power of two.
- * The rounding wastes less than a quarter of a buffer, and lets requests of similar size reuse the same buffers.
+ * Rounds up to a standard buffer size, so that requests of similar size can reuse the same pooled buffers. There are
+ * four sizes per doubling, such as 64, 80, 96 and 112 KiB, so less than a quarter of a buffer is wasted.
  */
 function slabSize(bytes: number): number {
   const step = 1 << (29 - Math.clz32(bytes - 1))

@@ -8,8 +8,8 @@ const DEFAULT_SLICE_MS = 2
  */
 const IDLE_TURN_MS = 0.05
 /**
- * A long background task sleeps between its time slices while the event loop also has other work, such as client
- * requests. It keeps doing so for this long after it last noticed such work.
+ * After a background task notices other work on the event loop, such as client requests, it treats the loop as busy for
+ * this long. During that time it sleeps between its time slices.
  */
 const BUSY_MS = 100
 
@@ -19,12 +19,12 @@ export class Slices {
   readonly #timers: Timers
   readonly #sliceMs: number
   /**
-   * The factor by which each time slice is lengthened. Raise it to give urgent work more CPU time. If the factor is
-   * above 1, `rest()` yields to the event loop without sleeping.
+   * A multiplier for the length of a time slice, which gives urgent work more CPU time. A value above 1 also turns off
+   * the sleep between slices.
    */
   urgency = 1
   #startMs: number
-  /** The last time at which `rest` noticed that the event loop had other work. */
+  /** When the event loop was last seen to be busy with other work. */
   #othersMs = Number.NEGATIVE_INFINITY
 
   constructor(system: { readonly clock: Clock; readonly timers: Timers }, sliceMs = DEFAULT_SLICE_MS) {
@@ -45,7 +45,8 @@ export class Slices {
   }
 
   /**
-   * Yields to the event loop, and also sleeps briefly if the loop had other work recently. Then begins a time slice.
+   * Pauses a long task between two time slices, so that other work can run. The pause is a little longer if the event
+   * loop has recently been busy.
    */
   async rest(): Promise<void> {
     // The first `await` lets the current iteration of the event loop finish. The second `await` then spans one complete

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer'
 
 /**
- * Says what to do with a file that is not valid UTF-8 and has no UTF-16 byte-order mark: refuse it, or decode it as
- * Latin-1. The real encoding of such a file cannot be detected.
+ * What to do with a file of unknown encoding: refuse it, or read it as Latin-1. The encodings that can be recognized
+ * are UTF-8, and UTF-16 with a byte-order mark.
  */
 export type UnmarkedText = 'refuse' | 'latin1'
 
@@ -18,14 +18,11 @@ const UTF32_MARKS = [
 ]
 
 /**
- * Decodes a text file that is either UTF-8, with or without a byte-order mark, or UTF-16 with a byte-order mark.
- * PowerShell's `>` and Notepad's "Unicode" option write the latter. The mark is removed, and line ends are left
- * unchanged.
- *
- * @param otherwise with `latin1`, lines that are not valid UTF-8 are decoded as Latin-1. This is meant for formats that
- *   originally used Latin-1, such as Java's properties files.
- * @throws Error if the file cannot be decoded. The message is worded to follow "cannot be read: ", and says how to save
- *   the file.
+ * Decodes a UTF-8 or UTF-16 text file. UTF-16, as written by PowerShell's `>` and by Notepad, must have a byte-order
+ * mark. The mark is removed, and line ends are left unchanged.
+ * @param otherwise what to do with lines that are not valid UTF-8. Pass 'latin1' for traditionally Latin-1 formats,
+ *   such as Java's properties files.
+ * @throws Error if the file cannot be decoded. The caller should prefix the message with "cannot be read: ".
  */
 export function decodeTextFile(bytes: Uint8Array, otherwise: UnmarkedText = 'refuse'): string {
   const startsWith = (mark: readonly number[]) => mark.every((byte, index) => bytes[index] === byte)

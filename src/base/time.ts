@@ -6,8 +6,9 @@ export interface Clock {
   wallMs(): number
   monotonicMs(): number
   /**
-   * Returns the age of a record with this timestamp. This method is needed only for a test clock that can jump forward.
-   * Jumps made before the record was created do not add to its age.
+   * Returns the age of a record with this timestamp. Only a test clock that can jump forward needs this method.
+   * Producers keep using the real time, so after a one-hour jump, `wallMs() - timestampMs` would make a new record look
+   * an hour old.
    */
   ageMs?(timestampMs: number): number
 }

@@ -42,8 +42,9 @@ export class WindowedRate {
   }
 
   /**
-   * Returns the age of the oldest window, for computing a rate. As in Kafka's Rate class, the age is padded with whole
-   * windows until it covers `count - 1` windows. Otherwise the first few values would give a very high rate.
+   * Returns the time span to divide by when computing a rate. A very short span would inflate the rate, so whole
+   * windows are added to it, as in Kafka's Rate class. For example, a rate measured over 11 windows always uses a span
+   * of at least 10.
    */
   paddedSpanMs(nowMs: number): number {
     const elapsedMs = this.#elapsedMs(nowMs)

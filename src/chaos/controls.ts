@@ -24,7 +24,7 @@ export interface ChaosOptions {
    */
   readonly exactlyOnce?: boolean | undefined
   /**
-   * How long the application may make no progress after the final injected failure before it counts as stalled. The
+   * After the last injected failure, the application counts as stalled if it makes no progress for this long. The
    * default is 60 seconds.
    */
   readonly patience?: string | number | undefined

@@ -70,8 +70,8 @@ export class DisruptedCluster {
   }
 
   /**
-   * Aborts the chaos run because the cluster is stopping. The run waits in `pause()` during and between injected
-   * failures. All current and future `pause()` calls now reject with a ChaosError, which ends the run.
+   * Aborts the chaos run when the cluster stops. From now on, every wait in the run rejects with a ChaosError,
+   * including those in progress.
    */
   close(): void {
     this.#isClosed = true

@@ -10,15 +10,13 @@ import type { DisruptedCluster } from './disrupted-cluster.ts'
 import type { Recorder } from './evidence/recorder.ts'
 import type { FailureKind, PlannedFailure } from './schedule.ts'
 
-/**
- * Some failures need a request or a group member to act on. A chaos run waits this long for a suitable one to appear.
- */
+/** How long a chaos run waits for something to inject a failure into, such as a suitable request or a group member. */
 const TARGET_WITHIN_MS = 3000
 /** How long a chaos run waits for traffic from the application after restarting it. */
 const RESTART_WITHIN_MS = 30_000
 /**
- * When a chaos run makes followers lag, it removes them from the ISR once they have lagged for this long. The run thus
- * does not have to wait for replica.lag.time.max.ms, which is 30 seconds by default.
+ * A chaos run removes lagging followers from the ISR after this time, instead of waiting for replica.lag.time.max.ms
+ * (30 seconds by default).
  */
 const MAX_LAG_MS = 500
 
@@ -43,9 +41,9 @@ export interface FailureContext extends PlannedFailure {
 }
 
 /**
- * A function that injects one failure, and announces its start by calling `context.begin`. It skips that call if it
- * finds no target, for example no consumer group to evict a member from. It may resolve with text to append to the
- * failure's description. The caller restarts and reconnects the nodes afterwards.
+ * Injects one failure into the cluster, and calls `context.begin` as the failure starts. Does nothing if there is
+ * nothing to disrupt. May return extra text for the failure's description. The caller restarts and reconnects the nodes
+ * afterwards.
  */
 type Failure = (context: FailureContext) => Promise<string | undefined>
 
@@ -62,8 +60,8 @@ export const FAILURES: Readonly<Record<FailureKind, Failure>> = {
 }
 
 /**
- * Kills the leader of a partition. With `how` set to 'cut off', the leader is first isolated from the other nodes until
- * it has been replaced. Meanwhile it still accepts writes with acks=1, which are then lost.
+ * Kills a partition's leader. In 'cut off' mode, the leader is first isolated from the other nodes, and is killed only
+ * after it has been replaced. The acks=1 writes that it accepts while isolated are lost.
  */
 async function loseLeader(context: FailureContext, how: 'cut off' | 'killed'): Promise<string | undefined> {
   const { cluster, begin, holdMs } = context

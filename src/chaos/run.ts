@@ -40,8 +40,8 @@ export class ChaosRun {
     this.settings = settings
     this.#hooks = hooks
     const { expect, exactlyOnce, patienceMs } = settings
-    // The run gives up on an application after `patienceMs` without progress. By then the application must already
-    // count as stalled in the report, so `stallMs` is a little shorter.
+    // The run gives up on an application that makes no progress for `patienceMs`. The report must list that application
+    // as stalled, so the threshold for a stall is slightly shorter.
     const stallMs = Math.max(patienceMs - CATCH_UP_CHECK_MS, patienceMs / 2)
     this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs })
   }
@@ -90,10 +90,9 @@ export class ChaosRun {
   }
 
   /**
-   * Checks the recorded traffic for bugs in the application, and returns the report. `notes` are added to the notes of
-   * the report.
-   *
-   * @throws ChaosError if no bug was found and `settings.expect` names an input topic that does not exist
+   * Checks the recorded traffic for bugs in the application, and returns the report.
+   * @param notes extra remarks to include in the report
+   * @throws ChaosError instead of reporting success, if an input topic that the user asked to check does not exist
    */
   async report(notes: readonly string[] = []): Promise<ChaosReport> {
     await this.#cluster.replicated()
@@ -132,8 +131,8 @@ export class ChaosRun {
   }
 
   /**
-   * Injects a failure and waits until the cluster has recovered. Resolves with false if the application uses nothing
-   * that the failure could affect.
+   * Injects a failure and waits until the cluster has recovered. Resolves with false if the failure was skipped because
+   * it could not have affected the application.
    */
   async #cause(planned: PlannedFailure): Promise<boolean> {
     const { recorder } = this

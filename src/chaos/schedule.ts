@@ -3,9 +3,8 @@
 import { SeededRandom } from '../testing/seeded-random.ts'
 
 /**
- * For each kind of injected failure, the milliseconds that the cluster usually needs to notice the failure and to
- * recover. A chaos run estimates its elapsed time from these values instead of reading the clock. A slow machine
- * therefore injects the same failures as a fast machine.
+ * How long the cluster usually takes to notice each kind of injected failure and recover from it. The schedule adds up
+ * these estimates instead of reading the clock, so that slow and fast machines fit the same failures into a run.
  */
 const USUAL_MS = {
   'leader cut off': 4500,
@@ -23,8 +22,8 @@ export type FailureKind = keyof typeof USUAL_MS
 
 const ALL_KINDS = Object.keys(USUAL_MS) as FailureKind[]
 /**
- * A chaos run injects these failures first, in a random order, because they reveal the most common mistakes in
- * applications. It leaves out `application killed` unless it is allowed to kill the application.
+ * A chaos run injects these failures first, in random order, because they expose the most common application bugs. It
+ * skips `application killed` if it is not allowed to kill the application.
  */
 const FIRST_KINDS: readonly FailureKind[] = ['leader cut off', 'answer lost', 'application killed']
 
@@ -34,7 +33,7 @@ export interface PlannedFailure {
   readonly quietMs: number
   /** How long the failure stays in effect after the cluster has noticed it. */
   readonly holdMs: number
-  /** The time that this failure is assumed to take. It is subtracted from the remaining duration of the chaos run. */
+  /** The estimated duration of this failure, used to work out how many failures fit into the chaos run. */
   readonly costMs: number
   /**
    * Chooses the item, such as a partition, that the failure will affect. The same random seed and the same list always

@@ -74,8 +74,8 @@ export function resourcesOf(args: ResourceArguments): Resource[] {
 /** Returns the ACLs named by the arguments: those that --producer and --consumer imply, or one for each --operation. */
 export function bindingsOf(args: EntryArguments): { resource: Resource; entries: Entry[] }[] {
   const { producer, consumer, idempotent, operation } = args
-  // --idempotent creates an ACL on the cluster resource, and --producer limits that ACL to IdempotentWrite. Without
-  // --producer, the ACL could allow all operations on the cluster.
+  // Without --producer, --idempotent could grant every operation on the cluster. The flag itself just creates a cluster
+  // ACL, and relies on --producer to narrow it to IdempotentWrite.
   if (idempotent && !producer) throw new CommandError('--idempotent needs --producer.')
   const resources = resourcesOf({ ...args, cluster: args.cluster || idempotent })
   if (resources.length === 0)

@@ -112,8 +112,8 @@ async function add({ bootstrapServer, ...args }: ChangeArguments): Promise<void>
 async function remove({ bootstrapServer, ...args }: ChangeArguments): Promise<void> {
   const { allowPrincipal, denyPrincipal, allowHost, denyHost, operation, producer, consumer } = args
   const isSpecific = [...allowHost, ...denyHost, ...operation].length > 0 || producer || consumer
-  // Refuses a filter such as --operation or --allow-host if no principal is given. Given the same arguments, Kafka's
-  // own kafka-acls would ignore the filter and remove all ACLs of the resources.
+  // Options such as --operation and --allow-host need a principal, so fail if none is given. Kafka's kafka-acls would
+  // instead ignore these options and remove all ACLs of the resource.
   if (isSpecific && [...allowPrincipal, ...denyPrincipal].length === 0)
     throw new CommandError(
       'No principal given: add --allow-principal or --deny-principal. ' +

@@ -8,8 +8,8 @@ const OPTION_WITHOUT_VALUE = /^--?[a-z][\w-]*$/i
 const FRACTIONS: ReadonlySet<string> = new Set(['probability'])
 
 /**
- * Turns `help COMMAND` into `COMMAND --help`, and keeps yargs from reading a duration such as `-2h` as options.
- * Arguments after `--` are left unchanged.
+ * Rewrites the command line for yargs. `help COMMAND` becomes `COMMAND --help`, and a negative duration such as `-2h`
+ * is protected from being parsed as flags. Arguments after `--` are left unchanged.
  */
 export function prepareWords(words: readonly string[]): string[] {
   const prepared: string[] = []
@@ -34,16 +34,16 @@ interface DeclaredOptions {
 }
 
 /**
- * Refuses invalid values that yargs accepts: the array that it builds for a repeated option, the false that it sets for
- * `--no-option`, and the NaN that it produces for a malformed number.
+ * Catches mistakes that yargs lets through: a single-value option given twice, `--no-` before an option that is not a
+ * boolean, and a malformed number.
  */
 export function checkValues(args: Readonly<Record<string, unknown>>, declared: unknown): true {
   const { key, alias, array, boolean, number } = declared as DeclaredOptions
   const aliases = new Set(Object.values(alias).flat())
   for (const name of Object.keys(key)) {
     if (aliases.has(name) || boolean.includes(name)) continue
-    // A numeric option without a value is refused. Otherwise `truncate orders --to-offset $N` would delete all records
-    // if the shell variable is empty.
+    // Refuse a numeric option that has no value, which happens when a shell variable is empty. Ignoring the option
+    // would be dangerous: `truncate orders --to-offset $N` would delete all records.
     if (number.includes(name) && Object.hasOwn(args, name) && args[name] === undefined)
       throw new CommandError(`--${name}: expected a number.`)
     const values = [args[name]].flat()

@@ -94,8 +94,8 @@ async function chaos(args: ChaosArguments): Promise<void> {
 }
 
 /**
- * --seed has two meanings. A value of the form topic=file names a file of records to load into a topic, and this
- * function returns true for such a value. Any other value is the seed for the random choices of the chaos run.
+ * Tells the two uses of --seed apart: `--seed topic=file` loads records into a topic, while `--seed 42` sets the random
+ * seed.
  */
 const isRecordFile = (value: string): boolean => value.includes('=')
 

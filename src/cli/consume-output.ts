@@ -74,7 +74,8 @@ export function recordFormat({ json, format, keySeparator }: OutputOptions): Rec
 }
 
 function parseFormat(format: string): Field[] {
-  // After the split, every second element is a format token without its percent sign.
+  // Even elements are literal text, and odd elements are the letters of `%` placeholders: `a%kb` gives `['a', 'k',
+  // 'b']`.
   return format.split(/%(.?)/su).flatMap((part, index) => {
     if (index % 2 === 0) {
       const bytes = unescapedBytes(part)

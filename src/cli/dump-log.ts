@@ -42,8 +42,8 @@ export const dumpLogCommand: CommandModule = {
 }
 
 /**
- * Prints the log files at or below `paths`, and continues if a file fails. At the end, throws one CommandError that
- * lists the damaged files, the unreadable files, and the files named in `paths` that are not part of a log.
+ * Prints the log files at or below `paths`. A damaged, unreadable or unrecognized file does not stop the rest: all
+ * problems are thrown together at the end, as one CommandError.
  */
 function dumpAll(paths: readonly string[], records: boolean): void {
   const disk = createSystemDisk()

@@ -38,8 +38,8 @@ const COLUMNS = [
 ]
 
 /**
- * Prints hanging transactions. A transaction hangs if a partition has it open while the transaction coordinator does
- * not know that it is open there. The coordinator will then never write the marker that ends the transaction.
+ * Prints hanging transactions: those that are still open in a partition without their coordinator knowing. They never
+ * end by themselves, because the coordinator will not write their marker.
  */
 export async function findHanging(args: FindHangingArguments): Promise<void> {
   if (args.partition !== undefined && args.topic === undefined) throw new CommandError('--partition needs --topic.')

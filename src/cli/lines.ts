@@ -4,7 +4,9 @@ const LF = 0x0a
 const CR = 0x0d
 /** The longest input line allowed. It equals the default of socket.request.max.bytes, which limits a whole request. */
 const MAX_LINE_BYTES = 100 * 1024 * 1024
-/** How far to search the input for its first LF. If none is found but a CR is, the lines are taken to end with CR. */
+/**
+ * How much input is examined to detect the line ending. If these bytes contain a CR but no LF, the line ending is CR.
+ */
 const FIRST_LINE_BYTES = 16 * 1024 * 1024
 /** The number of bytes at the start of the input that are examined to detect its encoding. */
 const SAMPLE_BYTES = 4096
@@ -12,10 +14,9 @@ const SAMPLE_BYTES = 4096
 type Chunks = AsyncIterable<Buffer>
 
 /**
- * Splits standard input into lines, and removes the line ends. A line ends with LF or CRLF, or with CR if the input
- * contains no LF. A byte-order mark is removed, and UTF-16 input that has such a mark is converted to UTF-8. All other
- * bytes pass unchanged. Throws CommandError if a line is too long, or if the input is UTF-32, invalid UTF-16, or UTF-16
- * without a byte-order mark.
+ * Splits standard input into lines, without their line ends (LF or CRLF; CR if the input has no LF). A byte-order mark
+ * is stripped, and UTF-16 is converted to UTF-8. Other bytes pass through unchanged.
+ * @throws CommandError for an overlong line, for UTF-32, and for UTF-16 that is invalid or has no byte-order mark
  */
 export async function* linesOf(stream: Chunks): AsyncGenerator<Buffer[], void, void> {
   let lineEnd: number | undefined
@@ -62,8 +63,8 @@ async function* withoutMark(stream: Chunks): Chunks {
       continue
     }
     start = Buffer.concat([start, chunk])
-    // Detecting the encoding takes up to four bytes, the length of the longest byte-order mark. Wait for four bytes,
-    // unless the bytes read so far already contain a complete line.
+    // Collect four bytes before detecting the encoding, since a byte-order mark can be that long. If a newline arrives
+    // sooner, go ahead, so that a short first line is not delayed.
     if (start.length < 4 && !start.includes(LF)) continue
     decode = decoderOf(start)
     yield decode(start)

@@ -55,8 +55,8 @@ export interface BootstrapArguments {
 }
 
 /**
- * Replaces the string in `args.bootstrapServer` by a `Bootstrap` object, built from --bootstrap-server,
- * --command-config and --timeout. Errors in the properties file are thus reported before a connection is opened.
+ * Combines --bootstrap-server, --command-config and --timeout into one object, and stores it in `args.bootstrapServer`.
+ * The --command-config file is read here, so that mistakes in it are reported before connecting.
  */
 export async function readBootstrap(args: Record<string, unknown>): Promise<void> {
   const { bootstrapServer: servers, commandConfig, timeout } = args
@@ -93,9 +93,7 @@ export function table(header: readonly string[], rows: Rows): string {
     .join('')
 }
 
-/**
- * Formats a table as `table` does, but puts a tab after every cell. Some of Kafka's own tools print tables this way.
- */
+/** Formats a table with aligned columns and a tab after every cell, as some of Kafka's own tools do. */
 export function tabbedTable(header: readonly string[], rows: Rows): string {
   return padded(header, rows)
     .map((row) => `${row.map((cell) => `${cell}\t`).join('')}\n`)

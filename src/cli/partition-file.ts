@@ -21,12 +21,10 @@ const COMMON_FIELDS: Readonly<Record<string, FieldRule>> = {
 }
 
 /**
- * Reads a JSON file that lists partitions, in the format of Apache Kafka's tools:
- * `{"partitions": [{"topic": …, "partition": …, …}]}`.
- *
- * @param problem the words that follow the file's path in the error message if the file has no such list, for example
- *   `is not a plan`
- * @throws CommandError if the list is missing, or if an entry has an invalid field or repeats a partition
+ * Reads a JSON file that lists partitions, in the format of Apache Kafka's tools: `{"partitions": [{"topic": …,
+ * "partition": …, …}]}`.
+ * @param problem what to say about a file without this list, such as `is not a plan`
+ * @throws CommandError for a missing list, an invalid field or a duplicate partition
  */
 export function readPartitionFile<Extra>(
   path: string,

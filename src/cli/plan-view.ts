@@ -12,9 +12,8 @@ export interface ViewOptions {
 }
 
 /**
- * Fetches what the reassignment planner needs to know about the cluster: the brokers, the replicas and the replica
- * sizes. A fenced broker that is not listed in `drain` gets the role `kept`, so that the planner leaves its replicas in
- * place.
+ * Fetches the input of the reassignment planner: the brokers, the replicas and the replica sizes. A fenced broker is
+ * marked to keep its replicas, unless the user asked to drain it.
  */
 export async function planView(client: Client, { drain, topics: wanted }: ViewOptions): Promise<PlanView> {
   const { brokers } = await clusterInfo(client)
@@ -35,8 +34,8 @@ export async function planView(client: Client, { drain, topics: wanted }: ViewOp
     }),
   )
   const known = new Map(brokers.map((broker) => [broker.id, broker]))
-  // `drain` lists the brokers to move replicas away from. Reject an id in this list only if the broker is unregistered
-  // and also holds no replicas. An unregistered broker that still holds replicas may be drained.
+  // Check that each broker to be drained exists. An unregistered broker is accepted as long as it still has replicas to
+  // move away.
   const unknown = drain.find((id) => !known.has(id) && !partitions.some(({ replicas }) => replicas.includes(id)))
   if (unknown !== undefined) throw new CommandError(`Broker ${unknown} is not registered, and has no replicas.`)
   const ids = new Set([...known.keys(), ...drain])

@@ -48,8 +48,8 @@ export class TextLines implements LineParser {
   readonly #skipsBlankLines: boolean
   #lineNumber = 0
   /**
-   * The line number up to which the input has been handled. Empty lines are held back, and become records only when a
-   * non-empty line follows.
+   * The number of the last input line that has been fully processed. Any lines read since then are empty. They are held
+   * back, and become records only if a non-empty line follows.
    */
   #lastRecord = 0
   #withoutKey = 0
@@ -98,8 +98,8 @@ export class TextLines implements LineParser {
 }
 
 /**
- * Yields the items of `source`, and measures the total time spent waiting for them. After every `waitMs` of waiting it
- * also yields `undefined`, so that the caller can send its buffered records when input is slow.
+ * Yields the items of `source`, with `undefined` mixed in as a signal to flush buffered records. The signal comes after
+ * every `waitMs` spent waiting for input, so that records are not held back when input is slow.
  */
 export async function* withPauses<T>(source: AsyncIterator<T>, waitMs: number): AsyncGenerator<T | undefined> {
   let leftMs = waitMs

@@ -132,10 +132,7 @@ export const produceCommand: CommandModule = {
   },
 }
 
-/**
- * Returns whether the schema for record values rejects an empty input line. A schema of type string or bytes accepts an
- * empty line.
- */
+/** Returns whether the value schema rejects an empty input line. Some schemas, such as a plain string, accept one. */
 async function refusesEmptyValue(options: ProduceArguments): Promise<boolean> {
   if (options.valueSubject === undefined) return false
   // A missing registry or subject is ignored here. It is reported later, when the first record is encoded.
@@ -210,9 +207,8 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
 }
 
 /**
- * Returns a function that encodes the keys and values of records with schemas from the registry. The command-line
- * options name the subject for keys and the subject for values. Where an option is missing, the subject in each
- * record's `subjects` field is used.
+ * Returns a function that serializes keys and values with schemas from the registry. A subject given on the command
+ * line overrides a record's own `subjects` field.
  */
 function recordEncoder(options: ProduceArguments) {
   const { keySubject, valueSubject, valueMessage: message } = options

@@ -32,8 +32,8 @@ export function createProgram(args: readonly string[], addTools?: (program: Argv
       if (error instanceof Error && error.name !== 'YError') throw error
       throw usageError(message, currentCommand(program, usage))
     })
-  // Before it runs a command, yargs formats and caches the help text, to have the text ready after a failure. Disable
-  // this caching, since the `fail` handler above never shows the help text.
+  // Stop yargs from formatting the help text before every command. It does that in case the command fails, but the
+  // error handler above never prints the help.
   const usage = (program as unknown as ParsedProgram).getInternalMethods().getUsageInstance()
   usage.cacheHelpMessage = () => {}
   return program

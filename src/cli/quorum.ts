@@ -51,9 +51,8 @@ function statusText(clusterId: string, quorum: QuorumInfo): string {
 }
 
 /**
- * Returns how far the voter with the shortest log is behind the leader, in offsets (`lag`) and in milliseconds
- * (`lagMs`). `lagMs` is 0 if that voter is the leader. It is -1 if the leader is not among the voters, or if the
- * `lastCaughtUpTimestamp` of that voter or of the leader is unknown.
+ * Returns how far the slowest voter is behind the leader, in offsets and in milliseconds. `lagMs` is -1 if it cannot be
+ * determined.
  */
 function furthestBehind({ leaderId, currentVoters }: QuorumInfo): { lag: number; lagMs: number } {
   const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId)

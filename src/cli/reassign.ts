@@ -105,9 +105,8 @@ async function planned(client: Client, options: { drain: number[]; topics: strin
 }
 
 /**
- * Counts the partitions that, after `moves`, still have a replica on one of the brokers to be emptied (`drain`). A
- * replica stays on such a broker if too few other brokers are left to take it. Partitions that the plan may not change
- * (`frozen`) are not counted.
+ * Counts the partitions that will still have a replica on a drained broker after `moves`. That happens when too few
+ * other brokers are left to take the replica. Partitions that are excluded from reassignment are not counted.
  */
 function keptOnDrained({ partitions }: PlanView, moves: readonly Move[], drain: readonly number[]): number {
   const moved = new Map(moves.map(({ topic, index, to }) => [`${topic}-${index}`, to]))

@@ -77,9 +77,8 @@ export async function unthrottle(client: Client, moves: readonly Move[]): Promis
 }
 
 /**
- * Removes reassignments from the front of `waiting`, and returns them for the caller to start. `free` limits how many
- * of the returned reassignments need to copy data. Reassignments that copy no data, such as those that only reorder
- * replicas, do not count towards this limit.
+ * Takes the next reassignments to start from the queue. `free` is the number of free slots. Only a reassignment that
+ * copies data needs a slot; merely reordering replicas does not.
  */
 function take(waiting: Move[], free: number): Move[] {
   let left = free

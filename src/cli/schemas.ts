@@ -133,9 +133,8 @@ async function requestOf(client: RegistryClient, { file, type, reference }: Argu
 }
 
 /**
- * Returns an error handler for a request that sends a schema to the registry. If the registry rejects the schema, the
- * handler adds the schema's file name to the error message. The handler also replaces the registry's advice to set
- * `schemaType` with advice to give the option --type.
+ * Returns a `catch` handler that rewords the registry's rejection of a schema for the command line. It adds the file
+ * name, and refers to --type instead of the REST field `schemaType`.
  */
 const inFile =
   ({ file }: Arguments) =>

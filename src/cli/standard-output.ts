@@ -8,9 +8,8 @@ process.stdout.on('error', () => {
 })
 
 /**
- * Installs a handler that prints an error and sets the exit code to 1 if a write to standard output fails, for example
- * because the disk is full. The handler ignores a closed pipe, because a program that reads the output, such as `head`,
- * may end early.
+ * Makes a failed write to stdout (on a full disk, for example) print an error and set the exit code to 1. A closed pipe
+ * is not an error, since readers such as `head` quit early.
  */
 export function reportOutputFailure(): void {
   process.stdout.once('error', ({ code, message }: NodeJS.ErrnoException) => {

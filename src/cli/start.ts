@@ -145,8 +145,8 @@ export const startCommand: CommandModule = {
 }
 
 /**
- * Rethrows an error. If the error is a ConfigError and the process runs in the Docker image, the names of the matching
- * environment variables are first added to the message. Users of the image set configs through those variables.
+ * Rethrows a startup error. In the Docker image, users set configs through environment variables, so the message of a
+ * ConfigError is first extended with the variables' names.
  */
 function nameVariables(error: unknown): never {
   if (error instanceof ConfigError && imageVolume() !== undefined)

@@ -25,9 +25,10 @@ interface FormatArguments {
 }
 
 /**
- * Defines `odradek storage format|info|random-uuid`, which corresponds to kafka-storage. Usually `odradek start`
- * formats the log directories by itself. Users must format them by hand for a quorum of several controllers that uses
- * controller.quorum.bootstrap.servers, and when they add an empty log directory to a node that already has data.
+ * Defines `odradek storage format|info|random-uuid`, the equivalent of kafka-storage. `odradek start` normally formats
+ * the log directories itself. Manual formatting is needed to:
+ * - set up several controllers with controller.quorum.bootstrap.servers
+ * - add an empty log directory to a node that already has data
  */
 export const storageCommand: CommandModule = {
   command: 'storage',

@@ -13,8 +13,8 @@ import { CONFIG_SOURCE, type Config, topicConfigs } from '../client/configs.ts'
 const MIN_ISR = 'min.insync.replicas'
 
 /**
- * Conditions that select the partitions to show. A partition is shown if it meets any condition that is set, or if none
- * is set.
+ * Selects the partitions to show. The enabled conditions are combined with OR. If none is enabled, all partitions are
+ * shown.
  */
 export interface PartitionFilter {
   readonly underReplicated: boolean
@@ -59,8 +59,8 @@ export async function topicDescriptions(
   { filter, internal }: Selection,
 ): Promise<TopicDescription[]> {
   const filtered = Object.values(filter).some((asked) => asked)
-  // Internal topics are included by default when a partition filter is set, since such a filter is used to find
-  // unhealthy partitions.
+  // The partition filters are for finding unhealthy partitions, which matter in internal topics too. So when a filter
+  // is set, internal topics are included by default.
   const withInternal = names !== null || (internal ?? filtered)
   const topics = (await topicInfos(client, names)).filter(({ isInternal }) => withInternal || !isInternal)
   const moving = new Map((await reassignments(client)).map((one) => [reassignmentKey(one), one]))
@@ -132,8 +132,8 @@ function rowOf(topic: string, partition: PartitionInfo, reassignment: Reassignme
 }
 
 /**
- * Formats the configs of a topic that do not come from the built-in defaults. As in kafka-topics, this includes the
- * values that the topic inherits from the broker's configuration.
+ * Formats a topic's non-default configs. As in kafka-topics, these include values inherited from the broker's
+ * configuration.
  */
 export const overridesText = (configs: readonly Config[]): string =>
   configs

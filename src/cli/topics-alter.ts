@@ -46,7 +46,7 @@ export async function alterTopics(args: unknown): Promise<void> {
   }
   const growing = changes.flatMap(({ name, partitions }) => (partitions === undefined ? [] : name))
   await withClient(bootstrapServer, async (client) => {
-    // Refuse internal topics up front, so that a refusal does not leave some of the topics changed.
+    // Check for internal topics before changing anything, so that the command does not stop halfway.
     guardInternalTopics('addPartitions', growing, { allowInternal })
     for (const { name: topic, partitions, replicationFactor } of changes) {
       if (partitions !== undefined) {

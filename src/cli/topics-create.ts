@@ -36,7 +36,7 @@ export const createOptions = (yargs: Argv) =>
     })
     .options(allowInternalOption)
 
-/** Implements `odradek topics create TOPIC`, which creates the named topics. */
+/** Implements `odradek topics create TOPIC`. */
 export async function create(args: unknown): Promise<void> {
   const { bootstrapServer, topics: texts, config, ifNotExists, allowInternal, ...counts } = args as CreateArguments
   const given = Object.fromEntries(config.map((pair) => keyValue('config', pair)))

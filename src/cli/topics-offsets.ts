@@ -14,7 +14,10 @@ interface OffsetsArguments extends BootstrapArguments {
   json: boolean
 }
 
-/** The keywords that --time accepts in place of a time, as in kafka-get-offsets, with their ListOffsets timestamps. */
+/**
+ * Maps the keywords of --time, such as `latest`, to the special timestamps of ListOffsets. The keywords are the same as
+ * in kafka-get-offsets.
+ */
 const NAMED_TIMES: ReadonlyMap<string, number> = new Map([
   ['latest', OFFSET_OF.LATEST],
   ['earliest', OFFSET_OF.EARLIEST],

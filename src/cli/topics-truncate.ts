@@ -71,8 +71,8 @@ async function fromFile(client: Client, path: string): Promise<Truncation[]> {
 }
 
 /**
- * Returns the truncations that would delete the records before an offset. Throws if the offset is beyond the end of a
- * partition, since that is probably a typing error.
+ * Plans the deletion of all records before `offset` in each partition. Throws if the offset is beyond the end of a
+ * partition, since that is probably a typo.
  */
 async function beforeOffset(
   client: Client,
@@ -92,8 +92,8 @@ async function beforeOffset(
 }
 
 /**
- * Returns the truncations that would delete the records older than a time. Throws if the time is in the future and all
- * records would be deleted, since that is probably a typing error.
+ * Translates `--to-datetime` into the offset to delete up to in each partition. A time that is both in the future and
+ * after the last record is probably a typo, so this throws rather than delete everything.
  */
 async function beforeTime(client: Client, partitions: readonly LedPartition[], text: string): Promise<Truncation[]> {
   const timeMs = parseTime('to-datetime', text)

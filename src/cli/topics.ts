@@ -90,8 +90,7 @@ const deleteOptions = (yargs: Argv) =>
 async function remove({ bootstrapServer, topics: names, ifExists, allowInternal }: DeleteArguments): Promise<void> {
   const outcomes = await withClient(bootstrapServer, (client) => deleteTopics(client, names, { allowInternal }))
   const harmless: number[] = ifExists ? [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION] : []
-  // If some deletions failed, the user needs to know which topics were deleted nevertheless, so print their names. If
-  // all deletions succeeded, the command prints nothing.
+  // The command is silent on success. After a partial failure, tell the user which topics did get deleted.
   if (outcomes.some((outcome) => !hasSucceeded(outcome) && !harmless.includes(outcome.errorCode)))
     for (const { name } of outcomes.filter(hasSucceeded)) process.stdout.write(`Deleted topic ${name}.\n`)
   checkAll(outcomes, harmless)

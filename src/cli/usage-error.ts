@@ -34,8 +34,8 @@ export function usageError(message: string, at: CurrentCommand): CommandError {
   const { text, isSolved = false } = problem(message, path, at)
   const lines = [text]
   if (at.commands.length === 0) lines.push(`Usage: ${at.usage}`)
-  // The list of subcommands is left out in two cases. At the top level, the long list would push the error message off
-  // the screen. After a specific hint such as "Did you mean ...?" (`isSolved`), the list is not needed.
+  // Add the list of subcommands to the error message. Skip it at the top level, where it is so long that the error
+  // would scroll off the screen. Also skip it if the message already suggests a fix (`isSolved`).
   else if (path.length > 1 && !isSolved) lines.push('Commands:', ...commandLines(path, at.commands))
   lines.push(`See ${path.join(' ')} --help.`)
   return new CommandError(lines.join('\n'))
@@ -43,7 +43,10 @@ export function usageError(message: string, at: CurrentCommand): CommandError {
 
 interface Problem {
   readonly text: string
-  /** True if the message already names the fix, in which case the list of commands is left out. */
+  /**
+   * True if the message already suggests a fix, such as "Did you mean ...?". The list of available commands is then not
+   * printed.
+   */
   readonly isSolved?: boolean
 }
 
@@ -92,8 +95,8 @@ function unknownCommand(word: string, rest: readonly string[], path: readonly st
 }
 
 /**
- * Returns the error message for unknown options. yargs reports each option twice in `names`, as typed and in camel
- * case, so the camel-case duplicates are left out of the message.
+ * Builds the error message for unknown options. yargs reports `--dry-run` as both `dry-run` and `dryRun`, so the second
+ * form is dropped.
  */
 function unknownOptions(names: readonly string[], known: readonly string[]): string {
   const typed = names.filter((name) => !names.some((other) => other !== name && camelCase(other) === name))

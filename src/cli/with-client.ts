@@ -9,10 +9,7 @@ import type { Bootstrap } from './options.ts'
 
 const CLIENT_ID = 'odradek-cli'
 const SOFTWARE = { name: 'odradek', version: VERSION }
-/**
- * The hint to show if a broker closes the connection without a response, as a SASL listener does with a client that
- * does not authenticate.
- */
+/** Shown when a broker hangs up without answering. SASL listeners do that to clients that do not log in. */
 const SASL_HINT = 'If this listener uses SASL, give --command-config.'
 const KEEP_ALIVE_MS = 3_600_000
 
@@ -42,8 +39,8 @@ export async function withClient<T>(
 }
 
 /**
- * Returns the message of an error. If the error is a refusal to change an internal topic, the message also names the
- * command-line option that overrides the refusal.
+ * Returns the message to print for an error. If the user tried to change an internal topic, it adds a hint about
+ * --allow-internal.
  */
 export const messageOf = (error: Error): string =>
   error instanceof InternalTopicError ? `${error.message} To do it anyway, add --allow-internal.` : error.message

@@ -19,7 +19,7 @@ export class ClientError extends ExpectedError {
 }
 
 /**
- * Thrown when information is unavailable for a reason other than a failure, so a retry would not help. For example,
- * Apache Kafka brokers do not keep Odradek's history of clients and groups.
+ * Thrown when the cluster does not provide the requested information, so a retry would not help. For example, only
+ * Odradek brokers keep a history of clients and groups. Apache Kafka brokers do not.
  */
 export class NotOffered extends ClientError {}

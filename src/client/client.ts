@@ -11,7 +11,7 @@ import { ClientError } from './client-error.ts'
 
 /** The default time limit for connecting to a broker and for receiving its first response. */
 const CONNECT_TIMEOUT_MS = 10_000
-/** The default time limit for each response after the first response of a connection. */
+/** The default request timeout. The first request on a connection uses the connect timeout instead. */
 const REQUEST_TIMEOUT_MS = 30_000
 
 const RETRY_MS = 100
@@ -26,9 +26,8 @@ export const COORDINATOR_PENDING: ReadonlySet<number> = new Set([
 ])
 
 /**
- * The kinds of coordinators. `probe` sends a request that tests whether a coordinator is ready, and returns the error
- * code of the response. The request fails while the coordinator is still loading the state of the group or
- * transactional id.
+ * The kinds of coordinators. `probe` checks whether a coordinator has finished loading its state: it sends a describe
+ * request and returns the error code.
  */
 const COORDINATORS = {
   group: {
@@ -72,9 +71,8 @@ export interface ClientOptions {
   /** Whether a broker runs in the same process. If so, the client must not block the event loop for long. */
   readonly isBesideBroker?: boolean | undefined
   /**
-   * Returns a number that changes whenever the bootstrap server's metadata may have changed. The client caches the list
-   * of all topics until the number changes. Returns undefined if there is no way to tell whether the metadata has
-   * changed.
+   * Returns a version number for the bootstrap server's metadata, or undefined if none is available. The client caches
+   * the list of all topics until this number changes, so it must change with every metadata update.
    */
   readonly metadataVersion?: ((server: HostPort) => number | undefined) | undefined
 }
@@ -95,8 +93,8 @@ export interface TopicMetadata {
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 /**
- * Sends requests that any broker can answer. Both the `Connection` class and the `Client` class fit this type. A
- * `Client` sends such requests to its bootstrap server.
+ * A `Connection` or a `Client`, for sending requests that any broker can answer. A `Client` sends them to its bootstrap
+ * server.
  */
 export type Sender = Pick<Connection, 'send' | 'timeoutMs'>
 
@@ -251,9 +249,8 @@ export class Client {
       return await this.#bootstrap.send(key, body, options)
     } catch (error) {
       const { closedHint } = this.#options
-      // If the server has closed the connection before its first Metadata response, `closedHint` is appended to the
-      // error message. After that response the hint would be misleading, because the server has evidently accepted this
-      // client.
+      // If the server hangs up before its first Metadata response, add `closedHint`, which suggests a likely cause, to
+      // the error. Later on the hint would mislead, because the server has already accepted this client.
       if (
         closedHint === undefined ||
         this.#brokers.size > 0 ||

@@ -11,9 +11,9 @@ import { assignRanges, encodeSubscription } from './range-assignor.ts'
 
 const PROTOCOL_TYPE = 'consumer'
 /**
- * The assignor names that this member offers. There are several, so that this member has a name in common with most
- * other clients (kafkajs knows only `RoundRobinAssigner`). As group leader, this member always uses range assignment,
- * whichever name the coordinator chooses. The protocol does not require the leader to use the chosen assignor.
+ * The assignor names that this client offers in JoinGroup. It needs a name in common with the other members, so it
+ * offers several (kafkajs knows only `RoundRobinAssigner`). When this client leads the group, it ignores the chosen
+ * name and always assigns by range. The protocol allows that.
  */
 const ASSIGNORS = ['range', 'roundrobin', 'RoundRobinAssigner']
 const SESSION_TIMEOUT_MS = 30_000

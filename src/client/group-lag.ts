@@ -26,9 +26,9 @@ export interface DescribedGroup {
 }
 
 /**
- * Describes a group as the rows of a table. There is a row for each partition that has a committed offset or is
- * assigned to a member. A member without partitions gets a row without offsets. If several members of a share group
- * read the same partition, each member gets a row, but only one of these rows has the offsets.
+ * Describes a group as a table. Each partition has a row with its offsets and its owner. A member without partitions
+ * gets a row with no offsets. In a share group a partition can have several owners: each gets a row, but the offsets
+ * are shown only once.
  */
 export async function describedGroup(client: Client, group: string): Promise<DescribedGroup> {
   const coordinator = await client.coordinator(group)

@@ -22,8 +22,8 @@ export interface CommittedOffset extends TopicPartition {
   readonly offset: number
   readonly metadata?: string | null
   /**
-   * The number of records that a share group has yet to process, or null if the broker does not know that number. It
-   * cannot be computed from offsets, since members acknowledge records out of order.
+   * A share group's lag as the broker reports it, or null if unknown. The client cannot compute it from offsets,
+   * because members acknowledge records out of order.
    */
   readonly lag?: number | null
 }

@@ -6,14 +6,14 @@ import type { Client } from './client.ts'
  */
 const PART_SIZE = { besideBroker: 50, elsewhere: 2000 }
 /**
- * A client inside a broker's process splits a large request into parts. Each part waits for the previous one to finish,
- * but at most this long, so that an unresponsive broker cannot block requests to other brokers.
+ * A client inside a broker's process sends the parts of a large request one at a time. If a part takes longer than
+ * this, the next one is sent anyway, so that one unresponsive broker cannot hold up the rest.
  */
 const MAX_TURN_MS = 20
 
 /**
- * Maps each client to a promise for its most recently queued request. The promise resolves when that request has
- * finished, or has taken MAX_TURN_MS.
+ * Makes a client inside a broker's process send the parts of large requests one at a time. The next part waits for this
+ * promise, which resolves when the previous part has finished or has taken MAX_TURN_MS.
  */
 const lastTurns = new WeakMap<Client, Promise<void>>()
 
@@ -21,9 +21,9 @@ export const partSize = (client: Client): number =>
   client.isBesideBroker ? PART_SIZE.besideBroker : PART_SIZE.elsewhere
 
 /**
- * Waits until the client may send its next request, and returns a function that the caller must call when that request
- * has finished. A client inside a broker's process sends one request at a time, so that the broker can serve other
- * clients in between. Any other client does not wait.
+ * Waits for this request's turn, and returns a function that the caller must call when the request has finished. A
+ * client that runs inside a broker's process sends only one request at a time, so that the broker can serve other
+ * clients in between.
  */
 async function takeTurn(client: Client): Promise<() => void> {
   if (!client.isBesideBroker) return () => {}
@@ -45,8 +45,7 @@ async function takeTurn(client: Client): Promise<() => void> {
 export async function* inParts<Item>(client: Client, items: readonly Item[]): AsyncGenerator<Item[]> {
   const size = partSize(client)
   for (let start = 0; start < items.length; start += size) {
-    // A client that runs in the same process as a broker must not flood that broker. So if the list needs several
-    // requests, each one first waits for the client's previous request.
+    // If the list takes several requests, an in-process client sends them one at a time, so as not to flood the broker.
     const endTurn = items.length > size ? await takeTurn(client) : undefined
     try {
       yield items.slice(start, start + size)

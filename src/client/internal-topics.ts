@@ -1,5 +1,5 @@
-// This file protects internal topics. Every function in this folder that could cause the loss of records first calls a
-// check from this file.
+// Checks that protect internal topics from data loss. The client runs one of them before any operation that could
+// delete records.
 import { ClientError } from './client-error.ts'
 
 interface InternalTopic {
@@ -84,7 +84,10 @@ export function guardInternalTopics(
 export const isUnsafeConfig = (topic: string, key: string, value: string | null): boolean =>
   RETENTION_KEYS.includes(key) && value !== UNLIMITED && value !== INTERNAL_TOPICS.get(topic)?.configs[key]
 
-/** Returns whether an internal topic that is created with these configs could delete records. */
+/**
+ * Returns whether creating an internal topic with these configs would let retention delete records that are still
+ * needed.
+ */
 export const areUnsafeConfigs = (topic: string, configs: Readonly<Record<string, string>>): boolean =>
   [...requiredConfigs(topic).map(([key]) => key), ...Object.keys(configs)].some((key) =>
     isUnsafeConfig(topic, key, configs[key] ?? null),

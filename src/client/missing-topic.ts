@@ -5,7 +5,7 @@ import { ClientError } from './client-error.ts'
 
 /** Matches the sentence with which `errorText` reports a missing topic. */
 const MISSING = /There is no topic (\S+)\.(?= \()/g
-/** An error message may name many missing topics. A similar topic name is suggested for at most this many of them. */
+/** The maximum number of "Did you mean ...?" suggestions in one error message about missing topics. */
 const MAX_SUGGESTIONS = 10
 
 /**

@@ -91,8 +91,8 @@ export async function abortTransaction(
 }
 
 /**
- * Returns those of the given open transactions that no coordinator knows about. They hang, because no coordinator will
- * ever commit or abort them.
+ * Finds the hanging transactions: those that are open in a partition but unknown to every coordinator, and so will
+ * never be committed or aborted.
  */
 export async function withoutCoordinator(
   client: Client,

@@ -2,10 +2,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { errorText } from './client.ts'
 import { ClientError } from './client-error.ts'
 
-/**
- * The result for one item of a request, such as one of several topics. If some items of a request can succeed while
- * others fail, a function returns one outcome per item, so that the caller can report successes and failures.
- */
+/** The result for one item of a request that can partly fail, such as one topic in CreateTopics. */
 export interface Outcome {
   /** The name of the item, such as `Topic orders`. An error message about the item begins with it. */
   readonly about: string

@@ -12,8 +12,8 @@ const FETCH_VERSION = 11
 export interface ReadBatch {
   readonly batch: BatchView
   /**
-   * The state of the batch's transaction, or null if the batch is not transactional. However, every batch at or after
-   * the partition's last stable offset is `unstable`, whether it is transactional or not.
+   * The outcome of the batch's transaction, or null for a non-transactional batch. From the last stable offset on, all
+   * batches are 'unstable', even non-transactional ones.
    */
   readonly transaction: 'committed' | 'aborted' | 'unstable' | null
 }

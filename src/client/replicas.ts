@@ -34,11 +34,9 @@ export async function reassignPartitions(sender: Sender, targets: readonly Repli
 export const canElectLeaders = (client: Client): boolean => client.serves(API_KEY.ELECT_LEADERS, 1)
 
 /**
- * Elects partition leaders. A partition gets the outcome ELECTION_NOT_NEEDED if its preferred replica already leads it
- * (in a preferred election), or if it already has a leader (in an unclean election). If `partitions` is null, such
- * partitions are left out of the result instead.
- *
- * @param partitions the partitions to include, or null for all partitions
+ * Runs a preferred or unclean leader election, and returns the outcome for each partition.
+ * @param partitions the partitions to include, or null for all. With null, partitions that need no election are left
+ *   out of the result instead of getting ELECTION_NOT_NEEDED.
  * @throws ClientError if the election fails as a whole
  */
 export async function electLeaders(

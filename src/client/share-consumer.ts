@@ -41,9 +41,8 @@ export class ShareConsumer {
   }
 
   /**
-   * Fetches once from the leader of each assigned partition. Returns true if no records are left for this member.
-   * Returns false if records were fetched, if a partition could not be read, or if the member has no partitions yet.
-   *
+   * Fetches once from each partition leader. Returns true if there is nothing left to read: all assigned partitions
+   * answered, with no records. Returns false while the member has no assignment.
    * @param wanted returns how many records may be fetched now
    */
   async poll(wanted: () => number, handle: Handle): Promise<boolean> {

@@ -33,8 +33,8 @@ export interface Position {
   /** The next offset to read. */
   offset: number
   /**
-   * The offset at which reading stops if `read` is called with `stopsAtEnd`. Examples are the partition's end offset
-   * when reading began, or the offset for the time given with --until.
+   * The offset at which to stop reading, if the `stopsAtEnd` option is set. For example, it may be the partition's end
+   * offset at the time reading began.
    */
   readonly end: number
 }

@@ -56,8 +56,8 @@ export async function lookUpTopics(
 }
 
 /**
- * Creates topics. An internal topic is refused if its retention or cleanup configs could make the broker delete records
- * that are still needed. The caller can turn this check off with `options`.
+ * Creates topics. By default, it refuses to create an internal topic with retention or cleanup configs that could lose
+ * data. `options` can override that.
  */
 export async function createTopics(
   sender: Sender,

@@ -41,9 +41,9 @@ export interface TransactionListing {
 export interface TransactionFilters {
   readonly producerIds?: readonly bigint[]
   /**
-   * Lists only the transactional ids whose latest transaction began more than this many milliseconds ago, even if that
-   * transaction has ended. An id whose producer has not begun any transaction is also listed. A negative value turns
-   * this filter off.
+   * The duration filter of ListTransactions. It selects the ids whose latest transaction began more than this many
+   * milliseconds ago, even if it has since ended. Ids that have never begun a transaction always match. A negative
+   * value turns the filter off.
    */
   readonly openForMs?: number | undefined
   readonly idPattern?: string | undefined

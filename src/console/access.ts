@@ -10,18 +10,19 @@ const REALM = 'Odradek console'
 const MAX_OPERATORS = 100
 
 /**
- * Authenticates requests to the web console, and decides who may use the test controls (the endpoints that inject
- * faults or stop nodes, for example). With SASL, each user logs in to the cluster. Without SASL, all users share one
- * connection to the cluster, so the console must either ask for a password or listen only on a loopback address.
+ * Authenticates users of the web console, and decides who may use its test controls, such as stopping a node. With
+ * SASL, the cluster checks each user's login. Without SASL, the cluster cannot tell users apart, so the console must
+ * have a password of its own or listen only on loopback.
  */
 export class Access {
   readonly sessions: Sessions
   readonly guard: Guard
   readonly #hasUsers: boolean
   /**
-   * Remembers which users may stop and start nodes, so that they can start a node even when no broker is running to
-   * authorize them. Maps a hash of a user's credentials to a hash of the user's permissions. An entry is valid only
-   * while those permissions are unchanged.
+   * A cache of the users who were authorized to stop and start nodes. Authorization needs a running broker, so without
+   * the cache, a user who stopped the last broker could not start it again.
+   * The key is a hash of the user's credentials. The value is a hash of their permissions, used to detect that those
+   * have changed.
    */
   readonly #operators = new Map<string, string>()
   readonly #images: () => NodeImages
@@ -38,8 +39,8 @@ export class Access {
   }
 
   /**
-   * Returns the credentials of an HTTP request, with which the console logs in to the cluster. Returns undefined if
-   * users do not log in to the cluster individually.
+   * Returns the user name and password in an HTTP request, so that the console can log in to the cluster as that user.
+   * Returns undefined if per-user logins are off.
    */
   loginOf(request: HttpRequest): Login | undefined {
     return this.#hasUsers ? loginOf(request) : undefined
@@ -61,9 +62,8 @@ export class Access {
   }
 
   /**
-   * Returns whether the user may use the test controls, such as the endpoints that inject faults. These endpoints
-   * bypass all ACLs, so they require the ALTER permission on the cluster. ALTER is sufficient because a user who has it
-   * can edit the ACLs, and so could obtain any other permission anyway.
+   * Returns whether the user may call the test endpoints, such as those that inject faults. They bypass all ACLs, so
+   * they require ALTER on the cluster. A user with that permission could rewrite the ACLs anyway.
    */
   async mayControl(request: HttpRequest): Promise<boolean> {
     const login = this.loginOf(request)

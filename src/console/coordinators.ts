@@ -9,8 +9,8 @@ const TOPIC_OF = { groups: '__consumer_offsets', transactions: '__transaction_st
 type Kind = keyof typeof TOPIC_OF
 
 /**
- * Collects the groups or transactions from all brokers. The field `unchecked` of the result holds messages that tell
- * the user which groups or transactions may be missing.
+ * Asks every broker for the groups or transactions that it coordinates. If the list may be incomplete, the result also
+ * has warnings for the user.
  */
 export async function fromCoordinators<Item>(
   client: Client,
@@ -31,8 +31,8 @@ export async function fromCoordinators<Item>(
 }
 
 /**
- * Returns a warning for the user if a partition of the coordinators' internal topic has no leader. No broker lists the
- * groups or transactions that are stored in such a partition.
+ * Returns a warning if the list of groups or transactions may be incomplete. That happens when a partition of
+ * `__consumer_offsets` or `__transaction_state` has no leader.
  */
 async function withoutCoordinator(client: Client, kind: Kind): Promise<string[]> {
   const topic = TOPIC_OF[kind]
@@ -46,8 +46,8 @@ async function withoutCoordinator(client: Client, kind: Kind): Promise<string[]>
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     if (error.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return []
-    // Without permission to describe `__consumer_offsets` or `__transaction_state`, the console cannot tell which
-    // brokers are coordinators. So warn about every fenced broker.
+    // The console cannot tell which brokers are coordinators, typically because the user may not describe the internal
+    // topic. Any fenced broker could be one, so warn about each.
     const fenced = (await clusterInfo(client)).brokers.filter(({ isFenced }) => isFenced)
     return fenced.map(({ id }) => `Some ${kind} may be missing: broker ${id} is down.`)
   }

@@ -27,9 +27,9 @@ export interface RouteOptions {
   /** True for a POST route that changes nothing. Such a route is allowed even if the console is read-only. */
   readonly onlyReads?: boolean
   /**
-   * Marks an expensive route: one that reads all topics or all groups, or decodes records. If the console shares a
-   * process with a broker, such a route runs on a worker thread (thread/main.ts). The route can then read schemas from
-   * the registry, but cannot change them. It also sees the real time, even if a test has advanced the broker's clock.
+   * Marks a route as expensive, because it reads all topics or groups, or decodes records. Inside a broker process,
+   * expensive routes run on a worker thread (thread/main.ts). On that thread the schema registry is read-only, and the
+   * clock shows real time even in tests.
    */
   readonly readsAll?: boolean
 }

@@ -5,8 +5,8 @@ import type { Route } from '../http/routes.ts'
 import { ConfigError } from '../node/config/config.ts'
 
 /**
- * The paths at which to look for the folder with the web page's files. They are relative to the running module, which
- * may be the bundled program (first path), the bundled library (second path) or this source file (third path).
+ * Where the console's static files may be, relative to this module. There is one path for each way it can run: in the
+ * bundled program, in the bundled library, and unbundled.
  */
 const FOLDERS = ['console/', 'program/console/', '../../program/console/']
 

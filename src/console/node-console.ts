@@ -49,7 +49,7 @@ export async function openNodeConsole(
     throw new ConfigError(
       `${KEY}: the console uses the broker's own certificate on listener ${listener}, so it needs a login. Set odradek.console.password.`,
     )
-  // A console without a login may not change schemas if the schema registry requires a login.
+  // The console must not let anonymous users change schemas in a password-protected registry.
   const mayChangeSchemas = hasLogin || config['odradek.schema.registry.users'] === null
   const registry =
     nodes[0]!.registry &&
@@ -69,8 +69,8 @@ export async function openNodeConsole(
     isReadOnly: config['odradek.console.read.only'],
     registry,
     registryUrl: nodes[0]!.registry?.url,
-    // A console without a login does not offer the test controls (fault injection, for example) if those controls are
-    // protected by a token.
+    // Offer the test controls, such as fault injection, only if the console has a login or the controls need no token.
+    // Otherwise anyone could use the console to get around the token.
     controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
     images,
     thread,
@@ -97,7 +97,10 @@ function listenerOf(node: Node): string {
   return chosen.name
 }
 
-/** Returns whether a client of `listener` gains rights by using the broker's certificate as its client certificate. */
+/**
+ * Returns whether the broker's TLS certificate could give a client of `listener` more rights than an anonymous client
+ * has. This matters because the console connects with that certificate.
+ */
 function givesMoreRights(config: BrokerConfig, { security }: Node, listener: string): boolean {
   const clientAuth = security.tls?.listener(listener)?.server.clientAuth
   return clientAuth === 'required' || (clientAuth === 'requested' && Boolean(config['authorizer.class.name']))

@@ -4,8 +4,8 @@ import { formatHostPort } from '../net/listener.ts'
 import type { Target } from './sessions.ts'
 
 /**
- * Describes the Kafka listener through which the console connects to the nodes in its own process. The description
- * holds only plain data, so that it can be passed to a worker thread.
+ * Tells the web console how to connect to the brokers that run in the same process. It is plain data, so that it can be
+ * passed to a worker thread.
  */
 export interface OwnListener {
   /**

@@ -33,9 +33,9 @@ type Partition = TopicMetadata['partitions'][number]
 export const HEALTH_ORDER: readonly Health[] = ['offline', 'under-min-isr', 'under-replicated', 'healthy']
 
 /**
- * Returns the topics' metadata, corrected so that a broker that refuses connections is neither a leader nor in an ISR.
- * The correction is needed because the metadata lists a dead broker until the controller fences it, which never happens
- * while no controller is active.
+ * Returns the topic metadata with unreachable brokers removed as leaders and ISR members. Normally the controller does
+ * this when it fences a dead broker. But while no controller is active, the cluster keeps reporting that broker as
+ * alive.
  */
 export async function withoutDeadBrokers(client: Client, topics: readonly TopicMetadata[]): Promise<TopicMetadata[]> {
   const ids = [...client.brokers.keys()]
@@ -51,8 +51,10 @@ export async function withoutDeadBrokers(client: Client, topics: readonly TopicM
 }
 
 /**
- * Returns two functions: one gives a partition's health, the other a topic's min.insync.replicas. That config is loaded
- * only for topics that have replicas out of sync.
+ * Returns two lookup functions for these topics:
+ * - `healthOf` gives a partition's health, such as 'under-replicated'.
+ * - `minIsrOf` gives a topic's min.insync.replicas. This config is fetched only for topics with out-of-sync replicas,
+ *   and is null for the others.
  */
 export async function judgeHealth({ client, controller }: Call, topics: readonly TopicMetadata[]) {
   const isShort = ({ isrNodes, replicaNodes }: Partition) => isrNodes.length < replicaNodes.length

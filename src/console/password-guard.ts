@@ -7,8 +7,8 @@ import { keyOf } from './sessions.ts'
 const MAX_GUESSES = 10
 const WINDOW_MS = 60_000
 /**
- * The maximum number of client addresses for which wrong passwords are counted separately. All further addresses share
- * one counter. This limits the memory use as well as the total number of guesses.
+ * Wrong passwords are counted per client address, for up to this many addresses. Any further addresses share one
+ * counter, so an attacker with many addresses can neither exhaust memory nor guess without limit.
  */
 const MAX_ADDRESSES = 1000
 const OTHERS = ''

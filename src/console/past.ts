@@ -38,9 +38,8 @@ export function pastOf(brokers: readonly Trends[], { topics, groupId }: PastScop
 }
 
 /**
- * Returns the offsets that the brokers recorded at one sampling time. A high watermark is keyed by its partition, and a
- * committed offset by its partition and group id. Both use the type CommittedOffset. If several brokers recorded the
- * same key, as the replicas of a partition do, the highest offset wins.
+ * Returns the high watermarks and committed offsets at one point in the past. A high watermark is keyed by partition,
+ * and a committed offset by partition and group id. Where brokers have recorded different values, the highest wins.
  */
 function offsetsAt(trends: readonly OffsetTrend[], sample: number): Map<string, CommittedOffset> {
   const offsets = new Map<string, CommittedOffset>()

@@ -19,8 +19,8 @@ export interface Rights {
 }
 
 /**
- * Returns a hash of a user's credentials and cluster permissions, taken from the newest cluster metadata that any of
- * the nodes has. This function sends no request, so it works while all brokers are down.
+ * Returns a hash of a user's credentials and cluster ACLs, so that the console can tell when they change. The data
+ * comes straight from the memory of the most up-to-date node, and is available even while all brokers are down.
  */
 export function rightsOf(user: string, nodes: NodeImages): Rights {
   const newestFirst = nodes.toSorted((one, other) => other.image.offset - one.image.offset)
@@ -30,8 +30,8 @@ export function rightsOf(user: string, nodes: NodeImages): Rights {
 }
 
 /**
- * Caches the ACLs of the cluster resource, because finding them requires a scan of all ACLs, of which there may be very
- * many. The key is the object that holds all ACLs in one version of the cluster metadata.
+ * Caches the ACLs of the cluster resource, to avoid scanning all ACLs each time. The key is the metadata image's
+ * immutable ACL collection, so any ACL change invalidates the cache.
  */
 const clusterAcls = new WeakMap<object, ReturnType<typeof aclsOnCluster>>()
 
@@ -44,8 +44,8 @@ function digestOf(user: string, image: MetadataImage): string {
   clusterAcls.set(acls, onCluster)
   const own = onCluster.filter(({ principal }) => principal === `User:${user}` || principal === 'User:*')
   const credentials = [...scram].filter(([key]) => key.slice(key.indexOf(':') + 1) === user).sort()
-  // The hash must change when the cluster resource gets its first ACL, even if the ACL is for another user. From then
-  // on, allow.everyone.if.no.acl.found no longer grants access to the cluster resource.
+  // Include whether the cluster resource has any ACLs at all. With allow.everyone.if.no.acl.found, this user loses
+  // access as soon as the first ACL is added, even if it is for someone else.
   const facts = [onCluster.length > 0, own.map(aclKey).sort(), credentials]
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex')
 }

@@ -14,8 +14,8 @@ import { saslClient } from '../security/sasl-client.ts'
 
 const MAX_SESSIONS = 200
 /**
- * How long the console uses a Kafka client before it replaces the client and logs in again. Because of this limit, a
- * changed password takes effect and an idle console closes its connections.
+ * The lifetime of the console's Kafka clients. After this time the console must connect and log in again. That makes
+ * password changes take effect, and keeps an idle console from holding connections.
  */
 const SESSION_MS = 60_000
 const TIMEOUT_MS = 10_000
@@ -24,11 +24,14 @@ const TIMEOUT_MS = 10_000
 export interface Target {
   readonly system: System
   readonly servers: readonly HostPort[]
-  /** The TLS and SASL settings. If `mechanisms` is not empty, each user's own login replaces the login given here. */
+  /**
+   * The TLS and SASL settings for connecting to the cluster. If console users log in with their own Kafka credentials,
+   * those replace the credentials given here.
+   */
   readonly security: ClientSecurity
   /**
-   * The SASL mechanisms to try, in order, when the console logs in to the cluster with a user's name and password. If
-   * the list is empty, users have no Kafka logins of their own, and the console connects with `security` for everyone.
+   * The SASL mechanisms to try, in order, with the name and password that a console user enters. An empty list turns
+   * off per-user logins, and everyone shares the console's own credentials.
    */
   readonly mechanisms: readonly string[]
   readonly timeoutMs?: number | undefined
@@ -42,8 +45,8 @@ export const isPasswordMechanism = (mechanism: string): boolean => mechanism ===
 export const isWrongLogin = (error: unknown): boolean => error instanceof HttpError && error.status === 401
 
 /**
- * Returns whether the console itself has refused a login because it already has MAX_SESSIONS Kafka clients (status
- * 429). Such an error does not mean that anything is wrong with the brokers.
+ * Returns whether a login failed because the console has reached its session limit. The brokers are not at fault in
+ * that case.
  */
 export const isOverloaded = (error: unknown): boolean => error instanceof HttpError && error.status === 429
 
@@ -58,7 +61,7 @@ export const keyOf = (login: Login | undefined): string =>
 export class Sessions {
   readonly #target: Target
   readonly #current = new Map<string, Promise<Client>>()
-  /** All open clients, including replaced clients that may still have requests in flight. */
+  /** All open Kafka clients. When a client is replaced, it stays open for a while so that its requests can finish. */
   readonly #open = new Map<Client, Timer>()
   /**
    * The broker addresses last learned from metadata. They are the fallback if the bootstrap servers are unreachable.

@@ -12,9 +12,8 @@ const NO_RECORD = -1
 type Newest = ReadonlyMap<string, { readonly end: number; readonly timestamp: number }>
 
 /**
- * Caches the highest record timestamp of each partition, together with the partition's end offset at the time of the
- * timestamp lookup. A broker must read its log to find the timestamp, so the console repeats the lookup only after the
- * end offset has changed.
+ * Caches each partition's highest record timestamp, because the broker has to read the log to find it. An entry stays
+ * valid until the partition's end offset changes.
  */
 const lastNewest = new WeakMap<Client, Newest>()
 

@@ -27,9 +27,8 @@ type Creation = CreateAclsRequest['creations'][number]
 
 const { RESOURCE_TYPE, PATTERN_TYPE, OPERATION, PERMISSION, CLUSTER_NAME } = ACL_CODES
 /**
- * These two constants limit the work of one DeleteAcls request. MAX_COMPARISONS limits how many times a filter is
- * compared with an ACL. MAX_MATCHES limits how many of those comparisons may find a match. Both limits apply to the
- * total over all filters.
+ * Limits on the work of one DeleteAcls request: how many times a filter may be compared with an ACL, and how many
+ * matches there may be.
  */
 const MAX_COMPARISONS = 2_000_000
 const MAX_MATCHES = 100_000
@@ -143,8 +142,8 @@ export function deleteAcls(
 }
 
 /**
- * Returns a function that looks up the ACLs that match a filter. A request may hold thousands of filters, so the caller
- * creates one lookup function and uses it for all filters of the request.
+ * Returns a function that finds the ACLs matching a filter. Use the same function for all filters of a request, which
+ * can number in the thousands. It indexes the ACLs only once, and limits the total work across all calls.
  */
 function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEntry[] {
   let all: readonly AclEntry[] | undefined
@@ -171,8 +170,8 @@ function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEnt
 }
 
 /**
- * Uses an index to find the ACLs that have the filter's resource name, principal and host. Returns undefined if one of
- * these three filter fields is null, or if the filter's pattern type is MATCH.
+ * A fast path for filters with an exact resource name, principal and host: it looks the ACLs up in an index. Returns
+ * undefined for broader filters, including those with the pattern type MATCH.
  */
 function exactCandidates({ security }: MetadataImage, filter: AclFilter): readonly AclEntry[] | undefined {
   const { resourceName, principal, host, patternType } = filter

@@ -26,8 +26,8 @@ interface Resource {
 
 /**
  * Handles IncrementalAlterConfigs, which changes individual config keys (KIP-339). Each resource is changed completely
- * or not at all. If a resource lists a key twice, a broker rejects that resource and forwards only the others. If such
- * a resource reaches the controller anyway, the last change to the key counts.
+ * or not at all. Brokers reject duplicate keys before forwarding a request. If a duplicate gets here anyway, the last
+ * change wins.
  */
 export function incrementalAlterConfigs(
   image: MetadataImage,
@@ -41,8 +41,8 @@ export function incrementalAlterConfigs(
     for (const { name, configOperation, value } of configs) {
       const changed = operate(context.rules, resourceType, overrides, name, configOperation, value)
       if (changed instanceof Refusal) return changed
-      // A broker config is written even if its value is unchanged. If the value is a file path, such as that of a key
-      // store, this makes the broker reload the file.
+      // Write a broker config even if its value is unchanged. Setting the same path again is how an operator makes the
+      // broker reload a file such as a key store.
       if (resourceType === RESOURCE.BROKER || changed !== (overrides.get(name) ?? null)) changes.set(name, changed)
       else changes.delete(name)
     }
@@ -130,8 +130,8 @@ function operate(
     return new Refusal(ErrorCode.INVALID_REQUEST, `unknown config operation ${operation}`)
   }
   if (!rules.isList(resourceType, name)) return new Refusal(ErrorCode.INVALID_CONFIG, `config ${name} is not a list`)
-  // APPEND and SUBTRACT start from the dynamic override, or else from the built-in default. The controller does not
-  // know the values in a broker's properties file.
+  // APPEND and SUBTRACT modify the config's dynamic value or, if there is none, its built-in default. A value in a
+  // broker's properties file is ignored, because the controller cannot see that file.
   const before = itemsOf(overrides.get(name) ?? rules.defaultOf(resourceType, name) ?? '')
   const given = new Set(itemsOf(value ?? ''))
   const append = operation === CONFIG_OPERATION.APPEND
@@ -151,8 +151,8 @@ function problemOfChanges(
   rules: ConfigRules,
 ): Refusal | undefined {
   if (resourceType === RESOURCE.BROKER && changes.has(MIN_ISR) && isElrEnabled(image)) {
-    // With eligible leader replicas (ELR, KIP-966), all brokers must use the same min.insync.replicas. So refuse a
-    // value for a single broker, and refuse to remove the cluster-wide default.
+    // Eligible leader replicas (ELR, KIP-966) require the same min.insync.replicas on all brokers. So it may be set
+    // only as the cluster-wide default (the empty resource name), and that default may not be removed.
     const removed = resourceName === '' && changes.get(MIN_ISR) === null
     if (resourceName !== '' || removed) {
       return new Refusal(
@@ -162,15 +162,15 @@ function problemOfChanges(
     }
   }
   const cordons = resourceType === RESOURCE.BROKER && (changes.get(CORDONED_LOG_DIRS) ?? null) !== null
-  // Refuse to cordon log directories (KIP-1066) if metadata.version is too old for broker heartbeats to report them.
+  // Brokers report their cordoned log directories in heartbeats (KIP-1066), which requires a recent metadata.version.
   if (cordons && image.features.metadataVersion < METADATA_VERSION.CORDONED_DIRS) {
     const needed = `${CORDONED_LOG_DIRS} requires metadata.version ${METADATA_VERSION.CORDONED_DIRS}`
     return new Refusal(ErrorCode.INVALID_CONFIG, needed)
   }
   const set = [...changes].filter((change): change is [string, string] => change[1] !== null)
   if (set.length === 0) return undefined
-  // The new values are validated together with the resource's other overrides. Broker configs are the exception: the
-  // controller validates only the new values, and the broker checks them against its other configs.
+  // Configs can conflict with each other, so validate the new values together with the existing overrides. For broker
+  // configs, checking for conflicts is left to the broker.
   const kept = resourceType === RESOURCE.BROKER ? [] : [...image.configs.of(resourceType, resourceName)]
   const wrong = rules.check(resourceType, new Map([...kept.filter(([name]) => changes.get(name) !== null), ...set]))
   return wrong === undefined ? undefined : new Refusal(ErrorCode.INVALID_CONFIG, wrong)

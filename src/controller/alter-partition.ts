@@ -57,8 +57,8 @@ export function alterPartition(
         const { record, after } = accept(image, topic, partition, wanted, isr, config)
         if (record) records.push(record)
         changed.set(before, after)
-        // The new ISR may have completed a reassignment that moves the partition off its current leader. That broker
-        // sent this request, so tell it with NEW_LEADER_ELECTED that it no longer leads.
+        // An ISR change can complete a reassignment, and with it change the leader. NEW_LEADER_ELECTED tells the broker
+        // that sent this request that it is no longer the leader.
         return after.leader === partition.leader ? accepted(after) : refused(wanted, ErrorCode.NEW_LEADER_ELECTED)
       }),
     }
@@ -91,14 +91,17 @@ function problemOf(
   if (recovering && (ids.length > 1 || partition.leaderRecoveryState === LEADER_RECOVERY.RECOVERED))
     return ErrorCode.INVALID_REQUEST
   if (!isr.every((member) => isEligible(image, member))) return ErrorCode.INELIGIBLE_REPLICA
-  // A replica may join the ISR only if the metadata assigns it to a log directory that is online. After a disk is
-  // replaced, the replica must therefore wait until its broker has reported the new directory. Otherwise the ISR could
-  // contain a replica that the controller considers offline and cannot elect as leader.
+  // A replica may join the ISR only if the metadata shows it in an online log directory. Otherwise the controller could
+  // not elect it as leader. For example, after a disk is replaced, the replica must wait until its broker has reported
+  // the new directory.
   const joining = ids.filter((id) => !partition.isr.includes(id))
   return joining.every((id) => isAcceptable(image, partition, id)) ? ErrorCode.NONE : ErrorCode.INELIGIBLE_REPLICA
 }
 
-/** Returns whether a broker is live and still the incarnation that the leader saw fetching (KIP-903). */
+/**
+ * Returns whether a follower may be in the ISR. It must be live, and must not have restarted since the leader saw it
+ * fetch. A restart shows as a different broker epoch (KIP-903).
+ */
 const isEligible = (image: MetadataImage, { brokerId, brokerEpoch }: Member): boolean =>
   isActive(image, brokerId) &&
   (brokerEpoch === -1n || BigInt(image.cluster.brokers.get(brokerId)!.epoch) === brokerEpoch)

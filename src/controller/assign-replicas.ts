@@ -58,41 +58,44 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
   const partition = topic.partitions.get(index)
   if (partition === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   if (!partition.replicas.includes(broker.id)) return ErrorCode.NOT_LEADER_OR_FOLLOWER
-  // Refuse the assignment if the partition has no leader and `directory` may hold an outdated copy, left over from a
-  // move between disks. The broker keeps retrying until the newer disk returns or the partition gets a leader.
+  // Do not let a stale copy become leader. Suppose a replica has moved from disk A to disk B, and the broker restarts
+  // without B and reports the old copy on A. The controller refuses this assignment, and the broker retries until B is
+  // back or the partition has a leader.
   return isOldLog(partition, broker, directory) ? ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE : ErrorCode.NONE
 }
 
 /**
- * Returns whether `directory` may hold a stale copy of the replica, with which the broker must not become leader. For
- * example, a replica has moved from disk A to disk B, and the broker restarts with only the old copy on disk A.
+ * Returns whether assigning the replica to `directory` could let the broker become leader with stale data. For example,
+ * the replica has moved from disk A to disk B, and the broker restarts with only the old copy on disk A.
  */
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition
   const assigned = directories[replicas.indexOf(broker.id)]!
-  // If the partition has a leader, the replica can catch up, so even outdated data in `directory` is harmless.
+  // `directory` may hold an outdated copy of the replica's log. That is harmless if the partition has a leader to catch
+  // up from.
   if (leader !== NO_LEADER || assigned === directory || isOnlineDirectory(broker, assigned)) return false
   return assigned !== DIRECTORY.LOST && [...isr, ...elr, ...lastKnownElr].includes(broker.id)
 }
 
 /**
- * Returns the log directory of each replica of a partition. If a replica's broker is active but its directory is not
- * online, the replica gets another directory and starts with an empty log. Returns undefined if no directory changes.
+ * Reassigns replicas whose broker is active but whose log directory is no longer online. Each gets another directory,
+ * where it starts with an empty log. Returns the partition's new list of directories, or undefined if nothing changes.
  */
 export function withoutLostDirectories(image: MetadataImage, partition: PartitionImage): string[] | undefined {
   const { replicas, directories } = partition
   const kept = directories.map((id, place) => {
     const broker = image.cluster.brokers.get(replicas[place]!)
     const isLost = broker !== undefined && isActive(image, broker.id) && !isOnlineDirectory(broker, id)
-    // If the broker has several usable directories, the replacement is UNASSIGNED and the broker picks one later.
+    // A replica whose log directory is lost needs a new one. If the broker has several usable directories, the replica
+    // is marked UNASSIGNED and the broker picks one.
     return isLost ? directoryForNewReplica(broker) : id
   })
   return kept.some((id, place) => id !== directories[place]) ? kept : undefined
 }
 
 /**
- * Returns the change to one partition when its replica is assigned to a log directory. If that directory is offline,
- * the replica leaves the ISR and cannot lead.
+ * Returns the metadata record that assigns a broker's replica to a log directory. If the directory is offline, the
+ * replica also leaves the ISR and cannot lead.
  */
 function assigned(
   image: MetadataImage,

@@ -48,8 +48,8 @@ export function brokerHeartbeat(
   }
   const next = nextState(image, broker, request, context)
   const failures = directoryFailures(image, broker, request, context.config)
-  // Apply the directory failures first, so that a broker which this heartbeat unfences does not become the leader of
-  // replicas in a failed directory.
+  // One heartbeat can both report a failed log directory and unfence the broker. Apply the failure first, or unfencing
+  // could elect a replica in that directory as leader.
   const rest = failures.length === 0 ? image : replayed(image, failures)
   return {
     records: [...failures, ...transition(rest, broker, next, context.config), ...cordonChange(image, broker, request)],
@@ -121,8 +121,8 @@ export const fenceBroker = (image: MetadataImage, broker: BrokerImage, config: D
 ]
 
 /**
- * Returns the records that take the replicas in failed directories out of their ISRs, and then remove those directories
- * from the broker's registration.
+ * Returns the metadata records for a heartbeat that reports failed log directories. First the affected replicas leave
+ * their ISRs. Then the directories are removed from the broker's registration.
  */
 function directoryFailures(
   image: MetadataImage,
@@ -135,8 +135,8 @@ function directoryFailures(
   if (failed.length === 0) return []
   const logDirs = broker.logDirs.filter((id) => !failed.includes(id))
   const changes = directoryChanges(image, broker.id, failed, config)
-  // If all of the broker's directories have failed, do not update the registration. In a registration change record, an
-  // empty `logDirs` list would mean "unchanged". A broker without directories shuts down anyway.
+  // If all log directories have failed, do not update the broker's registration, since an empty `logDirs` would be read
+  // as "unchanged". The broker shuts down anyway.
   return logDirs.length === 0 ? changes : [...changes, registrationChange(broker, 2, { logDirs })]
 }
 

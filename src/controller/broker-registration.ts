@@ -16,7 +16,7 @@ export interface RegistrationContext extends DecisionContext {
   readonly clusterId: string
   /** The current level of the kraft.version feature. The Raft quorum stores it, so it is not in the metadata image. */
   readonly kraftVersion: number
-  /** Returns whether the broker's registered incarnation has a session that has not expired. */
+  /** Returns whether the broker still has an unexpired session with the controller under its current registration. */
   isLive(broker: BrokerImage): boolean
 }
 
@@ -37,13 +37,13 @@ export function registerBroker(
   const errorCode = problemOf(image, request, old, context)
   if (errorCode !== ErrorCode.NONE) return { records: [], response: { throttleTimeMs: 0, errorCode } }
   const again = old?.incarnationId === request.incarnationId ? old : undefined
-  // A new broker epoch is the metadata log offset of the first record that this function returns.
+  // A new registration uses the next offset of the metadata log as its broker epoch.
   const broker = registration(request, again, context.nextOffset)
   const level = image.features.metadataVersion
   const response = { throttleTimeMs: 0, errorCode, brokerEpoch: BigInt(broker.epoch) }
   if (again || !old) return { records: [brokerRecord(broker, level)], response }
-  // If the request contains the epoch of the broker's previous registration, the broker's last shutdown was clean.
-  // After an unclean shutdown, the broker's replicas may lack committed records.
+  // A broker proves that it shut down cleanly by sending its previous broker epoch. Without that proof, its replicas
+  // may have lost committed records.
   const clean = version >= PREVIOUS_EPOCH_SINCE && request.previousBrokerEpoch === BigInt(old.epoch)
   const elr = (image.features.levels.get(FEATURE.ELR_VERSION) ?? 0) > 0
   // The broker has restarted, so it gives up the leaderships and ISR memberships of its previous process.

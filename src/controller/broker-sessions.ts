@@ -66,9 +66,9 @@ export class BrokerSessions {
   }
 
   /**
-   * Returns whether a registered broker, fenced or not, has an unexpired session. While this method returns true, the
-   * controller refuses to register another process under the broker's id. A delayed registration request therefore
-   * cannot replace the current registration.
+   * Returns whether a broker's session is still running, even if the broker is fenced. Until the session expires, no
+   * other process can register with the broker's id. This keeps a delayed request of an old process from replacing the
+   * current registration.
    */
   isLive({ id, epoch }: BrokerImage, nowMs: number): boolean {
     const session = this.#sessions.get(id)
@@ -90,8 +90,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Ends a broker's session after a check has found that the broker's process has ended. `askedMs` is the time at which
-   * that check began. Does nothing and returns false if the broker has sent a heartbeat or registered again since then.
+   * Ends the session of a broker that a probe has found dead. `askedMs` is when the probe began. If the broker has sent
+   * a heartbeat or registered again since then, it is alive after all, so this does nothing and returns false.
    */
   endStale({ id, epoch }: BrokerImage, askedMs: number): boolean {
     const session = this.#sessions.get(id)
@@ -101,9 +101,9 @@ export class BrokerSessions {
   }
 
   /**
-   * Prevents broker sessions from expiring merely because this process was suspended. This method must be called every
-   * `intervalMs`, before the check for expired sessions. If a call is late by `intervalMs` or more, heartbeats may be
-   * waiting unread, so the method extends the sessions by the length of the delay.
+   * Extends all broker sessions by the time this process was suspended, since it could not read heartbeats then. Call
+   * it every `intervalMs`, before checking for expired sessions. A call that is late by a whole interval or more
+   * indicates a suspension.
    */
   discountSuspension(nowMs: number, intervalMs: number): void {
     const lateMs = nowMs - (this.#checkedMs ?? nowMs) - intervalMs
@@ -114,8 +114,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Returns the next broker to fence: the unfenced broker whose session expired first. Only one broker is returned,
-   * because fencing a broker changes the metadata that is needed to fence the next broker.
+   * Returns the next broker to fence: the one whose session expired first. Brokers are fenced one at a time, so that
+   * each fencing sees the leader and ISR changes of the previous one.
    */
   silentBroker(image: MetadataImage, nowMs: number): BrokerImage | undefined {
     const silent = [...image.cluster.brokers.values()].filter((broker) => !broker.fenced && !this.isLive(broker, nowMs))
@@ -136,11 +136,10 @@ export class BrokerSessions {
   }
 
   /**
-   * Remembers the metadata log offset that the other brokers must reach before a broker can finish its controlled
-   * shutdown. At that offset, they know the new leaders of the broker's partitions.
-   *
-   * @param moved whether the controller has just written records for the shutdown, such as leader changes. If not, an
-   *   offset that was remembered earlier is kept.
+   * Remembers the metadata offset at which a stopping broker's partitions got new leaders. The controlled shutdown can
+   * finish once the other brokers have reached that offset.
+   * @param moved true if the controller has just made more changes for this shutdown, so that `offset` must replace any
+   *   offset remembered earlier
    */
   setShutdownOffset(brokerId: number, offset: Offset, moved: boolean): void {
     const session = this.#sessions.get(brokerId)

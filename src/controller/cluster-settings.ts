@@ -28,15 +28,14 @@ type Run = <Response>(
 ) => Promise<Response>
 
 /**
- * The operations of the Raft quorum that are needed to update features. The controller does not store kraft.version or
- * the set of voters. The quorum stores both in control records.
+ * The controller's access to the Raft quorum during UpdateFeatures. It needs this because kraft.version and the voter
+ * set are stored by the quorum.
  */
 export interface QuorumFeatures
   extends Pick<UpdateFeaturesContext, 'nodeId' | 'voterIds' | 'kraftVersion' | 'asRelease'> {
   /**
-   * Raises kraft.version. Resolves when the control records that hold the new level and the set of voters have been
-   * appended to the metadata log. Any metadata record that the caller writes afterwards therefore follows these control
-   * records.
+   * Raises kraft.version by appending control records with the new level and the voter set. Resolves once they are in
+   * the metadata log, so the caller's next records come after them.
    */
   upgradeKRaftVersion(level: number, options: { validateOnly: boolean }): Promise<ErrorCode>
 }
@@ -47,8 +46,9 @@ export class ClusterSettings {
   readonly #quorum: () => QuorumFeatures
 
   /**
-   * `run` executes one controller operation on the newest metadata image, and resolves when its records are committed.
-   * `quorum` returns the Raft quorum.
+   * @param run executes a controller operation on the newest metadata image, and resolves when the resulting records
+   *   are committed
+   * @param quorum returns the Raft quorum
    */
   constructor(run: Run, quorum: () => QuorumFeatures) {
     this.#run = run

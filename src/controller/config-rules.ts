@@ -66,8 +66,8 @@ function unknownTopicKey(table: ConfigTable, name: string): string {
 }
 
 /**
- * Returns the error message for an invalid config value. `error` is the message that `parseValue` produced for that
- * value. For a topic config, the returned message begins with the same words as Apache Kafka's message.
+ * Turns the config parser's `error` into the message for the client. For topic configs it uses Apache Kafka's wording:
+ * "Invalid value X for configuration Y".
  */
 function invalidValue(type: number, name: string, raw: string, error: string): string {
   if (type !== RESOURCE.TOPIC) return error

@@ -107,9 +107,9 @@ export interface ControllerOptions {
   /** True if this node is the only voter in the controller quorum. */
   readonly isOnlyVoter?: boolean
   /**
-   * Finds out whether the process of a registered broker has ended, even though the broker's session has not expired
-   * yet. The controller calls this function when a new process tries to register with that broker's id and log
-   * directories. Without this function, the new process must wait for the old session to expire.
+   * Checks whether a broker's previous process is dead. If so, a new process with the same broker id and log
+   * directories may register right away. If this callback is omitted, the new process must wait for the old session to
+   * expire.
    */
   readonly hasEnded?: (broker: BrokerImage) => Promise<boolean>
   /** The metric counters that this node keeps over all its terms as controller. By default they start at zero. */
@@ -166,8 +166,9 @@ export class Controller {
    */
   async activate(bootstrap: readonly MetadataRecord[], transactionOpen: boolean): Promise<void> {
     const { system, config, nodeId, isOnlyVoter = false } = this.#options
-    // If this node is the only voter, a broker registration with its id was made by an earlier process of this node.
-    // That process must have ended, because the current process holds the lock on the log directory.
+    // Give the registered brokers new sessions, since they may still be running. If this node is the only voter, leave
+    // out its own broker. That registration was made by this node's previous process, which must have exited, because
+    // the current process holds the lock on the log directory.
     this.#sessions.activate(this.image, system.clock.monotonicMs(), isOnlyVoter ? nodeId : undefined)
     const records = activationRecords(this.image, bootstrap, config['min.insync.replicas'], transactionOpen)
     await this.#decisions.run(() => ({ records, response: undefined }))
@@ -181,8 +182,8 @@ export class Controller {
   }
 
   /**
-   * Stops the periodic tasks and reports a failure of the metadata log to `onFault`. If `cause` is a ProtocolError,
-   * `onFault` is not called, since such an error only means that this node has lost the leadership of the quorum.
+   * Stops the periodic tasks after a metadata log error, and reports the error. A ProtocolError is not reported,
+   * because it only means that this node no longer leads the quorum.
    */
   #fault(cause: unknown): void {
     this.#tasks.stop()
@@ -297,8 +298,8 @@ export class Controller {
   }
 
   /**
-   * Registers a broker. A restarted broker normally has to wait until the session of its previous process expires. The
-   * broker does not have to wait if the previous process is known to have ended.
+   * Registers a broker. A restarted broker normally has to wait for its old session to expire. If its old process is
+   * known to be dead, that session is ended at once.
    */
   async registerBroker(
     request: BrokerRegistrationRequest,
@@ -313,8 +314,8 @@ export class Controller {
   }
 
   /**
-   * Detects a broker that has restarted on the same log directories before its old session has expired. Returns the
-   * registration of the broker's former process in that case.
+   * Detects a quick restart: a new broker process registers with the same log directories while the old process's
+   * session is still live. Returns the old registration in that case.
    */
   #replacedRegistration(
     { brokerId, incarnationId, logDirs }: BrokerRegistrationRequest,
@@ -322,8 +323,8 @@ export class Controller {
   ): BrokerImage | undefined {
     const former = this.image.cluster.brokers.get(brokerId)
     if (former === undefined || former.incarnationId === incarnationId) return undefined
-    // A broker process locks its log directories. So if the registering process has all the directories of `former`,
-    // the process that registered as `former` can no longer write to them.
+    // The same log directories mean that the same broker has restarted. Its old process cannot still be using them,
+    // because only one process at a time can lock a directory.
     const isSame = former.logDirs.length > 0 && former.logDirs.every((id) => logDirs.includes(id))
     return isSame && this.#sessions.isLive(former, nowMs) ? former : undefined
   }
@@ -400,10 +401,10 @@ export class Controller {
   }
 
   /**
-   * Fences a broker whose port has refused a connection. Also ends the broker's session, so that the broker can
-   * register at once after a restart. `askedMs` is the time of the refused connection attempt. Does nothing if the
-   * broker is still connected to this controller, or if the broker has sent a heartbeat or registered again since
-   * `askedMs`.
+   * Fences a broker that appears dead, because its port refused a connection at the time `askedMs`. Also ends its
+   * session, so that it can register at once after a restart.
+   * Does nothing if the broker shows signs of life: an open connection to this controller, or a heartbeat or
+   * registration since `askedMs`.
    */
   async fenceEndedBroker({ id, epoch }: BrokerImage, askedMs: number): Promise<void> {
     const broker = this.image.cluster.brokers.get(id)

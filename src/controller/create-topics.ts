@@ -80,8 +80,8 @@ function caseCollision(
   { access, ignoresCase }: DecisionContext,
 ): Refusal | undefined {
   const twin = ignoresCase ? created.get(name.toLowerCase()) : undefined
-  // Do not report the name collision to a client that may not create the topic. That client gets an authorization error
-  // later, from `problemOfName`.
+  // Report a name collision only if the client may create the topic. Otherwise the client should get an authorization
+  // error, which a later check returns.
   if (twin === undefined || !access.mayCreate(name)) return undefined
   const message = `topic name ${name} collides with the topic ${twin} in this request: the disk of the broker ignores case`
   return new Refusal(ErrorCode.INVALID_TOPIC_EXCEPTION, message)

@@ -30,8 +30,8 @@ export interface DecisionLogOptions {
   readonly logger: Logger
   readonly counters: ControllerCounters
   /**
-   * Called once if an append to the metadata log fails, unless `deactivate` was called before. After such a failure,
-   * the controller cannot run any more operations.
+   * Called once if an append to the metadata log fails while this controller is active. The controller cannot run any
+   * more operations after that.
    */
   readonly onFault: (cause: unknown) => void
   /** Called if a controller operation throws an unexpected error. */
@@ -39,9 +39,9 @@ export interface DecisionLogOptions {
 }
 
 /**
- * Runs the controller's operations in the order of their calls. Each operation sees the records of all earlier
- * operations, committed or not. Its own records are applied to the metadata image and appended at once, and its
- * response is returned when they are committed.
+ * Runs the controller's operations in the order in which they are called. An operation's records are appended to the
+ * log and applied to the metadata image at once, so the next operation already sees them. Only the response waits until
+ * the records are committed.
  */
 export class DecisionLog {
   readonly #options: DecisionLogOptions
@@ -52,7 +52,7 @@ export class DecisionLog {
    */
   #lastAppend: Promise<unknown> = Promise.resolve()
   #active = true
-  /** Holds a function for each operation that waits for a commit. Calling the function rejects that operation. */
+  /** The reject callbacks of the operations that are waiting for a commit. */
   readonly #waiting = new Set<() => void>()
 
   constructor(options: DecisionLogOptions) {
@@ -89,9 +89,8 @@ export class DecisionLog {
     this.#options.counters.operationsStarted++
     const { records, response, mayBeSplit, onAppended } = this.#decide(decide, access)
     const batches = batchesOf(records)
-    // The metadata log cannot append several batches atomically. So an operation that needs several batches is refused
-    // unless it is marked as `mayBeSplit`. An operation is also refused if one of its batches exceeds MAX_BATCH_BYTES.
-    // Both checks run before any of the operation's records is appended.
+    // Refuse an operation that is too large, before any of its records are appended. Appending several batches is not
+    // atomic, so it is allowed only for operations that set `mayBeSplit`.
     const isRefused = (batches.length > 1 && !mayBeSplit) || batches.some((batch) => sizeOf(batch) > MAX_BATCH_BYTES)
     if (isRefused) throw new ProtocolError(ErrorCode.POLICY_VIOLATION)
     if (batches.length > 0) this.#lastAppend = this.#append(batches)
@@ -100,14 +99,17 @@ export class DecisionLog {
     return response
   }
 
-  /** Calls `decide`, which computes the records and the response of an operation. All errors are rethrown. */
+  /**
+   * Calls `decide` to compute an operation's metadata records and response. Errors propagate to the caller. An
+   * unexpected error also makes the controller resign, because its state may now be wrong.
+   */
   #decide<Response>(decide: (context: DecisionContext) => Decision<Response>, access: Access): Decision<Response> {
     const { log, rules, ignoresCase, config, system, logger, onUnexpectedError } = this.#options
     try {
       return decide({ random: system.random, config, rules, ignoresCase, access, nextOffset: log.nextOffset })
     } catch (error) {
-      // These two kinds of error fail only the current operation, so just rethrow them. Any other error may have left
-      // wrong state behind, so the code below also makes the controller resign.
+      // A ProtocolError is an expected failure. An AssertionFailure is left to the caller: during a request, it stops
+      // the node. Any other error may have corrupted the controller's state, so the controller resigns.
       if (error instanceof ProtocolError || error instanceof AssertionFailure) throw error
       logger.error('unexpected error in the controller; resigning leadership', { error })
       onUnexpectedError?.()

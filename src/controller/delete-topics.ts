@@ -61,8 +61,8 @@ function distinct(
   named: readonly Named[],
   { access }: DecisionContext,
 ): { topic: Named; problem: Refusal | undefined }[] {
-  // Look up a topic's id only if the client may describe and delete the topic. Otherwise the "more than once" error
-  // below would reveal to an unauthorized client that a name and an id belong to the same topic.
+  // Resolve names to ids, to catch a topic that is listed once by name and once by id. Do this only for authorized
+  // clients, because the resulting error reveals which id belongs to the name.
   const idOf = (name: string) =>
     access.mayDescribe(name) && access.mayDelete(name) ? image.topics.byName.get(name)?.id : undefined
   const seen = new Map<string, { topic: Named; problem: Refusal | undefined }>()
@@ -103,8 +103,8 @@ const unknownId = new Refusal(ErrorCode.UNKNOWN_TOPIC_ID, 'no topic with this id
 const unknownName = new Refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'the topic does not exist')
 
 /**
- * If the request identifies a topic by id, fills in the topic's name, provided that the client is authorized to
- * describe the topic.
+ * Returns the topic name and id for the response. A client that sent only the id needs DESCRIBE permission to learn the
+ * name.
  */
 function nameShown(image: MetadataImage, { name, topicId }: Named, { access }: DecisionContext): Named {
   const known = image.topics.byId.get(topicId)?.name

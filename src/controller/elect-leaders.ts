@@ -76,9 +76,8 @@ function elect(
     return ErrorCode.ELECTION_NOT_NEEDED
   let record = change(image, topic, partition, election, config)
   let leader = leaderAfter(partition, record)
-  // If an unclean election has found no leader, try again, and this time include the replicas whose log directory has
-  // failed or disappeared. If such a replica is elected, its broker creates an empty log for it in another directory,
-  // so the partition's data is lost.
+  // As a last resort, an unclean election also considers replicas whose log directory has failed or disappeared. This
+  // loses the partition's data: the new leader starts with an empty log in another directory.
   const directories = preferred || leader !== NO_LEADER ? undefined : withoutLostDirectories(image, partition)
   if (directories !== undefined) {
     record = change(image, topic, partition, election, config, directories)
@@ -113,9 +112,8 @@ function change(
 }
 
 /**
- * The result of one periodic round of leader elections. It holds the metadata records to write, and the flag `more`.
- * The flag is true if the round stopped after MAX_ELECTIONS elections, in which case the next round should follow at
- * once.
+ * The result of one periodic round of leader elections. `more` is true if the round hit the limit MAX_ELECTIONS, so
+ * that another round should follow at once.
  */
 export interface Elections {
   readonly records: readonly MetadataRecord[]

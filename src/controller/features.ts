@@ -20,9 +20,8 @@ const FRESH_LEVELS = new Map<string, number>([
 ])
 
 /**
- * Returns the records of a new bootstrap.checkpoint: metadata.version first, then the other features.
- * @param release the Apache Kafka release to imitate, if any. No feature gets a higher level than that release gives to
- *   a new cluster.
+ * Returns the feature level records for a new cluster's bootstrap.checkpoint, with metadata.version first.
+ * @param release the Apache Kafka release to imitate, if any. The feature levels are capped at that release's defaults.
  */
 export const freshFeatureRecords = (release: KafkaRelease | null = null): MetadataRecord[] =>
   [...FRESH_LEVELS].flatMap(([name, level]) => {
@@ -38,10 +37,10 @@ function freshLevelOf(release: KafkaRelease, feature: string): number {
 }
 
 /**
- * Returns the first records that a newly active controller writes. If the previous controller left a metadata
- * transaction open, the result starts with a record that aborts that transaction. If the log has no metadata.version
- * yet, the result includes the records of this node's bootstrap.checkpoint. The bootstrap records form one transaction
- * if their metadata.version supports transactions.
+ * Returns the records that a controller must write on becoming active:
+ * - an abort, if its predecessor left a metadata transaction open
+ * - the bootstrap records, if the cluster is new. They are wrapped in a transaction where the metadata.version allows
+ *   it.
  */
 export function activationRecords(
   image: MetadataImage,

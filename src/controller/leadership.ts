@@ -68,7 +68,9 @@ function changesWhere(
   return records
 }
 
-/** Returns those inputs of `changePartition` that are the same for all partitions of a topic. */
+/**
+ * Returns the topic-wide settings that are needed to change a partition's leader or ISR, such as min.insync.replicas.
+ */
 export function topicChange(image: MetadataImage, topic: TopicImage, config: DecisionConfig) {
   return {
     topicId: topic.id,
@@ -92,8 +94,8 @@ function isConcerned(partition: PartitionImage, brokerId: number, event: BrokerE
 }
 
 /**
- * Returns whether a replica may become leader, which requires a live broker and an online log directory. `event` is a
- * change in a broker's state that must be taken into account but is not in the metadata image yet.
+ * Returns whether a replica may become leader. Its broker must be live and its log directory online.
+ * @param event a change to the broker that is not in `image` yet, such as being fenced
  */
 export function isAcceptable(
   image: MetadataImage,

@@ -70,8 +70,8 @@ export const invalidAssignment = (message: string): Refusal =>
   new Refusal(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message)
 
 /**
- * Validates the replicas that a request assigns to one partition. Returns the problem, in words that do not name the
- * partition, or undefined if the assignment is valid.
+ * Validates the replicas that a request assigns to one partition. Returns a reason such as "broker 4 is not
+ * registered", or undefined if they are valid.
  */
 export function problemOfAssignment(
   image: MetadataImage,

@@ -14,7 +14,7 @@ export type Election =
   | 'ONLINE'
   /** Elects the preferred (first) replica if it may lead, and otherwise behaves like ONLINE. */
   | 'PREFERRED'
-  /** Behaves like ONLINE, but as a last resort elects any live replica, even though committed records may be lost. */
+  /** Prefers a clean election, but as a last resort elects any live replica. Committed records may then be lost. */
   | 'UNCLEAN'
 
 export interface ChangeRequest {
@@ -31,10 +31,7 @@ export interface ChangeRequest {
   readonly election?: Election
   /** The requested new ISR. By default the current ISR is kept. */
   readonly isr?: readonly number[]
-  /**
-   * The new replica list, ending with the replicas that a reassignment removes. If this is omitted, the list does not
-   * change.
-   */
+  /** The new replica list, if it changes. During a reassignment, the replicas that are being removed come last. */
   readonly replicas?: readonly number[]
   readonly adding?: readonly number[]
   readonly removing?: readonly number[]
@@ -83,9 +80,8 @@ export function changePartition(request: ChangeRequest): MetadataRecord | undefi
 }
 
 /**
- * Returns whether the change needs a new leader epoch although the leader stays the same. Removing a replica needs a
- * new epoch, so that the removed replica can no longer fetch. With old metadata versions, shrinking the ISR also needs
- * a new epoch.
+ * Returns whether the leader epoch must be bumped even without a change of leader. Removing a replica bumps it, so that
+ * the removed replica can no longer fetch. With old metadata versions, shrinking the ISR bumps it too.
  */
 function beginsEpoch({ partition, level }: ChangeRequest, { replicas, isr }: TargetState): boolean {
   if (partition.replicas.some((id) => !replicas.includes(id))) return true
@@ -173,16 +169,17 @@ class TargetState {
       // all committed records, so they stay eligible.
       this.elr = this.elr.filter((id) => id !== leader)
     }
-    // This election can complete a reassignment whose only target replica is the new leader. All other replicas are
-    // then removed, so clear the list of eligible leader replicas too.
+    // An election can complete a reassignment: for example, the target replicas are just [3], and broker 3 has been
+    // elected. The other replicas are then removed from the partition, so clear the eligible leader replicas (ELR) too.
     if (this.#maybeCompleteReassignment()) this.elr = []
   }
 
   /**
-   * Keeps the ISR from becoming empty. An empty ISR is not allowed when eligible leader replicas (ELR) are disabled. So
-   * the last member stays in the ISR even if it is offline. Until that member returns, only an unclean election can
-   * elect a leader. If cancelling a reassignment removes every ISR member from the partition, the first remaining
-   * replica becomes the only ISR member.
+   * Keeps the ISR from becoming empty, which is not allowed when eligible leader replicas (ELR) are disabled. There are
+   * two cases:
+   * - The last ISR member goes offline. It stays in the ISR, and until it returns, only an unclean election can elect a
+   *   leader.
+   * - A cancelled reassignment takes all ISR members off the partition. The first remaining replica becomes the ISR.
    */
   keepLastMember(): void {
     const kept = this.#request.partition.isr.filter((id) => this.replicas.includes(id))
@@ -195,7 +192,10 @@ class TargetState {
     return this.isr.includes(id) || (this.#request.elrEnabled && this.isr.length === 0 && this.elr.includes(id))
   }
 
-  /** Returns whether ISR and ELR are empty but the last known leader is live again (KIP-966). */
+  /**
+   * Returns whether the partition's last known leader may be elected again (KIP-966). This is the last resort when both
+   * the ISR and the list of eligible leader replicas are empty. That broker must be back online.
+   */
   #mayElectLastKnown(): boolean {
     const { elrEnabled, partition, isAcceptable } = this.#request
     if (!elrEnabled || this.isr.length > 0 || this.elr.length > 0) return false
@@ -205,9 +205,9 @@ class TargetState {
 }
 
 /**
- * Returns the new list of eligible leader replicas (ELR). The list is empty if the new ISR has at least
- * min.insync.replicas members. Otherwise it holds the former ISR and ELR members that are outside the new ISR, except
- * those that stopped uncleanly.
+ * Returns the new eligible leader replicas (ELR). While the ISR is below min.insync.replicas, a replica that drops out
+ * of it joins the ELR. An unclean shutdown disqualifies a replica. Once the ISR is large enough again, the ELR is
+ * cleared.
  */
 function elrFor(request: ChangeRequest, isr: readonly number[], replicas: readonly number[]): readonly number[] {
   const { partition, elrEnabled, minIsr, uncleanlyStopped = [] } = request

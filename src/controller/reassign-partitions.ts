@@ -34,8 +34,8 @@ export function alterPartitionReassignments(
     const partition = topic?.partitions.get(index)
     if (topic === undefined || partition === undefined)
       return new Refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'the topic or partition does not exist')
-    // A request may name a partition only once. Apache Kafka has no such rule. If a request names a partition twice,
-    // Apache Kafka computes two changes from the same old state, and so mixes the two lists of target replicas.
+    // Refuse a partition that the request lists twice. Apache Kafka accepts it, but computes both changes from the same
+    // old state, and ends up with a mix of the two replica lists.
     if (named.has(partition))
       return new Refusal(ErrorCode.INVALID_REQUEST, 'the request names this partition more than once')
     named.add(partition)

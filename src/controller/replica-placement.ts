@@ -10,11 +10,11 @@ export interface PlacementProblem {
 }
 
 /**
- * Chooses brokers for `count` new partitions of `factor` replicas each. The first replica of each partition is placed
- * round-robin over the racks, and over the brokers within each rack. A fenced broker gets a replica of a partition only
- * if all other brokers already have one, and is never the preferred leader. With N live brokers, the brokers are
- * shuffled again after every N partitions, so that the same brokers do not always share partitions. All brokers without
- * a rack are treated as one rack.
+ * Chooses brokers for `count` new partitions with `factor` replicas each.
+ * - Preferred leaders are assigned round-robin across racks, and across the brokers in each rack. Brokers without a
+ *   rack are treated as one rack.
+ * - A fenced broker is used only as a last resort, and never as the preferred leader.
+ * - With N live brokers, the broker order is reshuffled every N partitions, so that the replica sets vary.
  */
 export function placeReplicas(
   cluster: ClusterImage,
@@ -42,8 +42,8 @@ export function placeReplicas(
 }
 
 /**
- * Returns whether new replicas may be placed on a broker. They may not if all its log directories are cordoned
- * (KIP-1066).
+ * Returns whether new replicas may be placed on a broker. A broker takes none while it is shutting down, or while all
+ * its log directories are cordoned (KIP-1066).
  */
 function takesReplicas(broker: BrokerImage): boolean {
   const { logDirs, cordonedLogDirs } = broker
@@ -52,7 +52,7 @@ function takesReplicas(broker: BrokerImage): boolean {
 }
 
 interface Rack {
-  /** The live brokers of the rack. The list is rotated each time a partition's first replica is placed in this rack. */
+  /** The rack's live brokers. The list is rotated so that they take turns as preferred leader. */
   readonly live: number[]
   readonly fenced: number[]
 }

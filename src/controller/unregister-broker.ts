@@ -6,10 +6,9 @@ import { partitionChanges } from './leadership.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
 
 /**
- * Removes the registration of a broker. The broker is also removed from the ISRs and the lists of eligible leader
- * replicas (ELR), since its replicas may lack records if it comes back. If ELR is disabled, however, the last member of
- * an ISR stays in that ISR. The broker stays in the replica list of each of its partitions until that partition is
- * reassigned.
+ * Unregisters a broker, without reassigning its partitions. The broker could come back with records missing, so it is
+ * removed from every ISR and from the eligible leader replicas (ELR). Exception: if ELR is disabled, an ISR always
+ * keeps its last member.
  */
 export function unregisterBroker(
   image: MetadataImage,

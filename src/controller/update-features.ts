@@ -124,9 +124,8 @@ function problemOf(
 }
 
 /**
- * Checks a change of kraft.version. The level cannot be lowered, since at level 0 the set of voters would be read from
- * the static configuration again. This function does not check that the voters support the new level, because the Raft
- * quorum checks that.
+ * Validates a change of kraft.version. A downgrade is refused, because level 0 would go back to the statically
+ * configured voters. The Raft layer checks separately that all voters support the new level.
  */
 function problemOfKRaftVersion(
   level: number,
@@ -142,8 +141,8 @@ function problemOfKRaftVersion(
 }
 
 /**
- * Returns the range of levels that this node supports for a feature, or undefined if the feature is unknown. If the
- * node imitates an Apache Kafka release (`asRelease`), the range ends no higher than in that release.
+ * Returns the levels of a feature that this node supports, or undefined for an unknown feature. When the node imitates
+ * an Apache Kafka release, the maximum is capped at that release's maximum.
  */
 function supportedRange(feature: string, asRelease: UpdateFeaturesContext['asRelease']): VersionRange | undefined {
   const own = SUPPORTED_FEATURES.get(feature)
@@ -219,8 +218,8 @@ function recordsOf(
   context: UpdateFeaturesContext,
 ): MetadataRecord[] {
   if (feature === FEATURE.KRAFT_VERSION) {
-    // The response must wait until a raised kraft.version is committed. The Raft quorum has already appended the new
-    // level in control records. So write a no-op record after them: once it is committed, they are committed too.
+    // The Raft layer has already appended the new kraft.version to the log. Append a no-op record after it, to give the
+    // response something to wait for: once the no-op is committed, so is the new version.
     return level > context.kraftVersion ? [record('NoOpRecord', 0, {})] : []
   }
   const change = record('FeatureLevelRecord', 0, { name: feature, featureLevel: level })

@@ -5,8 +5,8 @@ import { crc32c } from '../../protocol/checksum.ts'
 import { BatchField, type BatchView } from '../../protocol/records/batch.ts'
 
 /**
- * A segment file's checksum can be computed from the CRCs in its batch headers. That pays off only for batches of at
- * least this size. For a smaller batch, reading its bytes is faster.
+ * For a batch of at least this size, the file's checksum is updated from the CRC in the batch header, without reading
+ * the records. For a smaller batch, it is faster to checksum all of its bytes.
  */
 const COMBINE_FROM_BYTES = 8 * 1024
 /** The polynomial of CRC-32C. In all polynomials of this file, the highest bit is the coefficient of x^0. */
@@ -32,9 +32,8 @@ function combine(first: number, second: number, secondBytes: number): number {
 }
 
 /**
- * Extends a CRC-32C to cover more batches, which follow each other in one buffer. `sofar` is the checksum of the data
- * before them. The batches must have record format 2, and the caller must have verified the checksum that each batch
- * carries.
+ * Adds batches to the running CRC-32C `sofar`. They must be v2 batches that are adjacent in one buffer. To save time,
+ * the CRCs in their headers are reused, so the caller must have verified those.
  */
 export function checksumOfBatches(batches: readonly BatchView[], sofar: number): number {
   const { buffer, start } = batches[0]!

@@ -76,8 +76,8 @@ export interface DumpContent {
 export interface Manifest extends DumpContent {
   readonly format: number
   /**
-   * The checksum of all other fields of the manifest. It also identifies the dump (the exported data as a whole), so
-   * that a broker can record in its data directory that it has already imported this dump.
+   * The checksum of the manifest's other fields. It doubles as the dump's id: a broker stores it to remember that it
+   * has already imported this dump.
    */
   readonly crc32c: string
 }
@@ -117,8 +117,8 @@ export function decodeManifest(bytes: Buffer): Manifest {
 }
 
 /**
- * Describes what a valid JSON value looks like, in one of three forms. A predicate checks a single value. An array with
- * one element gives the shape of every item of a list. An object gives the shape of each field of an object.
+ * A minimal schema for validating JSON. For example, `{ names: [isString] }` describes an object whose `names` field is
+ * a list of values that pass `isString`.
  */
 type Shape = ((value: unknown) => boolean) | readonly [Shape] | { readonly [field: string]: Shape }
 

@@ -159,8 +159,8 @@ async function* readSegment(realDir: string, file: string, segment: DumpedSegmen
 }
 
 /**
- * Throws unless the batch is a valid v2 batch that begins at or after offset `next`, and ends within the partition's
- * range from `startOffset` to `endOffset`.
+ * Throws if the batch is damaged, is not v2, or has the wrong offsets. It must start at `next` or later, and its last
+ * offset must be in [startOffset, endOffset).
  */
 function checkBatch(batch: BatchView, next: number, startOffset: number, endOffset: number): void {
   const { baseOffset, lastOffset } = batch

@@ -71,8 +71,8 @@ function privateDirectory(parent: string, name: string): string {
 }
 
 /**
- * Returns whether a user other than the owner may write to a file. If the file's gid equals its uid, the group is
- * assumed to contain only the owner, as on many systems. This assumption is not made for root.
+ * Returns whether anyone but the owner can write to a file. Many systems give each user a private group whose gid
+ * equals the uid, so such a group counts as the owner. Root's group does not, because it may have other members.
  */
 function othersMayWrite({ mode, uid, gid }: fs.Stats): boolean {
   return (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITES) !== 0 && (gid !== uid || uid === 0))

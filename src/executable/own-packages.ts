@@ -1,7 +1,6 @@
-// Makes `require` look for packages only inside the unpacked program. Each thread of the single executable loads this
-// file first. By default, Node also searches all parent directories, which may include the system's temporary
-// directory. Another user could create `node_modules` there, and so inject code as an optional package that the program
-// lacks.
+// Restricts `require` to the packages that ship with the single executable. Every thread loads this file first.
+// By default, Node also searches all parent directories, possibly including the shared temporary directory. Another
+// user could plant a package there under the name of a missing optional dependency, and Node would run it.
 import Module from 'node:module'
 import { sep } from 'node:path'
 

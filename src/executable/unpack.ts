@@ -4,7 +4,10 @@ import * as fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { crc32, inflateRawSync } from 'node:zlib'
 
-/** The name of the asset that holds the `ProgramIndex` as JSON. Each other asset is a deflated file, named by its path. */
+/**
+ * The name of the JSON asset that lists the files embedded in the executable. The files themselves are stored as
+ * deflated assets, named by their paths.
+ */
 export const INDEX_ASSET = 'index.json'
 
 export interface ProgramFile {
@@ -28,10 +31,9 @@ export interface ProgramIndex {
 const CHUNK_BYTES = 128 * 1024
 
 /**
- * Unpacks each embedded file that is missing on disk, or whose size or checksum differs from its entry in the
- * `ProgramIndex`. Several processes may do that at once, because a file gets its final name only when it is complete,
- * and all processes write the same bytes.
- *
+ * Unpacks the embedded files into `directory`, skipping those that are already there with the right size and checksum.
+ * Several processes can safely do this at once: they all write the same bytes, and a file gets its final name only when
+ * it is complete.
  * @param compressed returns the deflated content of a file
  * @throws if the directory cannot be written, or its file system does not allow native code to run
  */
@@ -47,8 +49,8 @@ export function unpack(
     try {
       replace(target, inflateRawSync(compressed(file.path)))
     } catch (error) {
-      // Windows cannot replace a file that another process has just written and loaded. The error does not matter if
-      // the existing file is intact.
+      // Another process may have unpacked and loaded the same file meanwhile, and Windows cannot replace a file in use.
+      // That is fine as long as its content is correct.
       if (!isIntact(target, file, chunk)) throw error
     }
   }
@@ -78,8 +80,8 @@ function isIntact(target: string, { size, checksum }: ProgramFile, chunk: Buffer
 
 function replace(target: string, content: Uint8Array): void {
   fs.mkdirSync(dirname(target), { recursive: true, mode: 0o700 })
-  // The temporary name includes the time as well as the process id, since processes in containers that share a cache
-  // often have the same id.
+  // The pid alone would not make the name unique, so add the time. Several containers may share this cache directory,
+  // and their processes often have the same pid.
   const temporary = `${target}.${process.pid}-${process.hrtime.bigint()}`
   try {
     fs.writeFileSync(temporary, content, { mode: 0o700, flag: 'wx' })
@@ -89,10 +91,7 @@ function replace(target: string, content: Uint8Array): void {
   }
 }
 
-/**
- * Gives a file the execute permission if the file cannot be executed. Throws if the file still cannot be executed
- * afterwards, as happens on a Linux file system that is mounted with `noexec`.
- */
+/** Makes a file executable. Throws if that is impossible, as on a Linux file system mounted with `noexec`. */
 function ensureExecutable(file: string): void {
   const mayExecute = () => {
     try {

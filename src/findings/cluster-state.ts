@@ -8,8 +8,8 @@ import { type Report, reportOf, Unchecked } from './report.ts'
 import { TimeLimit } from './time-limit.ts'
 
 /**
- * The state of a cluster's nodes, quorum, disks and replicas. The cluster is known to be healthy only if both
- * `findings` and `unchecked` are empty.
+ * The state of a cluster's nodes, quorum, disks and replicas. An empty `findings` list alone does not prove that the
+ * cluster is healthy: `unchecked` lists what could not be examined.
  */
 export interface ClusterState extends Report {
   /** The ids of all registered brokers. */
@@ -19,7 +19,7 @@ export interface ClusterState extends Report {
    * is included even if the cluster's metadata still lists the node.
    */
   readonly down: readonly number[]
-  /** The ids of the brokers that have answered and have not lost contact with the active controller. */
+  /** The ids of the brokers that answered this client and are still in contact with the active controller. */
   readonly answering: readonly number[]
   /** The node id of the active controller. It is null if there is no active controller, or if it is unknown. */
   readonly controllerId: number | null

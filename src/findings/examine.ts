@@ -20,8 +20,8 @@ import { Survey } from './survey.ts'
 
 export interface ExamineOptions extends Pick<StateOptions, 'canAsk'> {
   /**
-   * True if this client connects from the same network as the applications. Unreachable brokers are reported as a
-   * problem only if this option is true.
+   * True if this client connects from the same network as the user's applications. In that case, unreachable brokers
+   * are reported as a problem, since the applications cannot reach them either.
    */
   readonly isLikeApplications?: boolean
   /**

@@ -1,4 +1,5 @@
-// The types in this file are published in the package's type declarations, so the file must not import anything.
+// Keep this file free of imports. Its types are part of the package's public type declarations, and anything it
+// imported would be pulled in too.
 
 /** The kinds of problems that the checks can detect. A report lists problems of equal severity in this order. */
 export const FINDING_KINDS = [

@@ -29,8 +29,8 @@ export async function groupsOf(client: Client, coordinator: Connection): Promise
     const { type, state, assignor, members = [] } = described.get(groupId) ?? {}
     const isPlain = type === 'consumer' || (type === 'classic' && assignor !== 'stream')
     if (state !== 'NotReady') return { groupId, isStable: state === 'Stable', isPlain, members }
-    // This streams group may be waiting for a missing source topic. Its repartition topics are created only after all
-    // source topics exist, so do not report repartition topics as missing.
+    // Do not report this streams group's repartition topics as missing. They are not created until all source topics
+    // exist, so a missing source topic would be the real problem.
     const isSource = (topic: string) => !(topic.startsWith(`${groupId}-`) && topic.endsWith('-repartition'))
     const waiting = members.map((member) => ({ ...member, topics: member.topics.filter(isSource) }))
     return { groupId, isStable: true, isPlain, members: waiting }

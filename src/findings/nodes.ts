@@ -13,14 +13,14 @@ import { NoAnswer, type TimeLimit } from './time-limit.ts'
 /** A node that has not fetched the metadata log for this long is down, or cut off from the active controller. */
 export const SILENT_MS = 5000
 /**
- * A broker that this client cannot reach counts as down if it has not fetched the metadata log for this many
- * milliseconds. A running node fetches that log every 500 ms.
+ * An unreachable broker may still be running. It is reported as down once it has also stopped fetching the metadata log
+ * for this long. A running node fetches every 500 ms.
  */
 const UNREACHABLE_SILENT_MS = 1200
 const ASK_AGAIN_MS = 100
 /**
- * The deadlines for the bootstrap server's answer and for the answers of all brokers, as fractions of the total time
- * limit.
+ * Deadlines as fractions of the total time limit: the bootstrap server must answer within the first 25%, and all
+ * brokers within the first 65%.
  */
 const SHARE = { bootstrap: 0.25, brokers: 0.65 }
 
@@ -40,7 +40,10 @@ export interface ProbedBroker extends BrokerInfo {
 export interface Nodes {
   readonly brokers: readonly ProbedBroker[]
   readonly hasBootstrapAnswered: boolean
-  /** The metadata quorum as its leader describes it. It is undefined if the cluster has no metadata quorum. */
+  /**
+   * The state of the metadata quorum as its leader reports it, or the error if the request failed. Undefined if the
+   * cluster does not use KRaft.
+   */
   readonly quorum: QuorumInfo | Error | undefined
   /**
    * The ids of the brokers that are running, but did not answer this client at their advertised address. They are known
@@ -64,8 +67,8 @@ export function votersOf({ brokers, quorum }: Nodes): number[] {
 }
 
 /**
- * Queries all brokers and the active controller to find out which nodes are running. `canAsk` returns whether this
- * client is expected to be able to reach a given broker.
+ * Finds out which nodes are running by querying the brokers and the active controller. `canAsk` filters out brokers
+ * that this client cannot expect to reach.
  */
 export async function probeNodes(client: Client, limit: TimeLimit, canAsk: (id: number) => boolean): Promise<Nodes> {
   const listed = await limit.part(SHARE.bootstrap).attempt(async () => {
@@ -133,9 +136,9 @@ const lastFetchOf = ({ currentVoters, observers }: QuorumInfo, id: number): numb
 const fetchTimeOf = ({ lastFetchTimestamp }: QuorumInfo['observers'][number]): number => Number(lastFetchTimestamp)
 
 /**
- * Repeats DescribeQuorum until it is clear whether each unreachable broker still fetches the metadata log. If a broker
- * fetches, it is alive but has a wrong advertised address. If not, it counts as down, even before the controller has
- * fenced it.
+ * Finds out whether unreachable brokers are really down, by polling DescribeQuorum. A broker that still fetches the
+ * metadata log is alive, and just advertises a wrong address. One that has stopped fetching counts as down, even before
+ * it is fenced.
  */
 async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly ProbedBroker[], limit: TimeLimit) {
   const unreachable = brokers.filter(({ failure, isFenced }) => failure && !isFenced).map(({ id }) => id)
@@ -143,9 +146,8 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
   const seemsLost = !knowsLeader(via) && 2 * voters.filter((id) => unreachable.includes(id)).length >= voters.length
   const runningElsewhere = new Set<number>()
   if (voters.length > 0 && seemsLost) return { quorum: new NoAnswer(0), runningElsewhere }
-  // The loop below considers a broker alive if its last fetch time advances between DescribeQuorum responses. A broker
-  // that has just died may still have a fetch in flight. Pause first, so that this fetch arrives before the loop
-  // starts.
+  // The loop below considers a broker alive if it is still fetching the metadata log. A broker that has just died may
+  // have one last fetch in flight, so pause until that fetch has arrived.
   if (unreachable.length > 0) await client.pause(ASK_AGAIN_MS)
   let first: QuorumInfo | undefined
   let last: QuorumInfo | Error | undefined
@@ -166,26 +168,26 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
 }
 
 /**
- * Returns whether a node has fetched the metadata log between two DescribeQuorum responses. A fetch that arrives
- * shortly after the first response is ignored, since the node may have sent that fetch just before dying.
+ * Returns whether a node showed signs of life between two DescribeQuorum responses, by fetching the metadata log. A
+ * fetch right after the first response does not count: it may have been in flight when the node died.
  */
 const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
 /**
- * DescribeQuorum is polled to learn which nodes are running: a broker that this client cannot reach may still be
- * fetching metadata. Returns true once more polling would not help.
+ * Returns whether the polling of DescribeQuorum can stop. The polling shows whether an unreachable broker is really
+ * down: if it still fetches the metadata log, it is running.
  */
 function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
-  // Version 0 of DescribeQuorum does not report when each node last fetched the metadata log. More polling could not
-  // show which nodes are running, so stop.
+  // Stop polling if the response has no fetch times, as in DescribeQuorum v0. Without them, polling cannot show which
+  // nodes are running.
   if (!hasFetchTimes(last)) return true
-  // The polling has lasted long enough for every running node to have fetched the metadata log.
+  // Stop polling DescribeQuorum. By now, every running node has had time to show up by fetching the metadata log.
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
-  // A newly elected quorum leader does not know whether a voter is running until that voter has fetched. `isClear`
-  // handles the voters that are also brokers.
+  // A newly elected quorum leader cannot tell whether a voter is running until that voter fetches, so keep polling
+  // until then. Voters that are also brokers were already checked above.
   const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
   return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
 }

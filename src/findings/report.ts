@@ -16,9 +16,8 @@ export interface Report {
   /** Sentences for the user that say which checks could not run, and why. */
   readonly unchecked: readonly string[]
   /**
-   * The entries of `unchecked` that describe unexpected failures, such as a broker that does not answer. This list is
-   * empty for a healthy cluster. It omits checks that could not run only because the brokers do not support them or the
-   * ACLs forbid them.
+   * Says which checks could not run because something went wrong, such as a broker not responding. It is empty for a
+   * healthy cluster: a check that is merely unsupported, or forbidden by ACLs, is not a failure.
    */
   readonly failures: readonly string[]
 }
@@ -34,7 +33,7 @@ export class Unchecked {
     if (!isNotOffered(why)) this.failures.add(text)
   }
 
-  /** Adds the notes from an earlier report that say which checks could not run. */
+  /** Carries over an earlier report's messages about checks that could not run. */
   include({ unchecked, failures }: Report): void {
     for (const text of unchecked) this.sentences.add(text)
     for (const text of failures) this.failures.add(text)

@@ -1,8 +1,8 @@
 import { nearestName } from '../base/nearest-name.ts'
 
 /**
- * The minimum length of a word in which a one-letter difference counts as a typo. Shorter words that differ in one
- * letter are usually different words, such as `cart` and `part`.
+ * A one-letter difference counts as a typo only in words at least this long. Short words such as `cart` and `part` are
+ * usually meant to differ.
  */
 const MIN_WORD_LENGTH = 5
 

@@ -20,8 +20,8 @@ import { Unchecked } from './report.ts'
 import { count } from './words.ts'
 
 /**
- * The maximum number of fetches in a search for committed records. The search skips transaction markers and the records
- * of aborted transactions.
+ * A fetch may return nothing but transaction markers and aborted records. The search for a committed record gives up
+ * after this many fetches.
  */
 const MAX_FETCHES = 3
 /** The time that the nodes are given to answer, before they count as down. */
@@ -40,7 +40,7 @@ export interface Span extends LedPartition {
  */
 export class Survey {
   readonly client: Client
-  /** The state of the cluster's nodes, including the problems that were found in that state. */
+  /** The state of the cluster's nodes, and any problems found with them. */
   readonly state: ClusterState
   readonly unchecked = new Unchecked()
   topics: ReadonlyMap<string, TopicMetadata> = new Map()
@@ -59,15 +59,14 @@ export class Survey {
   readonly partitionHistory = new Map<string, PartitionEvidence>()
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
   /**
-   * Maps each partition (by partitionKey) that gets writes with acks=1 to the id of one client that sends such writes.
+   * For each partition that receives acks=1 writes, the client id of one of those producers. The keys come from
+   * `partitionKey`.
    */
   readonly acksOneClients = new Map<string, string>()
   readonly groupHistory = new Map<string, GroupEvidence>()
   /** The topics that a broker has created automatically because a client asked for them. The key is the topic name. */
   readonly autoCreated = new Map<string, Evidence['autoCreated'][number]>()
-  /**
-   * The current time that each Odradek broker reported along with its observations of clients and groups, by broker id.
-   */
+  /** The time on each Odradek broker's clock when it was queried, by broker id. */
   readonly #clocks = new Map<number, number>()
   readonly #coordinators = new Map<number, { readonly connection: Connection; readonly groupIds: string[] }>()
   #subscriptions: Map<string, { readonly group: Group }[]> | undefined

@@ -10,8 +10,7 @@ export class NoAnswer extends ClientError {
 }
 
 /**
- * A time limit that several requests share. If a node hangs, the total wait for that node is about as long as this
- * limit, no matter how many requests are sent to the node.
+ * A deadline that several requests share, so that a hanging node costs one timeout in total instead of one per request.
  */
 export class TimeLimit {
   readonly #system: Pick<System, 'clock' | 'timers'>
@@ -29,8 +28,8 @@ export class TimeLimit {
   }
 
   /**
-   * Returns a shorter time limit with the same start time. `share` is its length as a fraction of this limit, such as
-   * 0.5 for the first half.
+   * Returns a shorter time limit with the same start time. For example, `part(0.5)` of a 10 s limit expires 5 s after
+   * the start.
    */
   part(share: number): TimeLimit {
     return new TimeLimit(this.#system, share * this.#lengthMs, this.#startMs)
@@ -42,8 +41,8 @@ export class TimeLimit {
     // Wait for at least a twentieth of the time limit, even if earlier requests have used up the limit.
     const waitMs = Math.max(this.leftMs, this.#lengthMs / 20)
     return new Promise((resolve, reject) => {
-      // When the timer fires, wait for one more turn of the event loop before rejecting the promise. If this process
-      // was paused, that turn reads the responses that arrived during the pause.
+      // The timer may have expired only because this process was suspended. Allow one more turn of the event loop, to
+      // read any response that arrived meanwhile.
       const timer = timers.after(waitMs, () => timers.soon(() => reject(new NoAnswer(waitMs))))
       answer.then(resolve, reject).finally(() => timer.cancel())
     })

@@ -10,7 +10,10 @@ const UNITS = [
   ['minute', 60_000],
 ] as const
 
-/** Formats a duration in the largest unit that gives a number of at least 2, such as `90 minutes`. */
+/**
+ * Formats a duration for display. It uses the largest unit that fits at least twice, so an hour and a half is `90
+ * minutes`.
+ */
 export function duration(ms: number): string {
   const [unit, unitMs] = UNITS.find(([, unitMs]) => ms >= 2 * unitMs) ?? ['second', 1000]
   return count(Math.max(0, Math.floor(ms / unitMs)), unit)

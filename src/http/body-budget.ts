@@ -3,17 +3,17 @@ import { HttpError } from './routes.ts'
 const MIB = 1024 * 1024
 
 /**
- * The limits for the bodies of all unanswered requests together. One limit is on bytes and the other is on the number
- * of JSON values, since a parsed value takes up to a hundred bytes of memory even if its text is short. All HTTP
- * servers of a process share these limits, because the servers share one heap.
+ * Caps the total size of the request bodies in progress. All HTTP servers in the process share the cap, since they
+ * share one heap. JSON values are counted as well as bytes, because even a tiny value can take a hundred bytes once
+ * parsed.
  */
 const LIMITS = {
   bytes: { unit: 'bytes', most: 48 * MIB, reserve: 16 * MIB },
   values: { unit: 'JSON values', most: 1_000_000, reserve: 250_000 },
 } as const
 /**
- * The size up to which a request body counts as small. The `reserve` in LIMITS is extra memory that only small bodies
- * may use, so that large uploads cannot lock out ordinary requests.
+ * Request bodies up to this size may use a reserved part of the memory budget, so that large uploads cannot lock out
+ * ordinary requests.
  */
 const SMALL_BODY_BYTES = 64 * 1024
 
@@ -24,15 +24,15 @@ type Measure = keyof typeof LIMITS
 const used: Record<Measure, number> = { bytes: 0, values: 0 }
 
 /**
- * Tracks how much of the shared memory budget for request bodies one request uses. The request holds that amount from
- * the first byte of its body until its reply is ready.
+ * All request bodies share one memory budget, and a lease is one request's part of it. The lease lasts from the first
+ * byte of the body until the reply is ready.
  */
 export class BodyLease {
   readonly #held: Record<Measure, number> = { bytes: 0, values: 0 }
 
   /**
-   * Charges `amount` more bytes or JSON values to this request. Throws an HttpError with status 429 if the shared
-   * budget would be exceeded.
+   * Reserves room for more of this request's body, measured in bytes or in JSON values. All pending requests share one
+   * budget. Throws an HttpError with status 429 if too little of it is left.
    */
   add(measure: Measure, amount: number): void {
     const { unit, most, reserve } = LIMITS[measure]

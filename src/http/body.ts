@@ -55,8 +55,8 @@ export async function readJsonBody(
 }
 
 /**
- * Throws BodyTooLarge if `text` holds too many JSON values to parse in one step. A route calls this before it parses a
- * string field of the request body as JSON.
+ * Guards the parsing of JSON that is embedded in a string field of a request. Throws BodyTooLarge if `text` has so many
+ * values that parsing it would block the event loop.
  */
 export async function checkEmbeddedJson(what: string, text: string | Buffer): Promise<void> {
   if (text.length <= MAX_INDIVISIBLE_VALUES) return
@@ -106,7 +106,7 @@ async function asUtf8(chunks: Buffer[]): Promise<Buffer> {
   return (bytes[0] ?? 0) >= 0xfe ? Buffer.from(orRefuse(() => decodeTextFile(bytes))) : bytes
 }
 
-/** Returns the JSON text with the items of the given long arrays removed, so that these arrays are empty. */
+/** Returns the JSON text with each of the given arrays replaced by `[]`. */
 function withoutItems(text: Buffer, lists: readonly LongList[]): Buffer {
   if (lists.length === 0) return text
   const starts = [0, ...lists.map(({ cuts }) => cuts.at(-1)!)]

@@ -26,7 +26,10 @@ export interface EndpointDescription<F extends Fields = Fields, Answer = unknown
 
 type NamesIn<Path> = Path extends `${string}{${infer Name}}${infer Rest}` ? Name | NamesIn<Rest> : never
 
-/** A route's description together with its handler. The context is what the server passes to all its routes. */
+/**
+ * An HTTP route: its description and its handler. `Context` is the type of the object that the server passes to every
+ * handler.
+ */
 export interface Endpoint<Context, F extends Fields = Fields, Answer = unknown, Path extends string = string>
   extends EndpointDescription<F, Answer, Path> {
   run(
@@ -56,10 +59,8 @@ export const fieldsByPlace = ({ method, fields = {} }: EndpointDescription): { q
   method === 'POST' ? { query: {}, body: fields } : { query: fields, body: {} }
 
 /**
- * Returns the validated input of a request. A field is refused if it is sent in the body but belongs in the query, or
- * the other way round. Ignoring a misplaced field would be dangerous: a delete request could lose the field that
- * selects one item, and then delete all items.
- *
+ * Returns the validated fields of a request. A query parameter that is sent in the body, or vice versa, is an error.
+ * Silently ignoring it could turn a request to delete one item into a request to delete all items.
  * @throws HttpError
  */
 export async function inputOf(

@@ -9,10 +9,7 @@ interface FieldTypes {
   integer: number
   number: number
   boolean: boolean
-  /**
-   * The TypeScript type for fields declared as `object`. Validation does not look inside objects or arrays, so the
-   * route must check their content.
-   */
+  /** Objects and arrays are accepted with any content. The route itself must check what is inside. */
   object: Readonly<Record<string, unknown>>
   array: readonly unknown[]
 }

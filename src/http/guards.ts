@@ -26,9 +26,8 @@ export const sameOrigin: Guard = ({ method, headers }) => {
   const { origin, host, 'sec-fetch-site': site = 'none' } = headers
   const isLink = method === 'GET' && headers['sec-fetch-dest'] === 'document'
   const isOwnOrigin = origin === undefined || origin.replace(/^https?:\/\//, '') === host
-  // Trust `Sec-Fetch-Site: same-origin` without comparing Origin with Host, since a proxy may have changed Host.
-  // Browsers send Sec-Fetch-Site only to HTTPS URLs and to loopback addresses, so a request without Sec-Fetch-Site
-  // still needs the comparison of Origin with Host.
+  // Prefer the browser's Sec-Fetch-Site header, because it works even behind a proxy that rewrites Host. Browsers send
+  // it only over HTTPS or to loopback addresses. Without it, fall back on comparing Origin with Host.
   if (site === 'same-origin' || (isOwnOrigin && (site === 'none' || isLink))) return
   throw new HttpError(403, 'web pages of other sites may not use this server')
 }

@@ -4,9 +4,7 @@ import { ownLoopTurn } from '../base/system/loop-turns.ts'
 const STEP_BYTES = 1024 * 1024
 /** A long JSON array is parsed in pieces of whole items. Each piece but the last has at least this many bytes. */
 const PIECE_BYTES = 64 * 1024
-/**
- * The nesting depth inside an array that is a top-level field of the body, such as the array in `{"records": [...]}`.
- */
+/** The nesting depth of the list items in a request body such as `{"records": [...]}`. */
 const LIST_DEPTH = 2
 
 const QUOTE = 0x22
@@ -18,8 +16,8 @@ const OPEN_OBJECT = 0x7b
 const CLOSE_OBJECT = 0x7d
 
 /**
- * Locates a long array in JSON text, so that the array can be parsed in pieces. The array is the value of a top-level
- * field.
+ * Says where a long array is in a JSON text, and where it can be split for parsing. Only arrays that are fields of the
+ * top-level object are split.
  */
 export interface LongList {
   /** The start and end positions of the field's name in the JSON text, including the quotes. */
@@ -46,8 +44,8 @@ export class JsonOutline {
   #nameStart = 0
   #nameEnd = 0
   /**
-   * The JSON array that is being scanned. `valuesBefore` is the number of JSON values that precede the array in the
-   * text. `valuesBeforeItem` is the number of JSON values that precede the array's current item.
+   * The JSON array that is being scanned. The two counters are snapshots of the running count of JSON values, taken at
+   * the start of the array and at the start of its current item.
    */
   #list: (LongList & { readonly valuesBefore: number; valuesBeforeItem: number }) | undefined
 
@@ -61,8 +59,8 @@ export class JsonOutline {
   }
 
   /**
-   * The size, in JSON values, of the largest part of the document that cannot be split for parsing. Long arrays can be
-   * split between their items. Everything outside those arrays counts as one part.
+   * The size of the largest piece that must be parsed in one go, counted in JSON values. Each item of a long array is
+   * one piece, and the rest of the document is another.
    */
   get indivisibleValues(): number {
     return Math.max(this.#mostValuesInItem, this.values - this.#valuesInLongLists)

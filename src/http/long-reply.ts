@@ -1,7 +1,7 @@
 import { ownLoopTurn } from '../base/system/loop-turns.ts'
 import type { Reply } from './routes.ts'
 
-/** Serializing a reply yields to the event loop after this many characters of JSON. */
+/** A long reply is serialized in pieces of this many characters. The event loop can run between pieces. */
 const STEP_LENGTH = 64 * 1024
 
 /**

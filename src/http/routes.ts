@@ -11,10 +11,9 @@ export interface HttpRequest {
   /** Aborted when the client has gone, the server closes, or the reply has been sent completely. */
   readonly signal: AbortSignal
   /**
-   * Reads the body as a JSON object, which is empty if there is no body. It may be called only once for a request.
-   *
-   * @param parse replaces JSON.parse. If the body contains a long array, `parse` is called several times: once for the
-   *   body with that array emptied, and then once for each slice of the array.
+   * Reads the request body as a JSON object; a missing body gives `{}`. Call it at most once per request.
+   * @param parse used instead of JSON.parse. It may be called several times, because a long array is parsed in slices,
+   *   separately from the rest of the body.
    * @throws HttpError
    */
   json(maxBytes: number, parse?: (text: string) => unknown): Promise<Record<string, unknown>>
@@ -48,8 +47,7 @@ export interface RouteTable {
   /** A check that runs before the route, for every request to a path of this table. */
   readonly guard?: Guard
   /**
-   * If true, this table also handles every path that matches none of its own routes, and answers with 404. The router
-   * then never tries a later table.
+   * Makes this route table a catch-all: it answers unknown paths with 404 instead of passing them on to the next table.
    */
   readonly hasAllPaths?: boolean
   /** If true, extra slashes are ignored, so that `//a/` matches the path `/a`. */

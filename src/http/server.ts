@@ -25,8 +25,8 @@ export interface HttpServerOptions {
   readonly key: string
   readonly tables: readonly RouteTable[]
   /**
-   * Required if `at.isHttps` is true, and ignored otherwise. `secureHttp` sets up TLS on the server, and returns a
-   * function that closes the connections whose TLS handshake is incomplete.
+   * Required for HTTPS, and ignored otherwise. `secureHttp` enables TLS on the server. It returns a cleanup function,
+   * which closes connections that are still in their handshake.
    */
   readonly tls?: { secureHttp(server: Server): () => void } | undefined
 }

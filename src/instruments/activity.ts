@@ -16,8 +16,8 @@ export class ActivityLog {
   readonly #wallMs: () => number
   #events: SeenGroupEvent[] = []
   /**
-   * Identifies the transactions and producers that existed when a test last called `reset()`. They survive the reset,
-   * but `transactions()` and `producers()` hide each of them until its client becomes active again.
+   * The transactions and producers left over from before the last `reset()`. They still exist, but are hidden from
+   * tests until their client becomes active again.
    */
   #earlier: ReadonlySet<string> = new Set()
 
@@ -66,9 +66,8 @@ export class ActivityLog {
 const producerKey = (producer: SeenProducer): string => JSON.stringify(producer)
 
 /**
- * Returns a key that identifies a transaction. When a test resets the broker, the keys of the existing transactions are
- * saved, so that `transactions()` can hide those transactions from then on. The key omits the transaction's state,
- * because an abort started by the reset may finish after the key was saved.
+ * Identifies a transaction, so that it can be hidden from a test that has since reset the broker. The transaction's
+ * state is not part of the key: the reset aborts open transactions, so their state may still change.
  */
 const transactionKey = ({ transactionalId, producerId, producerEpoch, startMs }: TransactionDescription): string =>
   JSON.stringify([transactionalId, producerId, producerEpoch, startMs])

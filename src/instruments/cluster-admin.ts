@@ -19,8 +19,8 @@ const MARKERS_WITHIN_MS = 1000
 export async function replaceTopics(view: ClusterView, topics: readonly TopicToCreate[]): Promise<void> {
   const before = topics.map(({ name }) => view.findTopic(name)?.id)
   await Promise.all(view.brokers.map(abortTransactions))
-  // Let the aborted transactions write their markers first, or a late marker could land in a recreated topic. The wait
-  // is limited, because a partition without a leader cannot receive a marker.
+  // Wait for the abort markers to be written before recreating the topics, or a late marker could land in a new topic.
+  // Use a timeout, because a marker for a leaderless partition may never be written.
   await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
   await withController(view, async (broker) => {
     for (const { registry } of view.nodes()) registry?.expectDeletion()
@@ -34,8 +34,7 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
 }
 
 /**
- * If the nodes run a schema registry, this function creates the registry's topic `_schemas` and registers the given
- * schemas, which the user passed when starting the cluster.
+ * Sets up the schema registry, if the cluster has one: creates the `_schemas` topic and registers the initial schemas.
  */
 export async function prepareRegistry(view: ClusterView, schemas: readonly StartSchema[]): Promise<void> {
   if (view.nodes().every(({ registry }) => registry === undefined)) return
@@ -74,8 +73,8 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
 }
 
 /**
- * Calls `send` with the broker that runs on the active controller's node. If the call fails because another controller
- * has been elected, it is retried with the broker on that controller's node.
+ * Calls `send` with the broker on the same node as the active controller. Retries if the controller moves to another
+ * node.
  */
 export async function withController(view: ClusterView, send: (broker: BrokerPart) => Promise<void>): Promise<void> {
   for (let attempt = 1; ; attempt++) {
@@ -90,8 +89,7 @@ export async function withController(view: ClusterView, send: (broker: BrokerPar
 }
 
 /**
- * Waits until the metadata image of every node satisfies `hasChange`. A node whose image does not satisfy `hasChange`
- * within WITHIN_MS is no longer waited for.
+ * Waits until every node has applied a metadata change, which `hasChange` detects. Gives up on a node after WITHIN_MS.
  */
 export async function applied(view: ClusterView, hasChange: (image: MetadataImage) => boolean): Promise<void> {
   await Promise.all(

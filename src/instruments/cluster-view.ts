@@ -56,7 +56,7 @@ export class ClusterView {
     throw new RangeError(`there is no topic ${name}: ${this.#topicNames.join(', ') || 'there are none'}`)
   }
 
-  /** Returns a message that says that the topic does not exist, and suggests the topic that may be meant. */
+  /** Returns the error message for an unknown topic, with a "did you mean" hint or a list of the existing topics. */
   describeMissing(name: string): string {
     const names = this.#topicNames
     const lowered = names.map((one) => one.toLowerCase())
@@ -94,7 +94,8 @@ export class ClusterView {
       if (partition?.check(-1, true) !== ErrorCode.NONE || partition.log.topicId !== known?.id) continue
       // A replaced leader may not know yet that it was replaced, so compare its epoch with the cluster metadata.
       const isCurrent = partition.leaderEpoch === known.partitions.get(index)?.leaderEpoch
-      // With too few in-sync replicas the high watermark cannot advance, so do not wait for it to be up to date.
+      // Normally, wait until a new leader's high watermark has caught up. Do not wait if there are too few in-sync
+      // replicas, because the high watermark cannot advance then.
       if (isCurrent && (partition.knowsLatest || !partition.hasEnoughInSync)) return { broker, partition }
     }
     return undefined
@@ -144,8 +145,8 @@ export class ClusterView {
 }
 
 /**
- * Appends the most recent failed login or ACL denial to `cause`, the text that explains why a wait has timed out.
- * Returns `cause` unchanged if it already names an authorization error.
+ * A test's wait may time out because a client failed to log in or was denied by an ACL. This adds the latest such
+ * refusal to `cause`, the explanation of the timeout.
  */
 export function withRefusal(view: ClusterView, cause: string | undefined): string | undefined {
   const refusal = cause?.includes('_AUTHORIZATION_FAILED') ? undefined : view.describeRefusal()

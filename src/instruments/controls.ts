@@ -258,8 +258,8 @@ export interface TestControls {
    */
   snapshot(name?: string): Promise<void>
   /**
-   * Replaces all topics and groups by those of a snapshot. Each record keeps its offset and its timestamp. The broker's
-   * clock is set to the real time, plus any amount by which the clock had been advanced before the snapshot.
+   * Replaces all topics and groups with those of a snapshot. Records keep their offsets and timestamps. If the broker's
+   * clock was ahead of real time when the snapshot was taken, it is set ahead by the same amount again.
    */
   restore(name?: string): Promise<void>
 }

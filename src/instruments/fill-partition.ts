@@ -4,8 +4,8 @@ import type { Partition } from '../replica/partition.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 /**
- * `fillPartition` stops appending batches while the followers are this many bytes behind the leader. This limit lets
- * the followers fetch batches that are still in the leader's memory, and keeps the followers in the ISR.
+ * While batches are being restored into a partition, appending pauses whenever the followers lag by this many bytes.
+ * This keeps the followers in the ISR, and lets the leader serve their fetches from memory.
  */
 const MAX_BYTES_AHEAD = 8 * 1024 * 1024
 const REPLICATED_WITHIN_MS = 60_000
@@ -68,7 +68,7 @@ export async function fillPartition(view: ClusterView, stored: StoredBatches): P
     pacedTo = end
     bytesAhead = 0
   }
-  // A partition without batches must still begin at its start offset.
+  // There were no batches to write. An empty append still moves the empty log forward to `startOffset`.
   if (end === 0 && startOffset > 0) append([])
   await replicated(end)
   partition.log.advanceLogStart(startOffset)

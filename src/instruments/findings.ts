@@ -72,8 +72,8 @@ function notChecked(evidence: readonly string[]): Finding {
 }
 
 /**
- * Wraps an in-process transport so that DescribeQuorum goes directly to the active controller. The wrapper is needed
- * because a broker forwards DescribeQuorum to the controller only if the request has arrived over the network.
+ * Wraps an in-process transport so that it sends DescribeQuorum straight to the active controller. Brokers forward that
+ * request for network clients, but not for in-process ones.
  */
 function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boolean): Transport {
   const send: Transport['send'] = async (key, body, options) => {

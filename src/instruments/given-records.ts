@@ -8,13 +8,13 @@ import { fromRecordJson, RecordJsonError } from '../base/record-json.ts'
 import type { StoredMessage } from './controls.ts'
 
 /**
- * How many units of work are done before yielding to the event loop. This many units take a few milliseconds. A unit is
- * one record, one header, or BYTES_PER_WEIGHT bytes of data.
+ * Record conversion yields to the event loop after this many units of work, which takes a few milliseconds. A record
+ * costs 1 unit, plus 1 per header, plus 1 per 64 bytes of data.
  */
 const STEP_WEIGHT = 2000
 /**
- * The number of bytes of record data that count as one unit of work. Each record and each header also counts as one
- * unit. The conversion of records yields to the event loop after STEP_WEIGHT units.
+ * This many bytes of data count as one unit of work, and so does each record or header. Record conversion adds up these
+ * units to decide when to yield to the event loop.
  */
 const BYTES_PER_WEIGHT = 64
 

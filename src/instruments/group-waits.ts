@@ -32,7 +32,7 @@ async function describeMissing(view: ClusterView, groupId: string): Promise<stri
   return `no consumer has joined it${others.length === 0 ? '' : `; the groups are ${others.join(', ')}`}`
 }
 
-/** Returns a text that names a missing topic for which a streams group is waiting, or undefined if there is none. */
+/** If a streams group is waiting for a topic that does not exist, returns a message that says so. */
 function missingInput(view: ClusterView, group: DescribedGroup | undefined): string | undefined {
   const missing = group?.state === 'NotReady' && group.topics.find((name) => view.findTopic(name) === undefined)
   return missing ? view.describeMissing(missing) : undefined
@@ -94,8 +94,9 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
     if (partition === undefined) return `${topic}-${index} has no leader`
     const { offset = -1 } = offsets.find((one) => one.topic === topic && one.partition === index) ?? {}
     if (!(await hasRecordsFrom(partition, offset))) {
-      // The group seems to have read everything, but the high watermark may be too low. For example, a restarted leader
-      // loads the high watermark from a checkpoint that may be outdated.
+      // The group has read everything that consumers can see. Before calling it caught up, make sure that the high
+      // watermark is up to date. A leader that has just restarted may still have a stale value from its checkpoint
+      // file.
       if (partition.knowsLatest) continue
       return `the new leader of ${topic}-${index} does not know its high watermark, since too few replicas are in sync`
     }

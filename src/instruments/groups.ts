@@ -72,7 +72,7 @@ async function removeMembersAt(broker: BrokerPart, groupId: string, reason: stri
   const { type, members } = await tryDescribeGroup(coordinator, groupId)
   const memberIds = members.map(({ memberId }) => memberId).filter((id) => id === (onlyId ?? id))
   if (memberIds.length === 0) return
-  // The protocol has no request with which an administrator removes the members of a streams group.
+  // Kafka has no admin request to remove members from a streams group, so call the coordinator directly.
   if (type === 'streams') await broker.groups.streams.removeAll(groupId, reason)
   else if (type === 'share') await Promise.all(memberIds.map((id) => removeShareMember(coordinator, groupId, id)))
   else await removeMembers(coordinator, groupId, memberIds, reason)

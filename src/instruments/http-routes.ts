@@ -18,10 +18,7 @@ export interface Controlled {
   readonly controls: TestControls
   /** Returns the nodes that a test can stop and start. It is defined only if the whole cluster runs in this process. */
   readonly members: (() => readonly RunningNode[]) | undefined
-  /**
-   * Returns the timeline of the most recent chaos run (a test that injects failures), which may still be in progress.
-   * Only the web console has a route that serves the timeline.
-   */
+  /** Returns the timeline of the current or most recent chaos test, for display in the web console. */
   readonly timeline?: () => ChaosTimeline | undefined
   /** The methods that control failure injection in a cluster that runs in this process. */
   readonly chaos?: HttpChaos | undefined
@@ -98,9 +95,8 @@ async function readMessages(
 }
 
 /**
- * If a record's key or value is a string that is to be encoded with a schema, the string will be parsed as JSON. This
- * function refuses such a string if it contains too many JSON values. The limits on the request body do not catch this
- * case, because they count the whole string as one value.
+ * Before a string key or value is encoded with a schema, it is parsed as JSON. This rejects strings that hold too many
+ * JSON values to parse. The limits on the request body miss them, because they count each string as a single value.
  */
 async function checkTextsToEncode(records: readonly unknown[]): Promise<void> {
   for (const record of records as readonly (RecordFields | null)[]) {
@@ -371,8 +367,7 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
 ]
 
 /**
- * All HTTP routes through which a test controls the broker. They are the routes that `odradek control` calls, the route
- * that writes records (like `odradek produce`), and the routes that inject failures (like `odradek chaos`).
+ * All HTTP routes through which a test controls the broker, including those for chaos runs and for producing records.
  */
 export const ALL_ROUTES: readonly ControlEndpoint[] = [
   ...ROUTES,

@@ -41,8 +41,8 @@ export const startView = ({ timers }: System, nodes: ClusterView['nodes']): Clus
  * node must be the leader of every partition that receives records.
  */
 export function withInitialData(setup: NodeSetup, system: System, logger: Logger): NodeSetup {
-  // If files from `odradek dump` are to be imported, register the configured schemas only after the import. By default
-  // the node would register them earlier, and they could take schema ids that the imported schemas need.
+  // When a dump is imported, register the configured schemas only after the import. Otherwise they could take ids that
+  // belong to the dump's schemas.
   const [ofNode, afterDump] = setup.dump === undefined ? [setup.schemas, undefined] : [undefined, setup.schemas]
   const data = { ...setup, schemas: afterDump, dataDir: setup.dataDirs[0] }
   return {

@@ -9,8 +9,8 @@ import { Instruments } from './instruments.ts'
 export interface InstrumentedNodeOptions {
   readonly logger: Logger
   /**
-   * The logger for warnings to the author of a test. They report injected faults that matched no request, calls such as
-   * `waitForMessages` that are still pending, and initial records that retention will delete. The default is `logger`.
+   * The logger that warns a test's author of likely mistakes, such as an injected fault that matched no request, or a
+   * `waitForMessages` call that was left pending. Defaults to `logger`.
    */
   readonly warnings?: Logger
   onFatal(error: Error): void

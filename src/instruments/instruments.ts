@@ -35,7 +35,7 @@ export interface InstrumentsOptions {
   initialData(): InitialData
   /** Returns the running nodes. */
   nodes(): readonly NodeComponents[]
-  /** Returns all nodes of a cluster in this process, for the routes that stop and start them. */
+  /** Returns all nodes of an in-process cluster, so that the HTTP API can stop and start them. */
   members?(): readonly RunningNode[]
   /**
    * Controls the chaos runs (tests that inject failures) of an in-process cluster. `chaos.reset` ends the current run,
@@ -83,7 +83,10 @@ export class Instruments {
     this.controls = this.#createControls()
   }
 
-  /** Returns the hooks that connect one node to the test controls. */
+  /**
+   * Returns the hooks through which a test controls and observes one node, for example to inject faults or move its
+   * clock.
+   */
   hooksOf(system: NodeTime): NodeHooks {
     const time = new AdjustableTime(system, this.#shift)
     const groupTime = new AdjustableTime(system, this.#shift, 'sessions')

@@ -7,8 +7,8 @@ import { committedMessages } from './messages.ts'
 import { checkOptionNames } from './waits.ts'
 
 /**
- * How long to wait for a new leader to learn its high watermark. The wait needs a limit, because the leader never
- * learns it while too few replicas are running.
+ * How long to wait for a new leader's high watermark to catch up. Without a timeout, the wait would never end if too
+ * few replicas are running.
  */
 const HIGH_WATERMARK_MS = 2000
 
@@ -35,8 +35,8 @@ export async function messagesOf(
 }
 
 /**
- * Reads the committed records of the partitions. If `decode` is set, their keys and values are decoded with their
- * schemas, as in `DecodedMessage`.
+ * Reads the committed records of the partitions. With `decode`, it also decodes the records' keys and values using the
+ * schema registry.
  */
 async function read(view: ClusterView, partitions: readonly Partition[], { decode }: Partial<DecodeOptions>) {
   const messages = await committedMessages(partitions)
@@ -96,7 +96,7 @@ const noProduce = (requests: RequestLog): string | undefined =>
 
 /** Reads a topic's committed records repeatedly. It rereads the logs only if they have changed since the last call. */
 class TopicReader {
-  /** A text that explains why the last read may have missed records that clients have sent, if a reason is known. */
+  /** A hint for the user about why records may be missing from the last read. Undefined if no reason is known. */
   obstacle: string | undefined
   hasLeaders = true
   readonly #view: ClusterView

@@ -16,8 +16,8 @@ export async function committedMessages(partitions: readonly Partition[]): Promi
 }
 
 /**
- * Returns a partition's records, each with a `rank` by which the records of several partitions are sorted into one
- * list. A record's rank is the largest timestamp in its partition up to and including that record.
+ * Returns a partition's records, each with a sort key (`rank`) for merging partitions by time. The key is the largest
+ * timestamp seen so far, so sorting keeps a partition in offset order even if its timestamps go backwards.
  */
 async function rankedMessages(partition: Partition) {
   const ranked: { readonly rank: number; readonly message: StoredMessage }[] = []

@@ -31,8 +31,9 @@ const MAX_UNENCODED = 10_000
 const writesByTopic = new WeakMap<ClusterView, OrderedTasks<string>>()
 
 /**
- * Runs the writes to a topic in the order of the calls. Set `isLong` for a write that yields to the event loop between
- * chunks of records. Later writes then wait until that write has finished.
+ * Runs the writes to a topic in the order in which they were requested.
+ * @param isLong true if `write` yields to the event loop before it is done. Later writes could overtake it, so they are
+ *   queued.
  */
 function inOrder<T>(view: ClusterView, topic: string, isLong: boolean, write: () => Promise<T>): Promise<T> {
   if (!writesByTopic.has(view)) writesByTopic.set(view, new OrderedTasks())
@@ -54,25 +55,22 @@ export async function produce(
   brokerMs: number,
 ): Promise<ProducedRecord[]> {
   const records = [...listOfRecords(given, 'produce')]
-  // Records are serialized in chunks, so that a long list does not block the event loop. The first chunk is serialized
-  // right now. If all records fit into that chunk, the caller can safely modify its record objects before the returned
-  // promise resolves.
+  // Serialize the records in chunks, so that a long list does not block the event loop. Do the first chunk
+  // synchronously, in case the caller modifies its records before awaiting the result.
   const [first = []] = inSteps(checkedRecords(records, 'produce'))
   const steps = function* () {
     yield first
     yield* inSteps(checkedRecords(records, 'produce', first.length))
   }
   return inOrder(view, name, first.length < records.length, async () => {
-    // If the topic does not exist yet, validate all records first, so that a call with an invalid record does not
-    // create the topic.
+    // A call with an invalid record must not auto-create the topic, so validate all records first. Iterating over
+    // `steps()` does the validation.
     if (view.findTopic(name) === undefined) for (const step of steps()) if (step !== first) await ownLoopTurn()
     return (await prepareWrite(view, await topicToWrite(view, name), steps(), nowMs, brokerMs))()
   })
 }
 
-/**
- * Returns a topic. If the topic does not exist, it is created first, provided that `auto.create.topics.enable` is true.
- */
+/** Returns a topic, auto-creating it if needed and allowed by `auto.create.topics.enable`. */
 async function topicToWrite(view: ClusterView, name: string): Promise<TopicImage> {
   if (view.findTopic(name) === undefined) {
     const { broker } = await view.controller()
@@ -83,7 +81,7 @@ async function topicToWrite(view: ClusterView, name: string): Promise<TopicImage
   return view.topic(name)
 }
 
-/** A function that writes records which have already been validated for their topic. */
+/** Writes the records that `prepareWrite` has validated. */
 export type Write = () => Promise<ProducedRecord[]>
 
 /**
@@ -211,11 +209,10 @@ class PartitionBatches {
 async function append(view: ClusterView, topic: TopicImage, leader: Leader, { bytes, place }: EncodedBatch) {
   const { index } = leader.partition
   const batch = { topic: topic.name, topicId: topic.id, partition: index, records: bytes }
-  // Allow internal topics, so that a test can write to `_schemas`, for example to import exported schemas. The brokers
-  // still refuse records for the topics that only they may write, such as `__consumer_offsets`.
+  // Allow internal topics, so that a test can import schemas by writing to `_schemas`. Broker-owned topics such as
+  // `__consumer_offsets` remain protected.
   const options = { acks: ACKS.ALL, timeoutMs: TIMEOUT_MS, allowInternal: true }
-  // A leader that is killed never responds. So the response is awaited through `view.waits`, which sets a time limit
-  // and can abort the wait.
+  // Wait with a time limit, since the leader will never respond if a test kills it.
   const { errorCode, errorMessage, baseOffset } = await view.waits.for(
     produceBatch(connectionTo(leader.broker), batch, options),
     () => `${topic.name}-${index} has not replicated the records`,

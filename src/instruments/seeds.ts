@@ -14,10 +14,9 @@ interface SeededTopic extends TopicToCreate {
 }
 
 /**
- * Returns a copy of `topic` to which the records of `seed` are added as initial records. If `topic` has no partition
- * count, the copy gets enough partitions to include every partition number that these records name.
- *
- * @param seed either the records themselves, or the path of a file that holds them as JSON
+ * Returns a copy of a topic definition with initial records added. If the definition has no partition count, it is
+ * derived from the records: a record for partition 2 implies at least 3 partitions.
+ * @param seed the records, or the path of a JSON file that holds them
  * @throws ConfigError if a record is invalid; the message names the record, or the file and the line
  */
 export function seededTopic(topic: TopicToCreate, seed: string | readonly unknown[]): SeededTopic {
@@ -46,11 +45,10 @@ function readSeedFile(file: string): PlacedRecord[] {
 }
 
 /**
- * Writes each topic's initial records (its seed). Topics that have ever had a record are skipped, so that a restart on
- * the same data does not write the records again.
- *
- * @param logger gets a warning if a seed has a record that is older than retention.ms
- * @throws ConfigError if a record is invalid for its topic. No records are written in that case.
+ * Writes each topic's initial records, called its seed. Only topics that have never been written to are seeded, so that
+ * a restart does not create duplicates.
+ * @param logger gets a warning if a seed record is older than retention.ms
+ * @throws ConfigError if a record is invalid for its topic. Nothing is written in that case.
  */
 export async function writeSeeds(
   view: ClusterView,
@@ -80,8 +78,8 @@ export async function writeSeeds(
 }
 
 /**
- * Returns the first of a topic's initial records that is old enough for retention to delete it. Such records occur if
- * they were exported to a file long ago, since exported records keep their original timestamps.
+ * Returns the first seed record that is already older than retention.ms, and that retention could therefore delete at
+ * once. Seed records from an old export can be that old, because they keep their original timestamps.
  */
 function firstExpired(seed: readonly PlacedRecord[], config: TopicConfig, nowMs: number): PlacedRecord | undefined {
   const limit = config['retention.ms']

@@ -63,8 +63,9 @@ export async function restoreShareProgress(view: ClusterView, groupId: string, s
 }
 
 /**
- * Returns the reason why a share group could miss a record that is produced now. Even a group in the Stable state can
- * miss such a record. Returns undefined if the group would receive the record, or if the group is not a share group.
+ * Explains why a share group is not yet ready to receive new records, for example because a partition is still
+ * unassigned. The Stable state alone does not guarantee readiness. Returns undefined if the group is ready, or is not a
+ * share group.
  */
 export async function shareGroupDelay(view: ClusterView, groupId: string): Promise<string | undefined> {
   const broker = coordinatorOf(view, groupId)
@@ -90,8 +91,8 @@ export async function shareGroupDelay(view: ClusterView, groupId: string): Promi
 }
 
 /**
- * Returns a share group's first unprocessed offset in each partition. This is the share-partition start offset,
- * advanced past any processed records that directly follow it. Partitions that have no start offset yet are left out.
+ * Returns, for each partition, the offset of the first record that the share group has not finished processing.
+ * Partitions that have no start offset yet are left out.
  */
 export async function shareOffsets(view: ClusterView, groupId: string): Promise<CommittedOffset[]> {
   return (await shareProgress(view, groupId)).flatMap(({ topic, partition, startOffset, stateBatches }) => {

@@ -54,9 +54,9 @@ const hasExpiringTransaction = (view: ClusterView, nowMs: number): boolean =>
   )
 
 /**
- * Returns whether the partition leaders know their high watermarks. A new leader first has to learn the high watermark
- * from its followers. `advance` waits for this, because retention and compaction process only records below the high
- * watermark. Partitions with too few in-sync replicas are ignored, since their high watermark cannot advance.
+ * Returns whether all leaders have an up-to-date high watermark. After an election, that takes a fetch from the
+ * followers. The test clock waits for this, because retention and compaction stop at the high watermark. Partitions
+ * below min.insync.replicas are ignored, since their high watermark cannot advance.
  */
 const isReplicated = (view: ClusterView): boolean =>
   view.brokers.every(({ replicas }) =>
@@ -70,8 +70,8 @@ async function cleanLogs({ logs, broker }: NodeComponents): Promise<void> {
   )
   await Promise.all(
     compacted.map(async (log) => {
-      // Compaction skips the active segment, and that segment is normally rolled only when records are appended. A test
-      // often sends no more records, so roll the segment here.
+      // Compaction skips the active segment, so roll it if it is old enough. Normally the next append would roll it,
+      // but a test may never send another record.
       const active = log.segments.at(-1)!
       const limitMs = Math.min(log.config['segment.ms'], log.config['max.compaction.lag.ms'])
       if (log.isClosed) return

@@ -15,17 +15,15 @@ export function checkOptionNames(options: object, known: readonly string[]): voi
 
 export const DEFAULT_TIMEOUT_MS = 10_000
 /**
- * A warning is logged when a call such as `waitForMessages` has been waiting this long, unless the call sets its own
- * `timeoutMs`. The value is below the 5-second default test timeout of Vitest and Jest, so the warning appears before
- * the test is ended.
+ * How long a call such as `waitForMessages` waits before it logs a warning. The warning must appear before Vitest or
+ * Jest ends the test, which by default happens after 5 seconds. Calls with their own `timeoutMs` log no warning.
  */
 const REPORT_AFTER_MS = 4000
 const LOOK_AGAIN_MS = 5
 
 /**
- * A callback that supplies the text for a warning or an error when a call such as `waitForMessages` is still waiting.
- * The callback returns a description of the current state. It may also return the reason why the awaited state has not
- * been reached.
+ * Describes how far a wait such as `waitForMessages` has got, and optionally why it is stuck. The text goes into
+ * warnings and errors about the wait.
  */
 type Progress = () => string | readonly [state: string, cause: string | undefined]
 
@@ -35,9 +33,8 @@ interface PendingWait {
 }
 
 /**
- * Tracks a test's pending waits, such as calls of `waitForMessages`. The test runner's timeout can end a test before a
- * wait rejects, and then the runner does not show what the test was waiting for. This class therefore logs a warning
- * when a wait takes long, or when a wait is still pending as the broker is reset or stopped.
+ * Tracks calls such as `waitForMessages`, and warns when one is slow or still pending at a broker reset or stop.
+ * Without the warning, a test that hits the test runner's timeout would give no clue about what it was waiting for.
  */
 export class Waits {
   readonly #timers: Timers
@@ -45,8 +42,8 @@ export class Waits {
   readonly #pending = new Set<PendingWait>()
 
   /**
-   * The `report` callback logs a warning that a call such as `waitForMessages` is taking long, or is still waiting when
-   * the broker is reset or stopped. Each call is reported at most once.
+   * @param report logs a warning about a call such as `waitForMessages` that is taking long, or that is interrupted by
+   *   a broker reset or stop. Each call gets at most one warning.
    */
   constructor(timers: Timers, report: (text: string) => void) {
     this.#timers = timers

@@ -2,10 +2,7 @@ import type { ChaosControls, ChaosOptions, ChaosReport } from '../chaos/controls
 import type { ChaosTarget } from '../chaos/disrupted-cluster.ts'
 import type { ChaosRun, RunHooks } from '../chaos/run.ts'
 
-/**
- * If the application under test has sent nothing yet, `verdict()` waits this long for its first traffic before it
- * evaluates how the application coped with the injected failures.
- */
+/** How long `verdict()` waits for the application under test to send its first traffic. */
 const FIRST_TRAFFIC_MS = 10_000
 
 /**
@@ -32,8 +29,7 @@ export class ClusterChaos {
   }
 
   /**
-   * Starts a chaos run (a test that injects failures). Resolves with the run once the run has begun to record the
-   * cluster's activity.
+   * Starts a chaos run (a test that injects failures). Resolves as soon as the cluster's activity is being recorded.
    */
   async begin(options: ChaosOptions, hooks?: RunHooks): Promise<ChaosRun> {
     if (this.#isUnderWay) throw new Error('a chaos run is under way: wait for its verdict before you begin another run')

@@ -52,9 +52,8 @@ export class ClusterMember {
   #lastImage: Image | undefined
   #stopping: Promise<unknown> | undefined
   /**
-   * The node's admin HTTP server, if the cluster's test controls are enabled. This server keeps running while the node
-   * is down, so that a test can start the node again over HTTP. Without test controls, the node opens and closes its
-   * own server, and this field stays undefined.
+   * The node's admin HTTP server. It keeps running while the node is stopped, so that a test can restart the node over
+   * HTTP. If the test endpoints are disabled, the node runs its own server and this field is undefined.
    */
   #admin: OpenAdmin | undefined
   #status: AdminOptions['status'] = () => 'stopping'
@@ -144,7 +143,10 @@ export class ClusterMember {
     return this.#admin && Object.assign(Object.create(this.#admin), { close: async () => {} })
   }
 
-  /** Closes the admin HTTP server, which `stop` and `kill` leave running if the test controls are enabled. */
+  /**
+   * Closes the admin HTTP server. This is a separate step because, with the test control API enabled, the server keeps
+   * running while the node is stopped or killed.
+   */
   async closeAdmin(): Promise<void> {
     const admin = this.#admin
     this.#admin = undefined

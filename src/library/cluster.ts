@@ -25,8 +25,8 @@ import { NodeLinks } from './node-links.ts'
 export const CLIENT_LISTENER = 'PLAINTEXT'
 export const CONTROLLER_LISTENER = 'CONTROLLER'
 /**
- * The name of an additional listener for traffic between nodes. The nodes open this listener only if
- * inter.broker.listener.name is set to this name.
+ * The name of an optional listener for traffic between nodes. To enable it, set inter.broker.listener.name to this
+ * name.
  */
 export const NODE_LISTENER = 'NODES'
 /** The default replication factor. In a cluster with fewer brokers than this, the default is the number of brokers. */
@@ -66,8 +66,8 @@ export interface ClusterSetup {
   /** The most bytes of recent batches that each node keeps in memory. The default is MAX_TAIL_BYTES. */
   readonly maxTailBytes?: number | undefined
   /**
-   * The logger for warnings from `TestControls`, the API through which a test controls the cluster. Passing a logger
-   * also enables that API, even if `odradek.controls.enable` is not set.
+   * Enables the API through which tests control the cluster, regardless of `odradek.controls.enable`. The API's
+   * warnings go to this logger.
    */
   readonly controlsLogger?: Logger
 }
@@ -90,8 +90,8 @@ export class Cluster {
   #console: OpenConsole | undefined
   #initialData: InitialData
   /**
-   * The nodes that were running when `stop` was called. They are kept so that `flushedLogs` can count the logs that
-   * they flush while stopping.
+   * The nodes that `stop` shuts down. They are remembered so that the cluster can report how many logs they have
+   * flushed.
    */
   #stoppedNodes: readonly Node[] | undefined
 

@@ -60,8 +60,8 @@ export interface CommonOptions {
    */
   tls?: boolean | TlsOptions
   /**
-   * The level of logging to standard error. The default logs only errors, and warnings about likely mistakes in your
-   * configuration or test, such as an injected fault that was never triggered.
+   * The level of logging to standard error. By default you see errors, plus warnings about likely mistakes in your
+   * configuration or test (for example, an injected fault that never fired).
    */
   logLevel?: LogLevel
 }

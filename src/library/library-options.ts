@@ -14,12 +14,9 @@ const MAX_PORT = 65_535
 const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
 
 /**
- * Validates the options common to `startBroker` and `startCluster`, and converts them to broker configs, which have the
- * same precedence as command-line flags. Also returns the schemas to register and the log level. If the `load` option
- * names a directory written by `odradek dump`, that directory is opened, verified and returned as `dump`. Throws a
- * ConfigError for an invalid option.
- *
- * @throws ConfigError
+ * Validates and resolves the options shared by `startBroker` and `startCluster`. The resulting broker configs have the
+ * same precedence as command-line flags. It also opens and verifies the dump that the `load` option names.
+ * @throws ConfigError for an invalid option
  */
 export async function commonSetup(options: CommonOptions) {
   refuseFakedTicks()

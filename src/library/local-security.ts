@@ -46,9 +46,8 @@ export function isLocalCa({ key, cert }: KeyAndCertificate): boolean {
 }
 
 /**
- * Returns the settings that turn on TLS, SASL or both for the client listener. The nodes of a cluster get a separate
- * listener, so that they can reach each other even if the client listener has an expired certificate.
- *
+ * Returns the settings that turn on TLS, SASL or both for the client listener. In a cluster, traffic between nodes uses
+ * a separate listener. That keeps the cluster working when a test gives the client listener an expired certificate.
  * @throws ConfigError
  */
 export function localSecurity({ tls, sasl, isCluster, ca }: LocalSecurityOptions, sources: Sources): LocalSecurity {

@@ -1,7 +1,8 @@
 import type { RecordToProduce } from '../instruments/controls.ts'
 import type { TokenValidator } from '../security/oauth/token-validator.ts'
 
-// These types are published with the package, so this file must not import the types of the broker's configuration.
+// Do not import the broker's internal config types here. This file's types are published, and everything they import
+// would have to be published too.
 
 /** Configuration values, keyed by their Kafka config names. Numbers and booleans are converted to text. */
 export type Config = Readonly<Record<string, string | number | boolean>>
@@ -76,8 +77,8 @@ export interface SchemaRegistryOptions {
 /** Options of a topic that the broker creates at its start. */
 export interface TopicOptions {
   /**
-   * The number of partitions. The default is the broker's num.partitions, which is 1 unless it is set. If records in
-   * `seed` name a partition above 0, the default is instead the highest such partition number plus 1.
+   * The number of partitions. The default is the broker's num.partitions (normally 1). If `seed` has records for
+   * partitions other than 0, the default is instead just enough partitions to hold them.
    */
   partitions?: number
   /** The number of replicas of each partition. The default is the broker's default.replication.factor. */

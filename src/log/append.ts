@@ -22,8 +22,8 @@ export interface ProducerChecks {
   /** For a transaction marker: its transaction version (KIP-1228). Default: 0. */
   transactionVersion?: number | undefined
   /**
-   * The token from `startVerification`, for a transaction that the coordinator has verified. A batch that begins a
-   * transaction is rejected if the token is wrong or null. Omit this field to skip the check.
+   * The token from `startVerification`, which proves that the coordinator has verified the transaction. The first batch
+   * of a transaction needs a valid token. Pass null if there is no token, or omit the field to turn the check off.
    */
   verification?: Verification | null | undefined
 }
@@ -50,14 +50,13 @@ export const appended = (
   { logAppendTimeMs = -1, duplicate = false, sizeBytes = 0 }: Partial<AppendInfo> = {},
 ): AppendInfo => ({ firstOffset, lastOffset, logAppendTimeMs, logStartOffset, duplicate, sizeBytes })
 
-/** Records the start offsets of the batches' leader epochs. Returns the total size of the batches. */
+/** Records in `epochs` where each leader epoch in these batches begins. Returns the total size of the batches. */
 export function noteEpochs(epochs: LeaderEpochs, batches: readonly BatchView[]): number {
   let bytes = 0
   for (const batch of batches) {
     bytes += batch.sizeInBytes
     if (batch.magic < 2) epochs.clear()
-    // Record where the batch's leader epoch begins. The epochs in the cache must stay in ascending order, so `assign`
-    // also removes any higher epochs.
+    // If this epoch is lower than the latest cached one, `assign` drops the higher epochs to keep the cache in order.
     else if (batch.partitionLeaderEpoch >= 0) epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset)
   }
   return bytes

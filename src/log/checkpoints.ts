@@ -17,8 +17,8 @@ const OFFSETS: Record<Checkpoint, (log: Log) => number | undefined> = {
 }
 
 /**
- * For each kind of checkpoint file, a function that returns the highest offset that the file may hold for a log. The
- * high watermark needs no such limit, because it is clamped when the log is loaded.
+ * For each kind of checkpoint file, the highest offset that is safe to have on disk for a log. The high watermark
+ * checkpoint needs no limit: a value that is too high is clamped when the log is loaded.
  */
 const LIMITS: readonly (readonly [Checkpoint, (log: Log) => number])[] = [
   ['recoveryPoint', (log) => log.recoveryPoint],
@@ -56,8 +56,8 @@ export class Checkpoints {
   }
 
   /**
-   * Works like `write`, except that a full disk causes only a warning. Use this method when older offsets in the
-   * checkpoint file would do no harm.
+   * Writes a checkpoint file, but only logs a warning if the disk is full. Use this where a stale checkpoint does no
+   * harm.
    */
   writeIfRoom(checkpoint: Checkpoint): Promise<void> {
     const { logger, onFailure } = this.#options
@@ -68,14 +68,14 @@ export class Checkpoints {
   }
 
   /**
-   * Call this before a log rolls a new segment. If the log was truncated, the checkpoint files may still hold its old,
-   * higher offsets. This method rewrites such files synchronously.
-   *
+   * After a log is truncated, the checkpoint files may still hold its old, higher offsets. This method lowers them
+   * synchronously. Otherwise, after a crash, a stale recovery point could make unflushed records look flushed. Call it
+   * before the log rolls a new segment.
    * @throws DiskError if a write fails
    */
   ensureNotAbove(log: Log): void {
-    // Lower each checkpointed offset that a truncation has left too high. Otherwise, after a crash, an old recovery
-    // point could make records that were appended after the truncation count as flushed.
+    // After a truncation, a checkpoint such as the recovery point can lie past the end of the log. Lower it. Otherwise
+    // crash recovery would assume that newly appended records had already been flushed.
     for (const [checkpoint, limitOf] of LIMITS) this.#lower(checkpoint, log, limitOf(log))
   }
 

@@ -1,8 +1,8 @@
 import type { Disk } from '../base/disk.ts'
 
 /**
- * Lets many logs share one fsync of their parent directory. All calls of `sync` that arrive during an fsync of a
- * directory are served together by the next fsync of that directory.
+ * Lets many logs share one fsync of their parent directory. Callers that arrive while an fsync is running all wait for
+ * a single follow-up fsync.
  */
 export class DirSyncs {
   readonly #disk: Disk

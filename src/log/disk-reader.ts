@@ -11,9 +11,9 @@ export interface ReadStep {
 }
 
 /**
- * A generator that describes how to read a file without doing the I/O itself. The generator yields each read request
- * and receives the bytes. At startup, `runSync` executes the generator synchronously. A running broker uses `runAsync`
- * instead, because a synchronous read could block the event loop.
+ * A file-reading routine that can run either synchronously (`runSync`) or asynchronously (`runAsync`). It yields each
+ * byte range that it needs, and gets the bytes back. The broker reads synchronously at startup, and asynchronously
+ * afterwards to keep the event loop free.
  */
 export type Reading<T> = Generator<ReadStep, T, Buffer>
 
@@ -38,11 +38,10 @@ export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<
 }
 
 /**
- * Reads byte ranges of a file asynchronously into pooled buffers. The buffers go back to the pool when this function
- * returns. To keep a buffer for longer, call `hold` on it (see base/slabs.ts).
- *
- * @param reading a generator that yields each byte range it needs, and receives the bytes.
- * @param readAhead returns a pooled buffer with a range's bytes if they were prefetched. Otherwise the file is read.
+ * Performs the file reads that the generator `reading` asks for. The generator yields a byte range, and is resumed with
+ * the bytes. The buffers come from a pool, and go back to it when this function finishes. To keep a buffer longer, call
+ * `hold` (base/slabs.ts).
+ * @param readAhead returns a range's bytes if they have been prefetched, which saves the file read
  */
 export async function runLending<T>(
   file: DiskFile,
@@ -69,15 +68,15 @@ export async function runLending<T>(
 }
 
 /**
- * The maximum number of synchronous reads from the page cache during one search for a batch in a segment file. Further
- * reads use the thread pool, so that a long scan does not block the event loop. With the help of the offset index, a
- * search needs only two reads.
+ * The maximum number of synchronous reads from the page cache in one search for a batch. A typical search needs two.
+ * Further reads use the thread pool, so that a long scan cannot block the event loop.
  */
 const MAX_CACHED_READS = 4
 
 /**
- * Runs the generator `reading`, and serves its read requests from `file` using pooled buffers. Use it for a few small
- * reads, such as batch headers, that are likely to hit the page cache.
+ * Reads the byte ranges of `file` that the generator `reading` asks for. Meant for a few small reads, such as batch
+ * headers. The first few reads are synchronous if the bytes are in the page cache, since that is cheaper than using the
+ * thread pool.
  */
 export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs: SlabPool): Promise<T> {
   let reads = 0
@@ -90,8 +89,8 @@ export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs
 }
 
 /**
- * A generator that yields read requests and receives the bytes, like `Reading`. It can read from several files, so each
- * request includes a file path.
+ * A generator that reads from several files but leaves the I/O to its caller. It yields a file path and a byte range,
+ * and is resumed with those bytes.
  */
 export type FilesReading<T> = Generator<ReadStep & { readonly path: string }, T, Buffer>
 

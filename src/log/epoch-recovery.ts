@@ -21,8 +21,8 @@ export function lacksEpochs(
 }
 
 /**
- * Rebuilds all leader epochs from batch headers. Epochs only increase along a log, so a segment is skipped if the next
- * segment begins in the same epoch.
+ * Rebuilds the leader epoch cache from batch headers. If two consecutive segments begin in the same epoch, the first
+ * one contains no epoch change and need not be scanned.
  */
 export function rebuildEpochs(epochs: LeaderEpochs, segments: Segments): void {
   epochs.clear()

@@ -21,7 +21,7 @@ export const SEGMENT_GAP_FILE = 'segment-gap-checkpoint'
 export const SEGMENT_SUFFIXES = [LOG_SUFFIX, OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX] as const
 
 const MAX_NAME_LENGTH = 255
-/** Suffix of a partition directory that is being moved to another log directory (KIP-113). */
+/** The suffix of the new partition directory while a replica is being moved to another log directory (KIP-113). */
 const FUTURE_SUFFIX = '-future'
 const NO_HEX = '0'.repeat(32)
 
@@ -52,8 +52,8 @@ export const futureDirName = (of: TopicPartition, hex: string): string =>
   `${partitionDirName(of)}.${hex}${FUTURE_SUFFIX}`
 
 /**
- * Returns whether a replica can be moved to another log directory. The result is false if the topic name is so long
- * that the temporary `-future` directory would exceed the length limit for file names.
+ * Returns whether the topic name is short enough for the replica to move to another log directory. A move creates a
+ * `-future` directory, whose longer name must still fit the file system's limit.
  */
 export const canMove = (of: TopicPartition): boolean => futureDirName(of, NO_HEX).length <= MAX_NAME_LENGTH
 

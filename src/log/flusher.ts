@@ -18,8 +18,8 @@ export class Flusher {
   #running: Promise<void> | undefined
   #next: { promise: Promise<void>; upTo: number } | undefined
   /**
-   * Lowest offset to which the log was truncated during the running flush. That flush does not cover the records
-   * appended from this offset on.
+   * If the log is truncated while a flush is running, this is the lowest offset it was cut back to. The flush may miss
+   * records appended after the truncation, so it must not move the recovery point past this offset.
    */
   #truncatedTo = Number.POSITIVE_INFINITY
   /** True if a file was created, renamed or removed in the log's directory since the directory was last synced. */
@@ -48,9 +48,8 @@ export class Flusher {
   }
 
   /**
-   * The recovery point to write to the checkpoint file. After a crash, recovery rebuilds indexes starting with the
-   * segment that contains this offset. So if an earlier segment still has unflushed indexes, the offset is lowered to
-   * point into that segment.
+   * The recovery point to write to the checkpoint file. It can be lower than the one in memory: crash recovery must
+   * start early enough to rebuild any indexes that have not been flushed yet.
    */
   get checkpointOffset(): number {
     const { segments, logEndOffset } = this.#log
@@ -67,8 +66,8 @@ export class Flusher {
   }
 
   /**
-   * Notes that recovery has rebuilt the indexes of these segments, so that the next flush syncs those indexes. They
-   * must reach the disk, because the broker may use them unchecked after its next restart.
+   * Called after recovery has rebuilt the indexes of these segments. Makes the next flush sync the new index files,
+   * because the next startup may use them without checking.
    */
   recovered(segments: readonly Segment[]): void {
     if (segments.length === 0) return
@@ -188,8 +187,8 @@ export class Flusher {
   async #flushSmallFiles(trusted: number): Promise<void> {
     const { epochs, gaps, topicIdFile, producers, segments } = this.#log
     const files = [epochs.save(trusted), gaps.save(segments), topicIdFile.sync()]
-    // Sync the newest producer snapshot at or below the start of the active segment. Later snapshots need no sync: if
-    // they are lost, recovery only has to read more of the active segment.
+    // Recovery loads a producer snapshot and replays the log from there. Replaying the active segment is acceptable, so
+    // sync only the newest snapshot up to that segment's base offset.
     const snapshot = producers.snapshots.latest(segments.active.baseOffset)
     if (this.#dirUnsynced && snapshot !== undefined) files.push(producers.snapshots.sync(snapshot))
     const changed = await Promise.all(files)

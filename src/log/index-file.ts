@@ -20,7 +20,7 @@ export abstract class IndexFile implements Releasable {
   readonly #entryBytes: number
   readonly #maxBytes: number
   #count: number | undefined
-  /** The number of entries, counted from the start, that are the same in the file and in memory. */
+  /** The first `#persisted` entries in memory are already in the index file. */
   #persisted = 0
   #unsynced = false
   /** True if the index file holds exactly the entries that are in memory. */
@@ -112,8 +112,8 @@ export abstract class IndexFile implements Releasable {
   }
 
   /**
-   * Writes the new entries to the file, and cuts off the unused space. New entries stay in memory until the segment is
-   * closed. That is safe, because crash recovery rebuilds the active segment's indexes.
+   * Writes the buffered entries to the file, and cuts off the unused space. This can safely wait until the segment is
+   * closed, because crash recovery rebuilds the active segment's indexes.
    */
   trim(): void {
     const { count } = this
@@ -226,10 +226,7 @@ export abstract class IndexFile implements Releasable {
   }
 }
 
-/**
- * Returns the number of leading entries for which `before` is true. Once `before` is false for an entry, it must be
- * false for all later entries.
- */
+/** Counts the leading entries that satisfy `before`, by binary search. All entries that satisfy it must come first. */
 export function countWhile(count: number, before: (entry: number) => boolean): number {
   let [low, high] = [0, count]
   while (low < high) {

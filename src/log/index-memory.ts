@@ -7,8 +7,8 @@ export interface Releasable {
 const SMALL_BYTES = 4096
 
 /**
- * Limits the memory of indexes that are also stored in files. When the limit is exceeded, it frees the indexes that
- * were loaded earliest.
+ * Limits the memory used for cached index files. When the limit is exceeded, it evicts the indexes that were loaded
+ * first.
  */
 export class IndexMemory {
   readonly #maxBytes: number

@@ -7,8 +7,8 @@ export class JavaHashOrder {
   #capacity = 16
 
   /**
-   * Grows the modelled Java HashMap's capacity to fit `size` entries. As in Java, the capacity never shrinks. Call this
-   * after each insertion.
+   * Call this after each insertion, to track the capacity that a Java HashMap with `size` entries would have. As in
+   * Java, the capacity never shrinks.
    */
   grewTo(size: number): void {
     while (size > this.#capacity * 0.75) this.#capacity *= 2

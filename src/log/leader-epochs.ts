@@ -18,8 +18,8 @@ const NO_EPOCH = -1
 const UNKNOWN: EpochEnd = { epoch: NO_EPOCH, endOffset: -1 }
 
 /**
- * Tracks the start offset of each leader epoch (KIP-101). The epochs that begin below the recovery point must be saved
- * in `leader-epoch-checkpoint`. After a crash, later epochs are recovered from the log's batches.
+ * Tracks the start offset of each leader epoch (KIP-101). After a crash, only the batches above the recovery point are
+ * scanned for epochs. So epochs that start below the recovery point must already be saved in `leader-epoch-checkpoint`.
  */
 export class LeaderEpochs {
   readonly #disk: Disk
@@ -31,8 +31,8 @@ export class LeaderEpochs {
   /** True if leader-epoch-checkpoint may differ from the entries in memory. */
   #changed = false
   /**
-   * Counts the writes of the checkpoint file that have begun. An asynchronous write checks this counter to detect
-   * whether a later write has begun. If so, the earlier write must not replace the file.
+   * Incremented whenever a write of the checkpoint file starts. This lets a slow asynchronous write notice that it has
+   * been superseded, and leave the file alone.
    */
   #writes = 0
 
@@ -74,8 +74,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Records that `epoch` begins at `startOffset`, unless it is the latest epoch and has already begun there or earlier.
-   * Epochs and start offsets must both ascend, so entries with the same or a higher epoch or start offset are removed.
+   * Records that `epoch` begins at `startOffset`. The entries must ascend by both epoch and offset, so older entries
+   * that would break this order are removed. Repeating the latest epoch with a later offset has no effect.
    */
   assign(epoch: number, startOffset: number): void {
     assert(epoch >= 0 && startOffset >= 0, () => `epoch ${epoch} cannot begin at ${startOffset}`)
@@ -110,9 +110,11 @@ export class LeaderEpochs {
   }
 
   /**
-   * Returns the end offset of a leader epoch, for an OffsetForLeaderEpoch response. The latest epoch ends at the log
-   * end. An earlier epoch ends where the next known epoch begins, and the result then names the largest known epoch
-   * that is not above the requested epoch. An epoch below all known epochs ends where the first known epoch begins.
+   * Returns where a leader epoch ends, for OffsetForLeaderEpoch. For example, if epoch 3 starts at offset 10 and epoch
+   * 5 at offset 20:
+   * - 5 gives epoch 5 and the log end offset
+   * - 3 and 4 give epoch 3 and offset 20
+   * - 2 gives epoch 2 and offset 10
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {
     const entries = this.#entries
@@ -159,8 +161,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Writes leader-epoch-checkpoint like `save`, but blocks until the file is synced to disk. If a `save` is in
-   * progress, its write is discarded. Call this when the log is truncated below the recovery point.
+   * Writes and syncs leader-epoch-checkpoint synchronously, superseding any asynchronous write in progress. Call it
+   * when the log is truncated below the recovery point.
    */
   saveNow(endOffset: number): void {
     this.#writes++
@@ -176,8 +178,8 @@ export class LeaderEpochs {
     const entries = this.#entries.filter(({ startOffset }) => startOffset < endOffset)
     const text = entries.length === 0 ? '' : encodeLeaderEpochCheckpoint(entries)
     if (text !== this.#saved) return text
-    // leader-epoch-checkpoint is up to date for the epochs that begin below `endOffset`. If there are later epochs in
-    // memory, keep `#changed` set, so that a call with a higher `endOffset` still saves them.
+    // The checkpoint file already has all epochs that start below `endOffset`. If there are newer epochs, keep the
+    // dirty flag set, so that a later call saves them.
     this.#changed = entries.length < this.#entries.length
     return undefined
   }

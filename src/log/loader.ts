@@ -51,7 +51,10 @@ export interface LoadedLog {
   /** True if the directory did not exist. */
   isNew: boolean
   gaps: SegmentGaps
-  /** True if records are missing, either between two segments or at the end of the log below the recovery point. */
+  /**
+   * True if the log has lost records: there is an unexpected gap between two segments, or the log ends before its
+   * recovery point.
+   */
   isIncomplete: boolean
   /** Segments whose indexes were rebuilt. */
   recovered: readonly Segment[]
@@ -164,13 +167,14 @@ class Loader {
     for (const name of names) if (name.endsWith(DELETED_SUFFIX)) this.#remove(name)
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX))
     const firstCleaned = Math.min(...cleaned.map((name) => offsetOfFile(name) ?? 0))
-    // Rename the .log.swap files before their indexes. Otherwise a crash could leave 0.log.swap next to the new
-    // 0.index, and the restarted broker would delete 0.index as part of the old segment.
+    // A segment's log file must lose its .swap suffix before its index files do. Otherwise a crash could leave the new
+    // segment as 0.log.swap plus 0.index. The next startup would then delete 0.index, taking it for a file of the old
+    // segment.
     const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX))
     swaps.sort((one, other) => Number(isSwapLog(other)) - Number(isSwapLog(one)))
     for (const name of swaps) if ((offsetOfFile(name) ?? 0) >= firstCleaned) this.#remove(name)
-    // Remove the .cleaned files last. If the broker crashes during this cleanup, they are the only sign that the set of
-    // .swap files is incomplete.
+    // Remove the .cleaned files last. As long as they exist, they mark the .swap files as the output of an unfinished
+    // compaction. Without them, a restart in the middle of this cleanup would install the incomplete .swap files.
     for (const name of cleaned) this.#remove(name)
     const complete = swaps.filter((name) => this.#names.has(name))
     if (!this.#removeReplaced(complete)) return
@@ -183,8 +187,10 @@ class Loader {
   }
 
   /**
-   * Removes the old segments in the offset range that the .swap files cover. If a .swap file is damaged and the old
-   * segments still exist, this method removes the .swap files instead and returns false.
+   * Finishes an interrupted compaction by deleting the old segments that its .swap files replace.
+   *
+   * A damaged .swap file makes it roll the compaction back instead, provided that no old segment is gone yet. It then
+   * deletes the .swap files and returns false.
    */
   #removeReplaced(swaps: readonly string[]): boolean {
     let [first, end] = [Number.POSITIVE_INFINITY, 0]
@@ -197,13 +203,14 @@ class Loader {
       first = Math.min(first, base)
       end = Math.max(end, content.endOffset)
     }
-    // Compaction removes the old segments in offset order. So if the first old segment still exists, they all do.
+    // If a compacted segment is damaged, fall back to the original segments, provided that they all still exist.
+    // Checking the oldest is enough, because compaction deletes it first.
     if (damaged !== undefined && this.#names.has(path.basename(segmentFile('', first, LOG_SUFFIX)))) {
       this.#environment.logger.warn('a compacted segment is damaged; keeping the segments that it was to replace', {
         file: fileIn(this.#dir, damaged),
       })
-      // Remove the .log.swap files last. Otherwise a crash could leave, say, 0.index.swap without 0.log.swap. The
-      // restarted broker would rename that file to 0.index, which would give the old segment a wrong index.
+      // Go in reverse order, so that 0.index.swap is removed before 0.log.swap. A crash must not leave 0.index.swap on
+      // its own: the next start would rename it to 0.index, overwriting the old segment's index.
       for (const name of swaps.toReversed()) this.#remove(name)
       return false
     }
@@ -268,10 +275,9 @@ class Loader {
     const gaps = new SegmentGaps(disk, this.#dir)
     const hasList = this.#names.has(SEGMENT_GAP_FILE)
     if (hasList) gaps.load()
-    // Compaction can leave offset gaps between segments. Odradek lists those gaps in the file segment-gap-checkpoint,
-    // to tell them from lost records. If a cleanly closed log lacks the file, any compaction was done by Apache Kafka
-    // or an earlier Odradek release, which keep no list. In that case, assume that compaction made all gaps in the
-    // compacted range.
+    // An offset gap between segments means either compaction or lost records. To tell them apart, compaction lists its
+    // gaps in segment-gap-checkpoint. Logs from Apache Kafka and early Odradek releases lack that file. If such a log
+    // was closed cleanly, assume that all gaps in its compacted range are harmless.
     const trustedTo = this.#options.clean && !hasList ? this.#options.compactedTo : 0
     gaps.truncateEnd(endOffset)
     for (const segment of this.#segments.from(logStartOffset).slice(0, -1)) {
@@ -285,8 +291,8 @@ class Loader {
     const [first] = gaps.holes
     if (first === undefined) return gaps
     const fields = { dir: this.#dir, ...first, gaps: gaps.holes.length }
-    // Do not warn about offset gaps that compaction probably caused. Apache Kafka and earlier Odradek releases compact
-    // a log without listing the resulting gaps in the file segment-gap-checkpoint.
+    // A log from Apache Kafka or an older Odradek release has no segment-gap-checkpoint file to say which offset gaps
+    // are expected. If all its gaps are in the compacted part, assume that compaction caused them, and do not warn.
     if (!hasList && gaps.holes.every(({ to }) => to <= this.#options.compactedTo))
       logger.info(
         'a compacted log has an unlisted gap between two segments; a follower fetches from there again',
@@ -351,8 +357,8 @@ class Loader {
     const first = unflushed[0]
     if (first === undefined) return false
     yield* this.#replayInto(this.#producers, this.#options.logStartOffset, first.baseOffset)
-    // Drop the leader epochs of the range to recover, since recovery may truncate their records. Recovery reads the
-    // epochs again from the batches.
+    // Recovery may truncate the unflushed segments, so forget their leader epochs. They are rebuilt from the batches
+    // that survive.
     this.#epochs.truncateEnd(first.baseOffset)
     for (const [index, segment] of unflushed.entries()) {
       this.#producers.advanceTo(segment.baseOffset)
@@ -368,9 +374,9 @@ class Loader {
   }
 
   /**
-   * Handles the start of a segment while the producer state is rebuilt from the log. If a producer snapshot exists for
-   * this offset, it replaces the state rebuilt so far, because compaction may have removed transaction markers from the
-   * earlier segments. Otherwise the rebuilt state is saved as that snapshot.
+   * Called at the start of each segment while the log is replayed to rebuild the producer state. Loads the producer
+   * snapshot for this offset, or writes one if there is none. A snapshot is more reliable than the replay, because
+   * compaction may have removed transaction markers from the log.
    */
   *#meetSnapshot(baseOffset: number): FilesReading<void> {
     if (this.#snapshots.latest(baseOffset) === baseOffset)
@@ -459,7 +465,10 @@ class Loader {
     }
   }
 
-  /** Empties a log that ends below its checkpointed log start offset, and restarts the log at that offset. */
+  /**
+   * Discards the whole log, so that it begins anew at `logStartOffset`. This is needed if the checkpointed log start
+   * offset lies beyond the end of the log.
+   */
   #dropAll(logStartOffset: number): void {
     this.#environment.logger.warn('the log ends below its start offset; emptied it to begin there', {
       dir: this.#dir,
@@ -499,8 +508,8 @@ class Loader {
   }
 
   /**
-   * Writes empty producer snapshots for a log that is assumed to have no producer state. This avoids reading the whole
-   * log.
+   * Assumes that the log has no producer state, and writes empty producer snapshots to say so. This saves reading the
+   * whole log.
    */
   #assumeNoProducers(endOffset: number): void {
     const bases = this.#segments.all.slice(-2).map((segment) => segment.baseOffset)

@@ -117,8 +117,7 @@ export class LogDir {
   }
 
   /**
-   * Writes meta.properties. A newly created file is durable only after `syncMeta` has finished, but broker startup does
-   * not have to wait for that.
+   * Writes meta.properties. To keep startup fast, a new file is not synced here. Call `syncMeta` to make it durable.
    */
   writeMeta(meta: MetaProperties, nowMs: number): void {
     const file = fileIn(this.path, META_FILE)
@@ -129,9 +128,9 @@ export class LogDir {
   }
 
   /**
-   * Removes the clean shutdown marker, and resolves when the removal is durable. If the marker reappeared after a power
-   * failure, the restarted broker would trust records that were never flushed. Call this only after all checks that
-   * could abort startup have passed.
+   * Removes the clean shutdown marker and syncs the directory. Without the sync, a power failure could bring the marker
+   * back, and the broker would then trust records that were never flushed. Call this only after all startup checks have
+   * passed.
    */
   async removeCleanShutdownMarker(): Promise<void> {
     this.#disk.remove(fileIn(this.path, CLEAN_SHUTDOWN_FILE))
@@ -183,8 +182,9 @@ export class LogDir {
   }
 
   /**
-   * Replaces a checkpoint file if its content has changed, and syncs the file and its directory. Calls that arrive
-   * while a write is in progress are combined into one further write, which calls `entries` when it starts.
+   * Rewrites a checkpoint file if its content has changed, and syncs the file and its directory. Writes run one at a
+   * time, and callers share a write that is still queued for the same file. No update is lost that way, because
+   * `entries` is called only when the write starts.
    */
   writeCheckpoint(checkpoint: Checkpoint, entries: () => readonly CheckpointEntry[]): Promise<void> {
     const waiting = this.#waiting.get(checkpoint)
@@ -223,8 +223,8 @@ export class LogDir {
   }
 
   /**
-   * Returns the highest offset that a checkpoint file could hold for a partition if the broker crashed now. While the
-   * file is being replaced, both its old and its new content count. A missing entry counts as 0.
+   * Returns the partition's offset in the checkpoint file on disk. While the file is being replaced, a crash could
+   * leave either the old or the new file, so this returns the higher of their two offsets.
    */
   highestStored(checkpoint: Checkpoint, partition: TopicPartition): number {
     const name = partitionDirName(partition)

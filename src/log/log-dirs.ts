@@ -195,9 +195,8 @@ export class LogDirs {
   }
 
   /**
-   * Throws if a log directory is empty while another log directory is in use, because most likely the disk of the empty
-   * directory is not mounted. As in Apache Kafka, the operator must format a newly added directory first (`odradek
-   * storage format`).
+   * Throws if one log directory is empty while another has data, which usually means that a disk is not mounted. As in
+   * Apache Kafka, a directory that really is new must be formatted first (`odradek storage format`).
    */
   #ensureNoneMissing(nodeId: number, clusterId: string): void {
     const unmarked = this.online.filter((dir) => dir.meta === undefined)

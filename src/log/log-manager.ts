@@ -27,8 +27,8 @@ export interface LogManagerOptions {
   /** `log.dirs` as absolute paths. */
   dirs: readonly string[]
   /**
-   * The broker's configuration, which may have more keys than the logs need. Keys that can change at runtime are read
-   * at each use.
+   * The whole broker configuration. Dynamic configs are read from it each time they are needed, so changes take effect
+   * at runtime.
    */
   config: LogConfig & Readonly<Record<string, unknown>>
   logger: Logger
@@ -52,8 +52,8 @@ export interface LogManagerOptions {
 const NAME_PROBLEMS = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
 /**
- * The maximum number of AlterReplicaLogDirs assignments that are remembered for replicas that do not exist yet. The
- * oldest assignment is dropped first.
+ * AlterReplicaLogDirs can choose a log directory for a replica that does not exist yet. The broker remembers up to this
+ * many of these choices, and forgets the oldest first.
  */
 const MAX_REQUESTED_DIRS = 100_000
 /** One log message names at most this many directories. */
@@ -80,7 +80,10 @@ export class LogManager {
    * `resolveDuplicates` decides which log to keep.
    */
   readonly #duplicates = new Map<string, Log>()
-  /** Directory requested for a replica that does not exist yet (KIP-113), by partition. */
+  /**
+   * For each partition, the log directory in which its replica is to be created. AlterReplicaLogDirs can choose the
+   * directory before the replica exists (KIP-113).
+   */
   readonly #requestedDirs = new Map<string, string>()
   readonly #dirFailureListeners: ((dir: string, error: DiskError) => void)[] = []
   readonly #tasks: PeriodicTasks
@@ -170,9 +173,9 @@ export class LogManager {
   }
 
   /**
-   * The epoch that the broker had before this restart. Undefined unless a clean shutdown stored the same epoch in all
-   * log directories and no log has lost records since. Without this epoch, the controller drops the broker from the
-   * eligible leader replicas (KIP-966).
+   * The broker's epoch at its last clean shutdown. It is undefined if the log directories disagree on the epoch, or if
+   * a log has lost records. The controller then assumes an unclean shutdown, and drops the broker from the eligible
+   * leader replicas (KIP-966).
    */
   get lastBrokerEpoch(): bigint | undefined {
     return this.#hasLostRecords ? undefined : this.#dirs.lastBrokerEpoch
@@ -191,7 +194,7 @@ export class LogManager {
     return this.#logs.values()
   }
 
-  /** Returns the copy of a partition log that is being moved to another directory. */
+  /** Returns a partition's future log: the copy that is built while the replica moves to another log directory. */
   future(topic: string, partition: number): Log | undefined {
     return this.#futures.get(partitionDirName({ topic, partition }))
   }
@@ -267,8 +270,8 @@ export class LogManager {
   }
 
   /**
-   * Returns the configuration that a topic's logs use until the cluster metadata has been applied. All logs without
-   * topic settings share one object.
+   * Returns the config with which a topic's logs are opened, before the cluster metadata has been applied. If the
+   * topic's own config is not known yet, its logs get the broker's defaults.
    */
   #configOf(topic: string): Pick<LogOptions, 'config' | 'hasTopicConfig'> {
     const known = this.#options.topicConfig?.(topic)
@@ -316,8 +319,8 @@ export class LogManager {
   }
 
   /**
-   * Creates a log. If the name of its directory is already taken or is rejected by the file system, only this partition
-   * fails, and the log directory stays online.
+   * Creates a partition's log. A disk error normally takes the whole log directory offline. But if the partition's
+   * folder name is merely taken or invalid, only this partition fails.
    */
   #make(dir: string, what: Pick<LogOptions, 'topic' | 'partition' | 'topicId' | 'config'>): Log {
     this.#ensureNameFree(dir)
@@ -366,8 +369,8 @@ export class LogManager {
   }
 
   /**
-   * A promise that resolves when the directories of all deleted logs have been renamed, which frees their names for new
-   * logs. It also resolves after a timeout. The value is undefined if no rename is pending.
+   * A deleted log's directory must be renamed before a new log can use the same name. This promise resolves when all
+   * pending renames are done, or after a timeout. It is undefined if none is pending.
    */
   get renaming(): Promise<unknown> | undefined {
     return this.#retired.renaming
@@ -396,12 +399,11 @@ export class LogManager {
   }
 
   /**
-   * Completes a move between log directories: replaces the current log with its caught-up copy, the future log. The
-   * current log is renamed first, so that a crash between the two renames does not leave two indistinguishable copies.
-   * The replaced log can be read until its files are removed. If the future log cannot be renamed, for example because
-   * the destination directory has failed, the current log gets its name back and remains the partition's log.
-   *
-   * @throws DiskError if a disk operation fails. If `isBusy` is true for the error, the call may be retried.
+   * Completes a move between log directories by replacing the current log with its caught-up copy, the future log.
+   * This takes two renames. First the current log is renamed for deletion, and then the future log gets the partition's
+   * name. In this order, a crash never leaves two logs with the same name. If the second rename fails, the first is
+   * undone. The old log stays readable until its files are removed.
+   * @throws DiskError if a disk operation fails. The call may be retried if `isBusy(error)` is true.
    * @throws ProtocolError KAFKA_STORAGE_ERROR if either directory is offline
    */
   replaceWithFuture(topic: string, partition: number): Log {
@@ -429,9 +431,9 @@ export class LogManager {
   }
 
   /**
-   * Completes, at startup, the moves between log directories that a crash interrupted. A future log (the copy in the
-   * destination directory) becomes the partition's log if two conditions hold: the partition has no current log, and
-   * `isAssignedDirectory` confirms that the cluster metadata places the replica in the destination directory.
+   * At startup, finishes the moves between log directories that a crash interrupted. A crash can leave a partition with
+   * only its future log (the copy in the destination directory). That copy becomes the partition's log if the cluster
+   * metadata already assigns the replica to the destination.
    */
   async promoteFutures(isAssignedDirectory: (future: Log, dirId: string | undefined) => boolean): Promise<void> {
     for (const [name, future] of [...this.#futures]) {
@@ -455,13 +457,11 @@ export class LogManager {
   }
 
   /**
-   * At startup, decides which log to keep for each partition that has two logs. The log that matches the cluster
-   * metadata is kept. A partition can have two logs if the log directory of the older log was offline while the topic
-   * was recreated, or while the replica moved to another broker and back.
-   *
-   * @param rankOf returns 0 if the metadata does not place the log's replica on this broker, 1 if it places the replica
-   *   on this broker, and 2 if it also places the replica in the log's directory
-   * @throws LogDirError if both logs of a partition have the same rank and that rank is above 0
+   * Handles partitions that have two logs at startup: keeps the one that matches the cluster metadata better, and marks
+   * the other as stray. This happens if a directory was offline while a topic was recreated, or while a replica moved
+   * to another broker and back.
+   * @param rankOf how well a log matches: 0 = wrong broker, 1 = right broker, 2 = right broker and directory
+   * @throws LogDirError if both logs belong on this broker and have the same rank
    */
   resolveDuplicates(rankOf: (log: Log, dirId: string | undefined) => number): void {
     const pairs = [...this.#duplicates].map(([name, duplicate]) => {
@@ -583,8 +583,8 @@ export class LogManager {
    * @param brokerEpoch the broker epoch to store in the marker, or -1 if the broker has no epoch
    */
   async shutdown(brokerEpoch = -1n): Promise<void> {
-    // Wait until the directories of deleted logs are renamed. Otherwise the restarted broker would mistake them for
-    // stray logs, and would keep them.
+    // Wait until the directories of deleted logs have been renamed. The new name is what tells a restarted broker to
+    // delete them.
     if (this.renaming !== undefined) await this.renaming
     if (this.#tasks.isStopped) return
     this.#tasks.stop()

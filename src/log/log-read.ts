@@ -56,10 +56,9 @@ export interface SegmentSlice<Piece = Buffer> {
 }
 
 /**
- * Reads batches from a segment, starting with the batch that contains `offset`, or with the next batch if none contains
- * it. Returns undefined if the segment ends before `offset`. A read that continues where the previous one ended needs
- * only one disk access. The records are in pooled buffers, which the caller must release with `giveBack`
- * (base/slabs.ts).
+ * Reads a segment's batches from `offset` on, or returns undefined if the segment ends before that. A sequential read
+ * needs only one disk access.
+ * The returned buffers are pooled: the caller must release them with `giveBack` (base/slabs.ts).
  */
 export function* readBatches(segment: Segment, options: ReadOptions): Reading<SegmentSlice | undefined> {
   const { offset, maxBytes, upTo, minOneBatch } = options
@@ -77,8 +76,8 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
   if (wanted <= 0) return slice
   let bytes = yield { position, length: Math.min(Math.max(wanted, MIN_READ_BYTES), end - position) }
   slice.firstBatchBytes = headerAt(bytes, 0)?.sizeInBytes ?? 0
-  // If the segment file ends inside the first batch, something outside this process has truncated the file. Return
-  // undefined in that case, so that the caller continues with the next segment.
+  // Check whether the file ends in the middle of this batch, as it can if another program has truncated the file. If
+  // so, return undefined, which tells the caller to continue with the next segment.
   const isCutShort = slice.firstBatchBytes === 0 && end - position < BATCH_OVERHEAD
   if (isCutShort || slice.firstBatchBytes > end - position) return undefined
   const limit = minOneBatch ? Math.max(maxBytes, slice.firstBatchBytes) : maxBytes
@@ -99,9 +98,8 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
 const MIN_READ_BYTES = 128
 
 /**
- * Returns the length of the part of `bytes` that may be sent to the client. That part is at most `limit` bytes long,
- * and ends before the first batch that contains an offset at or above `upTo`. The function also sets `slice.next` to
- * the place where the next sequential read will begin.
+ * Returns how many of the `bytes` may be sent to the client: at most `limit`, and only from batches that lie entirely
+ * below the offset `upTo`. Also sets `slice.next` to where the next sequential read will begin.
  */
 function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number): number {
   let at = 0
@@ -132,9 +130,8 @@ export interface FoundRecord {
 }
 
 /**
- * A search for a record by timestamp. It returns `large batch` if it reaches a batch that is too large to decompress in
- * one turn of the event loop. The caller then repeats the search with `isAlone` set to true, from a queue that runs one
- * such search at a time.
+ * A search for a record by timestamp. It gives up with 'large batch' if a batch is too big to decompress in one turn of
+ * the event loop. The caller then retries it in a queue that runs these expensive searches one at a time.
  */
 export type Search = Reading<FoundRecord | undefined | 'large batch'>
 
@@ -145,8 +142,8 @@ const SEARCHED_AT_ONCE_BYTES = 4 * 1024 * 1024
  * `timestamp`.
  */
 export function* findByTimestamp(segment: Segment, timestamp: Int64, from: number, isAlone: boolean): Search {
-  // The time index rounds a timestamp above 2^53 by up to 512 ms, so a lookup of such a timestamp could skip the wanted
-  // record. Look up a timestamp that is 2048 ms earlier, which safely exceeds the rounding error.
+  // Timestamps above 2^53 are bigints, but the time index stores them as doubles, with a rounding error of up to 512
+  // ms. Start the search 2048 ms earlier, so that this error cannot make it miss the record.
   const indexed = typeof timestamp === 'number' ? timestamp : Number(timestamp - 2048n)
   const start = Math.max(segment.timeIndex.lookup(indexed).offset, from)
   let { position } = segment.offsetIndex.lookup(start)
@@ -170,8 +167,8 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   if (first === undefined) return undefined
   let latest = first
   if (typeof first.batch.exactMaxTimestamp === 'bigint') {
-    // `segment.maxTimestamp` rounds timestamps above 2^53, so it may point to the wrong batch. Compare the exact
-    // timestamps of that batch and all later batches.
+    // The segment rounds timestamps above 2^53, so it may be wrong about which batch has the largest. Compare the exact
+    // timestamps of all batches from that one on.
     yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
       if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
       return false
@@ -196,8 +193,8 @@ function* firstRecord(located: LocatedBatch, isAlone: boolean, matches: (record:
   let bytes = 0
   for (const stepBytes of steps) {
     bytes += stepBytes
-    // Request a zero-length read only to yield to the event loop, so that other clients are served while a large batch
-    // is decompressed.
+    // Decompressing a large batch takes a while. Ask the caller for a dummy disk read of 0 bytes, so that other clients
+    // are served while that read is pending.
     if (isAlone) yield { position, length: 0 }
     else if (bytes > SEARCHED_AT_ONCE_BYTES) return 'large batch'
   }
@@ -206,8 +203,8 @@ function* firstRecord(located: LocatedBatch, isAlone: boolean, matches: (record:
 
 /**
  * Returns the aborted transactions that overlap a fetched range, so that a read_committed client can skip their
- * records. It searches the transaction indexes from the fetched segment onward, and stops once no later transaction can
- * overlap. The list may also contain transactions outside the range.
+ * records. The end of the range is estimated from the offset index, so the list may include some later transactions
+ * too.
  */
 export function abortedTransactions(
   segments: Segments,

@@ -133,8 +133,8 @@ export class LogReader {
   }
 
   /**
-   * Runs a read of a segment. Returns undefined if the read fails with a disk error and the segment was removed
-   * meanwhile. If the segment is still part of the log, a disk error takes the log offline.
+   * Runs `read`, allowing for the segment to be removed in the meantime. A disk error on a removed segment is harmless
+   * and yields undefined. Any other disk error takes the log offline.
    */
   async #unlessRemoved<T>(segment: Segment, read: () => Promise<T>): Promise<T | undefined> {
     // Throw if the log is closed. Otherwise the read would open the segment file again, and nothing would close that
@@ -197,8 +197,8 @@ export class LogReader {
   }
 
   /**
-   * Reads a limited amount of a segment from file position `start`, and appends to `found` the batches that end at or
-   * above offset `from`. Returns the file position where it stopped.
+   * Reads the next few batches of a segment into `found`, beginning at file position `start`. Batches entirely below
+   * offset `from` are skipped. Returns the file position at which to continue.
    */
   #collect(segment: Segment, start: number, from: number, found: Buffer[]): number {
     let bytes = 0
@@ -220,8 +220,8 @@ export class LogReader {
     for (const segment of this.#log.segments.from(from)) {
       if (segment.largestTimestampMs < Number(timestamp)) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
-      // Normally one segment is enough to search. But a `timestamp` above 2^53 (a bigint) is rounded by `Number()`, so
-      // the chosen segment may hold only earlier records. In that case, go on to the next segment.
+      // The first candidate segment normally settles the search. But a timestamp above 2^53 (a bigint) is rounded when
+      // the segment is chosen, so the record may be in a later segment.
       if (found !== undefined || typeof timestamp === 'number') return found
     }
     return undefined

@@ -165,8 +165,8 @@ export class LogState {
   }
 
   /**
-   * Handles a failed read, and returns the error to throw. A DiskError takes an open log offline. For a closed log, a
-   * DiskError is replaced with a Kafka error that says why the log is unavailable.
+   * Returns the error to throw for a failed read, and takes the log offline if the cause is a DiskError. A log that was
+   * closed meanwhile is not taken offline: the reader just gets a Kafka error that says why it was closed.
    */
   failRead(error: unknown): unknown {
     return this.#isClosed && error instanceof DiskError ? this.#closedError(error) : this.fail(error)
@@ -187,8 +187,7 @@ export class LogState {
       try {
         segment.closeFile()
       } catch (error) {
-        // Ignore a disk error from closing the file. Records that had to be durable have already been flushed, so the
-        // error cannot affect those records.
+        // A disk error on close is harmless, because everything that must be durable has already been flushed.
         if (!(error instanceof DiskError)) throw error
       }
     }

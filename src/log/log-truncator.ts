@@ -60,9 +60,8 @@ export class LogTruncator {
     log.queue.clear()
     log.tail.clear()
     this.#remove(log.segments.all)
-    // Remove the old leader epochs and producer snapshots before the new segment is created. In the opposite order, a
-    // crash between the two steps could make the restarted broker apply the old epochs and snapshots to the new
-    // segment.
+    // Remove the old leader epochs and producer snapshots before creating the new segment. Otherwise a crash in between
+    // would make recovery apply this stale state to the new segment.
     log.epochs.clear()
     log.epochs.saveNow(offset)
     log.producers.snapshots.removeWhere(() => true)
@@ -135,11 +134,10 @@ export class LogTruncator {
   }
 
   /**
-   * Replaces segments with the single segment into which they were compacted, whose base offset may be higher. A crash
-   * during the replacement leaves either the old segments, or .swap files from which the restarted broker completes the
-   * replacement.
-   *
-   * @param compacted the new segment, whose files must already be synced and have the suffix .cleaned
+   * Replaces the `old` segments with their compacted version. This is crash-safe: a restart finds either the old
+   * segments, or .swap files from which it finishes the job.
+   * @param compacted the new segment. Its files must already be synced and end in .cleaned. Its base offset may be
+   *   higher than that of the first old segment.
    */
   replace(old: readonly Segment[], compacted: Segment): void {
     const { segments, producers, tail } = this.#log

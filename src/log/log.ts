@@ -67,14 +67,15 @@ export interface LogOptions {
    */
   onLogStart?: () => Promise<void>
   /**
-   * Called when a truncation lowers the recovery point. The checkpoint file must then be updated, because the recovery
-   * point in that file must not be higher than the log's actual recovery point.
+   * Called when a truncation lowers the recovery point. The callback must write the new value to the checkpoint file.
+   * With the old value, crash recovery would assume that newly appended records were already flushed, and would not
+   * check them.
    */
   onTruncation?: (log: Log) => void
   /**
-   * Called before a new segment is rolled. After a truncation, the checkpoint files may still hold offsets that are too
-   * high, such as the old recovery point. The callback must lower them, or else the new segment could count as flushed
-   * or compacted after a crash. It may throw a DiskError.
+   * Called before a segment roll, to update the checkpoint files. After a truncation, the offsets in those files can be
+   * past the end of the log. Crash recovery would then mistake the new segment for one that is already flushed or
+   * compacted. May throw a DiskError.
    */
   beforeRoll?: (log: Log) => void
   /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
@@ -150,9 +151,8 @@ export class Log {
       options.onFailure?.(this, error)
     }
     this.#state = new LogState({ environment, dir, config, highWatermark, onFailure }, loaded)
-    // The checkpoint file says that the log is compacted below `options.compactedTo`. Limit that offset to the base
-    // offset of the active segment, because after a truncation the active segment may have uncompacted records below
-    // the checkpointed offset.
+    // The active segment is never compacted, but after a truncation the cleaner's checkpoint can point into it. So cap
+    // the checkpointed offset at the start of that segment.
     if (options.compactedTo !== undefined)
       this.#state.compactedTo = Math.min(options.compactedTo, loaded.segments.active.baseOffset)
     if (loaded.hasTopicId) this.#state.topicIdFile.read(logger)
@@ -171,7 +171,7 @@ export class Log {
     return this.#state.dir
   }
 
-  /** True for a copy that is being moved to another log directory (KIP-113). */
+  /** True for a future log: the new copy that is built while a replica moves to another log directory (KIP-113). */
   get isFuture(): boolean {
     return isFutureDir(this.#state.dir)
   }
@@ -216,8 +216,8 @@ export class Log {
   }
 
   /**
-   * Accepts the loss of the records missing between segments. Their offsets are then treated like gaps left by
-   * compaction, even after a restart. Only a leader does this, because a follower can refetch the records.
+   * Gives up on records that are missing between segments. From now on, and across restarts, the holes are treated like
+   * gaps left by compaction. Only a leader calls this: a follower can fetch the records again.
    */
   acceptHoles(): void {
     if (this.holeOffset === undefined) return
@@ -276,8 +276,8 @@ export class Log {
   }
 
   /**
-   * Returns an object with the offset below which compaction may have removed tombstones and transaction markers. That
-   * offset is not saved to disk, so a restart sets it to the log end offset.
+   * Holds the offset below which compaction may have removed tombstones and transaction markers. The offset is kept
+   * only in memory. After a restart it is set to the log end offset, to be safe.
    */
   get purge(): Purge {
     return this.#state.purge
@@ -330,8 +330,8 @@ export class Log {
     }
     this.#state.guard(() => topicIdFile.write(topicId))
     this.#flusher.namesChanged()
-    // Sync the topic id to disk in the background. If the id were lost, the restarted broker would treat this log as a
-    // stray log.
+    // Sync the topic id file in the background. Without that file, a restarted broker could not match the log to its
+    // topic, and would set it aside as stray.
     environment.newLogs.add(() =>
       this.#flusher.flushNames().catch(() => {
         // The error can be ignored here, because the failed sync has already taken the log offline.
@@ -390,20 +390,20 @@ export class Log {
    */
   appendAsFollower(
     records: Buffer,
-    // Set `isFilling` when importing records into a new log. Otherwise the log assumes that any gap in the offsets may
-    // come from tombstones that compaction has removed.
+    // Offset gaps in the batches normally suggest that compaction has removed tombstones. Set `isFilling` to ignore the
+    // gaps when importing records into a new log.
     { leaderEpoch, isFilling }: { leaderEpoch: number; isFilling?: boolean },
   ): AppendInfo {
     const state = this.#state
     state.ensureOnline()
-    // Batches larger than `segment.bytes` are accepted. Compaction can enlarge a batch, and the setting may have been
-    // higher when the batch was written.
+    // A follower must accept batches larger than `segment.bytes`. The leader can legitimately have them: compaction may
+    // have enlarged a batch, or the setting may have been lowered since.
     const batches = validateForFollower(records, state.logEndOffset, leaderEpoch)
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
-      // A gap in the offsets may mean that compaction has removed tombstones. If this replica becomes leader, a
-      // follower that has not yet copied these batches could miss those tombstones (ADR 14).
+      // A gap in the offsets may mean that compaction has removed tombstones. Record where these batches end, in case
+      // this replica becomes leader: a follower that is behind that offset may have missed the tombstones (ADR 14).
       if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
@@ -411,8 +411,8 @@ export class Log {
   }
 
   /**
-   * Adds the leader epochs of the batches to the epoch cache, and rolls the segment if necessary. As in Apache Kafka,
-   * an append does both before it checks the producer state. Returns the total size of the batches in bytes.
+   * Prepares an append: updates the leader epoch cache, and rolls the segment if needed. As in Apache Kafka, this
+   * happens before the producer state is checked. Returns the batches' total size in bytes.
    */
   #prepare(batches: readonly BatchView[]): number {
     const { epochs, config, segments, environment, logEndOffset } = this.#state
@@ -505,9 +505,9 @@ export class Log {
   }
 
   /**
-   * Like `read`, but may return a byte range of a segment file instead of the bytes. A range is returned only if the
-   * records are committed and on disk, and `acceptsRange` returns true for the size of the range. The segment file
-   * stays open until the caller passes the range to `giveBack`.
+   * Like `read`, but supports zero-copy sending: committed records on disk may be returned as a byte range of their
+   * segment file. The file stays open until the caller releases the range with `giveBack`.
+   * @param acceptsRange gets the size of the records, and returns whether the caller wants them as a range
    */
   readToSend(options: ReadOptions, acceptsRange: AcceptsRange | undefined): SliceToSend | Promise<SliceToSend> {
     this.#state.ensureOnline()
@@ -624,9 +624,8 @@ export class Log {
 
   /**
    * Renames the log's directory. An open log stays open, and reads in progress continue.
-   *
-   * @throws DiskError if the rename fails. If the cause is that a file is still open (see `isBusy` in base/disk.ts),
-   *   the log is unchanged and stays online.
+   * @throws DiskError if the rename fails. This normally takes the log offline. If the cause was only a file in use,
+   *   the log stays online and unchanged.
    */
   relocate(dir: string): void {
     const state = this.#state
@@ -648,9 +647,8 @@ export class Log {
   }
 
   /**
-   * Prepares this log to replace `other` at the end of a move between log directories. Copies from `other` the state
-   * that the records do not contain: leader epochs without records, the log start offset, `compactedTo`, the high
-   * watermark and the pending transaction verifications.
+   * Copies the high watermark, the leader epochs and other state from `other`, so that this log can replace it. This
+   * completes a move between log directories, after the records have been copied.
    */
   inherit(other: Log): void {
     const state = this.#state
@@ -689,9 +687,8 @@ export class Log {
     const newest = producers.snapshots.latest()
     producers.takeSnapshot()
     if (producers.snapshots.latest() !== newest) this.#flusher.namesChanged()
-    // A compacted log needs the file segment-gap-checkpoint, which lists the offset gaps that compaction has left
-    // between segments. If the file were missing, the restarted broker would attribute every gap in the compacted part
-    // of the log to compaction, and would not notice lost records there.
+    // Make sure that a compacted log has its segment-gap-checkpoint, the list of gaps that compaction left between
+    // segments. Without it, the broker could not tell lost records from compacted ones after a restart.
     if ((this.compactedTo ?? 0) > 0) this.#state.gaps.ensureFile()
   }
 

@@ -45,10 +45,7 @@ export class OffsetIndex extends IndexFile {
     return this.count === 0 ? { offset: this.baseOffset, position: 0 } : this.entry(this.count - 1)
   }
 
-  /**
-   * Returns the same result as `last`, but without loading the other entries. Use it only for the index of a closed
-   * segment.
-   */
+  /** Returns the last entry without loading the whole index. Use it only for the index of a closed segment. */
   peekLast(): OffsetPosition {
     if (this.isLoaded) return this.last()
     const slot = this.readLastSlot()

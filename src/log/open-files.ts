@@ -10,8 +10,8 @@ interface OpenFile {
   file: DiskFile
   users: number
   /**
-   * True once `drop` has taken the file out of the cache, for example because the file is being renamed, removed or
-   * replaced. A dropped file is closed when `users` reaches 0.
+   * True once the file has been taken out of the cache, for example to be renamed or deleted. It is closed when its
+   * last user is done with it.
    */
   dropped: boolean
   /** The number of unreleased leases on this file. Each lease keeps the file open. */
@@ -19,8 +19,8 @@ interface OpenFile {
 }
 
 /**
- * A cache of open segment files, keyed by path. It never closes a file that is in use, because the operating system
- * could give the same descriptor number to another file while the old user still works with it.
+ * A cache of open segment files, keyed by path. A file is never closed while in use. The operating system could reuse
+ * its descriptor, and a pending operation would then hit the wrong file.
  */
 export class OpenFiles {
   readonly #disk: Disk
@@ -64,9 +64,8 @@ export class OpenFiles {
   }
 
   /**
-   * Returns the file at `path` and keeps it open until `release` is called, even if it is renamed or removed. Returns
-   * undefined if half of the allowed open files are already held in this way. That limit exists because a slow client
-   * can delay the release for a long time.
+   * Keeps a file open until `release` is called, even if the file is renamed or removed. Returns undefined if leases
+   * already use half of the open-file limit. The cap is needed because a slow client can hold a lease for a long time.
    */
   lease(path: string): { file: DiskFile; release(): void } | undefined {
     if (!this.#files.get(path)?.leases && this.#leasedFiles >= this.#limit / 2) return undefined
@@ -110,8 +109,8 @@ export class OpenFiles {
   }
 
   /**
-   * Ends one use of the file. The last user closes the file if it has been removed from the cache of open files. An
-   * error from closing is ignored: the descriptor is freed anyway, and there is no caller to report the error to.
+   * Releases a reference to the file, which may close it. Close errors are ignored: the descriptor is freed anyway, and
+   * there is no caller to report them to.
    */
   #leaveQuietly(open: OpenFile): void {
     try {

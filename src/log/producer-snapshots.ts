@@ -79,7 +79,7 @@ export class SnapshotFiles {
     this.#add(offset)
   }
 
-  /** Removes the partial file of a `writeInSteps` that was cancelled. */
+  /** Removes the partial file that a cancelled snapshot write has left behind. */
   removeIncomplete(offset: number): void {
     if (!this.#has(offset)) this.#disk.remove(this.path(offset))
   }
@@ -132,8 +132,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Removes snapshots whose offset is not the base offset of a segment. The newest snapshot stays if it lies above the
-   * last segment's base offset, since a clean shutdown writes a snapshot at the log end.
+   * Removes the producer snapshots that are not at the base offset of a segment. One exception: a clean shutdown writes
+   * a snapshot at the log end, so the newest snapshot inside the last segment is kept.
    */
   removeStrays(segmentBases: readonly number[]): void {
     const bases = new Set(segmentBases)

@@ -15,17 +15,14 @@ import type { AbortedTxn } from './txn-index.ts'
 import { type Verification, Verifications } from './verifications.ts'
 
 /**
- * The source of appended batches, which decides how the batches are checked. For `client`, the sequence numbers and the
- * producer epoch are checked. For `coordinator` and `raft`, the producer epoch is checked, but the sequence numbers are
- * not. `replication` means that the batches were fetched from a leader or read back in recovery. Such batches have
- * already been accepted once, so the producer checks never refuse them.
+ * Where an appended batch comes from. This decides which producer checks apply:
+ * - `client`: the producer epoch and the sequence numbers.
+ * - `coordinator` and `raft`: the producer epoch, but not the sequence numbers.
+ * - `replication` (fetched from a leader, or reread in recovery): none, since the batch was accepted once already.
  */
 export type AppendOrigin = 'client' | 'coordinator' | 'raft' | 'replication'
 
-/**
- * The largest producer epoch. A transaction marker cannot increase the epoch beyond this value, so a transaction in
- * this epoch ends with a marker of the same epoch.
- */
+/** The largest producer epoch. It cannot be bumped any further, even by a transaction marker. */
 const MAX_PRODUCER_EPOCH = 32767
 
 /** A transaction whose marker has been appended. */
@@ -55,8 +52,8 @@ export class ProducerState {
   /** Maps the first offset of each open transaction to the id of its producer. */
   readonly #ongoing = new Map<number, number>()
   /**
-   * Maps the first offset of each completed transaction to the offset of its transaction marker, until the high
-   * watermark passes that marker.
+   * The transactions that have ended, but whose markers are not yet below the high watermark. They still hold back the
+   * last stable offset. Maps each transaction's first offset to the offset of its marker.
    */
   readonly #unreplicated = new Map<number, number>()
   #endOffset = 0
@@ -153,9 +150,10 @@ export class ProducerState {
   }
 
   /**
-   * Throws if a transaction marker comes from a coordinator that has been replaced. In transaction version 2, also
-   * throws if the marker would end an open transaction without increasing the producer epoch, unless that epoch is
-   * already at its maximum.
+   * Throws if a transaction marker is stale. There are two cases:
+   * - The marker comes from a former coordinator.
+   * - The marker uses transaction version 2, but does not bump the open transaction's producer epoch. That version
+   *   requires a bump, unless the epoch is already at its maximum.
    */
   checkMarker(batch: BatchView, coordinatorEpoch: number, transactionVersion: number): void {
     const entry = this.#producers.get(batch.producerId)
@@ -297,9 +295,9 @@ export class ProducerState {
   }
 
   /**
-   * Writes a producer snapshot in several steps, between which the producer state may change. The snapshot is skipped
-   * if an earlier one is still being written, or if the log is truncated before the last step. Recovery then starts
-   * from an older snapshot.
+   * Writes a producer snapshot in small steps, so that appends can continue in between. The snapshot is dropped if
+   * another one is already being written, or if the log is truncated meanwhile. Dropping it is safe, since recovery can
+   * start from an older snapshot.
    */
   *takeSnapshotInSteps(): Steps<void> {
     if (this.#sliced !== undefined || this.#endOffset <= (this.snapshots.latest() ?? 0)) return
@@ -318,9 +316,9 @@ export class ProducerState {
   }
 
   /**
-   * Loads the newest readable snapshot at or below `endOffset`; unreadable ones are removed.
-   *
-   * @returns the offset from which the log must be read to complete the state
+   * Loads the newest producer snapshot at or below `endOffset`. If it is unreadable, deletes it and tries the next
+   * older one.
+   * @returns the offset from which the caller must replay the log to bring the producer state up to date
    */
   loadSnapshot(logStartOffset: number, endOffset: number, nowMs: number): number {
     for (;;) {

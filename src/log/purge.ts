@@ -1,8 +1,8 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 
 /**
- * Describes compaction's latest removal of tombstones or transaction markers from a log. The log replaces this object
- * at every removal, so a different object means that more has been removed.
+ * Says how far compaction has removed tombstones and transaction markers from a log. Each removal creates a new `Purge`
+ * object, so comparing with `===` shows whether there has been another.
  */
 export interface Purge {
   /**

@@ -25,8 +25,8 @@ export function mayBeRange(log: LogState, segment: Segment, options: ReadOptions
 }
 
 /**
- * Finds the position and size of the bytes that `readBatches` would return, but ignores the offset limit
- * `options.upTo`. It reads only batch headers.
+ * Finds the byte range of the segment file that a fetch would return, by reading only batch headers. The range is
+ * limited by size only, and may extend past the offset `options.upTo`.
  */
 export function* findExtent(segment: Segment, options: ReadOptions): Reading<Extent | undefined> {
   const located = yield* segment.locate(options.offset)
@@ -38,9 +38,8 @@ export function* findExtent(segment: Segment, options: ReadOptions): Reading<Ext
 }
 
 /**
- * Returns whether the batches before the file position `end` are known to lie below both the high watermark and the
- * offset `upTo`. Only such batches are sent with sendfile, because uncommitted batches could be truncated during the
- * send.
+ * Returns true if every batch before the file position `end` is certain to be committed and below the offset `upTo`.
+ * sendfile requires this, because an uncommitted batch could be truncated away while it is being sent.
  */
 export function isCommitted(log: LogState, segment: Segment, end: number, upTo: number): boolean {
   const bound = Math.min(upTo, log.highWatermark)

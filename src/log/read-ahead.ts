@@ -9,10 +9,7 @@ import type { Segment } from './segment.ts'
  * prefetch starts. Older data is not evicted to make room, because it would then have to be read twice.
  */
 export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
-/**
- * The minimum size of a prefetch for a consumer. Because total prefetch memory is limited, this minimum also keeps the
- * number of prefetches small.
- */
+/** The minimum size of a prefetch. It keeps the prefetch memory from being divided among many tiny reads. */
 export const MIN_AHEAD_BYTES = 128 * 1024
 /** The maximum size of a single prefetch. */
 const MAX_READ_BYTES = 4 * 1024 * 1024
@@ -58,9 +55,8 @@ export class ReadAhead {
    */
   maybeStart(segment: Segment, { position, length }: ReadStep): void {
     if (length < MIN_AHEAD_BYTES || length > MAX_READ_BYTES || position + length > segment.writtenBytes) return
-    // Skip the prefetch if it would exceed the memory limit. Also skip it while `isPacing` reports that large disk
-    // reads are being throttled. The throttling is meant to leave CPU time for other clients, and prefetching would use
-    // up that time.
+    // Do not prefetch beyond the memory limit, or while large disk reads are throttled (`isPacing`). Throttling frees
+    // CPU time for other clients, and a prefetch would take that time away again.
     if (this.#bytes + length > MAX_AHEAD_BYTES || this.#disk.isPacing?.()) return
     const into = this.#slabs.take(length)
     const bytes = segment.readInto(position, into).then(
@@ -92,7 +88,7 @@ export class ReadAhead {
   }
 
   /**
-   * Discards the prefetches that were started before the time `beforeMs` and whose data no consumer has fetched yet.
+   * Discards stale prefetched data that no consumer has asked for. A prefetch is stale if it started before `beforeMs`.
    */
   evictIdle(beforeMs: number): void {
     for (const ahead of this.#waiting) {

@@ -9,9 +9,9 @@ import type { Checkpoints } from './checkpoints.ts'
 const PAUSE_MS = 1000
 
 /**
- * Rewrites the checkpoint files in the background to remove the entries of deleted logs. Otherwise, creating a log with
- * the name of a deleted log would need a synchronous rewrite, to keep the new log from inheriting the old offsets (see
- * `Checkpoints.ensureNotListed`).
+ * Removes deleted logs from the checkpoint files in the background. Their entries must be gone before a log with the
+ * same name is created, or it would inherit the old offsets. Removing them early saves a blocking rewrite at that
+ * point.
  */
 export class RemovalCheckpoints {
   readonly #checkpoints: Checkpoints

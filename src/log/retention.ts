@@ -19,11 +19,11 @@ const CLOCK_SKEW_MS = 60_000
 type IsOld = (segment: Segment, next: Segment | undefined) => boolean
 
 /**
- * Removes the oldest segments of a log. Segments below the log start offset are removed under any cleanup policy. With
- * cleanup.policy=delete, segments beyond retention.bytes or retention.ms are removed too. Segments with records at or
- * above the high watermark stay. A future log (the copy that is made while a log moves between log directories,
- * KIP-113) ignores retention.bytes and retention.ms. It only follows the log start offset of the log that is being
- * moved.
+ * Removes the oldest segments of a log:
+ * - segments below the log start offset, under any cleanup policy
+ * - segments beyond retention.bytes or retention.ms, with cleanup.policy=delete
+ * Records at or above the high watermark are never removed. A future log (a copy being made in another log directory,
+ * KIP-113) ignores the retention settings and just follows the original's log start offset.
  */
 export class Retention {
   readonly #log: LogState
@@ -38,11 +38,8 @@ export class Retention {
   }
 
   /**
-   * Removes the segments that are below the log start offset, beyond retention.bytes or older than retention.ms.
-   * Returns the number of bytes removed.
-   *
-   * @param maxSegments the maximum number of segments to remove, which applies separately to each of these three
-   *   conditions
+   * Deletes old segments and returns the number of bytes freed. There are three passes: for the log start offset, for
+   * retention.bytes and for retention.ms. Each pass deletes at most `maxSegments`.
    */
   apply(maxSegments: number): number {
     const { logStartOffset, config, dir } = this.#log

@@ -10,8 +10,8 @@ import type { Log } from './log.ts'
 /** The pause before the next attempt to rename a directory that is in use. */
 const RETRY_MS = 10
 /**
- * How long the broker waits for a directory that cannot be renamed or removed because it is in use. The broker then
- * logs an error, and retries every PATIENCE_MS.
+ * A directory may be impossible to rename or remove while it is in use. After trying for this long, the broker logs an
+ * error. From then on, it also waits this long between attempts.
  */
 const PATIENCE_MS = 10_000
 
@@ -24,10 +24,8 @@ export interface RetiredLogsOptions {
 }
 
 /**
- * Calls `rename`, and retries it for a limited time while it fails because the directory is in use.
- *
- * @throws the error that `rename` threw, if the rename failed for any other reason or the directory is still in use
- *   when the time is up
+ * Calls `rename`, and retries for a limited time if the directory is in use. When the time is up, throws the last
+ * error. Any other error is thrown at once.
  */
 export async function whenNotBusy({ timers }: LogEnvironment, rename: () => void): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
@@ -41,16 +39,16 @@ export async function whenNotBusy({ timers }: LogEnvironment, rename: () => void
 }
 
 /**
- * Renames the directories of logs that were deleted, were replaced, or do not belong on this broker, and removes them
- * after a delay. Windows can neither rename nor remove a directory with an open file, so both steps may have to wait
- * for reads and syncs to finish.
+ * Renames the directories of deleted, replaced and stray logs. Those of deleted and replaced logs are then removed
+ * after a delay, while stray logs are kept. On Windows, renaming and removing fail while a file is open, so they may
+ * have to wait for reads and syncs to finish.
  */
 export class RetiredLogs {
   readonly #options: RetiredLogsOptions
   readonly #renaming = new Set<Promise<void>>()
   /**
-   * The directories that were renamed for deletion but are not yet removed. Each maps to its log if that log is still
-   * open for readers.
+   * The partition directories that have been renamed and await deletion. The value is the directory's log, if it is
+   * still open for readers.
    */
   readonly #deleting = new Map<string, Log | undefined>()
   /** The directories of deleted logs whose `log.segment.delete.delay.ms` has passed. */
@@ -61,8 +59,8 @@ export class RetiredLogs {
   }
 
   /**
-   * A promise that resolves when every pending rename of a deleted or stray log's directory has finished or timed out.
-   * The value is undefined if no rename is pending.
+   * The directories of deleted and stray logs are renamed in the background. This promise resolves when all pending
+   * renames have finished or timed out. Undefined if there are none.
    */
   get renaming(): Promise<unknown> | undefined {
     return this.#renaming.size === 0 ? undefined : Promise.all(this.#renaming)
@@ -154,8 +152,8 @@ export class RetiredLogs {
   }
 
   /**
-   * Runs an action on a directory. Returns the error if the directory is in use, so that the caller can retry. Any
-   * other DiskError is passed to `onFailure`, and the result is then undefined, as it is after a success.
+   * Runs a disk operation on a directory. If the directory is busy, the error is returned so that the caller can retry.
+   * Other disk errors are reported to `onFailure`.
    */
   #attempt(dir: string, action: () => void): DiskError | undefined {
     try {

@@ -10,8 +10,8 @@ import { Segment } from './segment.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from './topic-config.ts'
 
 /**
- * If a log has more producers than this, a segment roll writes the producer snapshot in time slices. Writing a snapshot
- * of this many producers in one go blocks the event loop for about 10 ms.
+ * Rolling a segment writes a snapshot of the producer state. With this many producers, that blocks the event loop for
+ * about 10 ms. With more, the snapshot is written in several steps.
  */
 const MAX_PRODUCERS_AT_ONCE = 5000
 
@@ -49,10 +49,8 @@ export function mustRoll(active: Segment, batches: readonly BatchView[], config:
 }
 
 /**
- * Returns whether a segment is old enough to be rolled. The age limit is segment.ms, or max.compaction.lag.ms if the
- * topic is compacted and that value is lower. The segment's random jitter is subtracted from the limit. The age is the
- * time from the timestamp of the segment's first batch to `maxTimestamp`. If the first batch has no timestamp, the age
- * is the time from `createdMs` to `nowMs`.
+ * Returns whether the active segment is old enough to be rolled. Its age is measured in record timestamps, from its
+ * first batch to the batch being appended (`maxTimestamp`). The clock is used only if the first batch has no timestamp.
  */
 function isOld(active: Segment, maxTimestamp: number, config: TopicConfig, nowMs: number): boolean {
   const compaction = isCompacted(config) ? config['max.compaction.lag.ms'] : Number.POSITIVE_INFINITY

@@ -7,9 +7,9 @@ import { SEGMENT_GAP_FILE } from './file-names.ts'
 import type { Segments } from './segments.ts'
 
 /**
- * Tracks the offset gaps between the segments of a log. A gap caused by compaction, on this broker or on the leader, is
- * legal and is listed in the file `segment-gap-checkpoint`. Any unlisted gap is called a hole, and is taken to mean
- * that a segment file was removed or cut short (ADR 14).
+ * Tracks the offset gaps between segments, in order to detect lost data (ADR 14). Compaction, on this broker or on the
+ * leader, leaves harmless gaps. These are listed in the file `segment-gap-checkpoint`. An unlisted gap is called a
+ * hole, and is taken to mean that a segment file was removed or cut short.
  */
 export class SegmentGaps {
   readonly #disk: Disk
@@ -34,9 +34,9 @@ export class SegmentGaps {
   }
 
   /**
-   * Reads the offset gaps left by compaction from the file `segment-gap-checkpoint`. The caller must first check that
-   * the file exists. A damaged file counts as an empty list, which may make a follower fetch records again but loses no
-   * data.
+   * Reads `segment-gap-checkpoint`, which lists the harmless offset gaps left by compaction. The file must exist. If it
+   * is damaged, it is ignored. At worst, a follower then mistakes the gaps for lost records and fetches that part of
+   * the log again.
    */
   load(): void {
     this.#hasFile = true
@@ -81,14 +81,18 @@ export class SegmentGaps {
     this.#holes = []
   }
 
-  /** Forgets the ranges of lost records below the new start offset of the log. */
+  /**
+   * Called when the log start offset advances. Stops tracking the ranges of lost records that now lie before the start
+   * of the log.
+   */
   truncateStart(startOffset: number): void {
     this.#holes = this.#holes.filter(({ to }) => to > startOffset)
   }
 
   /**
-   * After a truncation, forgets the offset gaps above the new log end offset, and synchronously removes them from
-   * `segment-gap-checkpoint`. An outdated entry in that file could make a later loss of records look like compaction.
+   * Forgets the offset gaps above the log end after a truncation. This includes the gaps that `segment-gap-checkpoint`
+   * attributes to compaction, so that file is rewritten at once. New records will reuse those offsets. If they were
+   * lost, a stale entry would hide the loss.
    */
   truncateEnd(endOffset: number): void {
     const isKept = ({ to }: SegmentGap) => to <= endOffset
@@ -99,10 +103,7 @@ export class SegmentGaps {
     this.#disk.replaceFile(this.#path, encodeSegmentGaps(this.#legal), { sync: true })
   }
 
-  /**
-   * Makes the next call to `save` create `segment-gap-checkpoint` if that file does not exist, even if there are no
-   * gaps to list.
-   */
+  /** Ensures that the file `segment-gap-checkpoint` exists after the next `save`, even if it lists no gaps. */
   ensureFile(): void {
     if (!this.#hasFile) this.#isUnsaved = true
   }
@@ -112,9 +113,8 @@ export class SegmentGaps {
   }
 
   /**
-   * Saves the list of offset gaps caused by compaction, if the list has unsaved changes. A gap is dropped from the list
-   * if it no longer lies between two segments.
-   *
+   * Saves the list of offset gaps that compaction has left between segments, if it has changed. Gaps that no longer lie
+   * between two segments are dropped first.
    * @returns true if the file was replaced, in which case the caller must sync the directory
    */
   async save(segments: Segments): Promise<boolean> {

@@ -47,8 +47,8 @@ export interface SegmentOptions {
 }
 
 /**
- * The number of read marks that a segment keeps for sequential readers. A read mark holds the offset that a reader will
- * request next, and the file position of that offset.
+ * A segment remembers where recent reads ended (offset and file position), so that sequential readers can continue from
+ * there. It keeps this many positions.
  */
 const MAX_READ_MARKS = 16
 
@@ -176,8 +176,8 @@ export class Segment {
   }
 
   /**
-   * The largest timestamp in the segment, together with the last offset of the first batch that contains it. The
-   * timestamp is -1 if no batch has one.
+   * The largest timestamp in the segment, or -1 if there is none. `offset` is the last offset of the batch in which
+   * that timestamp first appears.
    */
   get maxTimestamp(): TimestampOffset {
     this.#max ??= this.timeIndex.last()
@@ -289,8 +289,8 @@ export class Segment {
     this.timeIndex.maybeAppend(this.maxTimestamp, true)
     this.timeIndex.trim()
     this.txnIndex.persist()
-    // Write the offset index last, because the broker checks for that file at startup. If the file is missing, the
-    // broker rebuilds all three indexes.
+    // Write the offset index last. If the broker crashes before this point, the missing file makes the next startup
+    // rebuild all three indexes.
     this.offsetIndex.trim()
     this.#indexesTrimmed = true
     return true
@@ -312,8 +312,8 @@ export class Segment {
   }
 
   /**
-   * Returns the largest timestamp of the first batch, or -1 if there is no such timestamp. The segment's age for
-   * segment.ms is measured from it.
+   * Returns the time from which the segment's age is measured for segment.ms. This is the max timestamp of the first
+   * batch, or -1 if there is none.
    */
   firstTimestamp(): number {
     if (this.#firstTimestamp === undefined && this.writtenBytes > 0) {
@@ -330,7 +330,10 @@ export class Segment {
     return this.#files.useAsync(this.path, (file) => runAsync(file, reading))
   }
 
-  /** Runs a read of this segment with pooled buffers, which are reused afterwards (see `runLending`). */
+  /**
+   * Reads from this segment into buffers that are borrowed from the pool `slabs`. The buffers are reused after the read
+   * (see `runLending`).
+   */
   readLending<T>(reading: Reading<T>, slabs: SlabPool, readAhead?: ReadAhead): Promise<T> {
     const take = (step: ReadStep) => readAhead?.take(this, step)
     return this.#files.useAsync(this.path, (file) => runLending(file, reading, slabs, take))
@@ -345,9 +348,9 @@ export class Segment {
   }
 
   /**
-   * Whether an append would overwrite bytes that a socket may still be sending with sendfile. Normally, a truncation
-   * protects such bytes by switching to a copy of the segment file. If the disk has no room for a copy, the original
-   * file is truncated, and this getter returns true.
+   * Whether an append would overwrite bytes that sendfile may still be sending. This can happen after a truncation on a
+   * full disk. Normally the segment switches to a truncated copy of its file, but without room for a copy it truncates
+   * the file in place.
    */
   get endsInSentRange(): boolean {
     return this.sizeBytes < this.#sharedBytes
@@ -384,12 +387,15 @@ export class Segment {
       isSound ||= batch.baseOffset >= this.baseOffset && batch.baseOffset <= indexed.offset
       return !isSound || batch.lastOffset >= offset
     })
-    // An index entry can be wrong, because the indexes of closed segments are not checked at startup. In that case,
-    // search the whole segment.
+    // If the index pointed to the wrong place, search the whole segment. A damaged index can go unnoticed until now,
+    // because the indexes of closed segments are not checked at startup.
     return isSound ? located : yield* findBatch(0, this.writtenBytes, (batch) => batch.lastOffset >= offset)
   }
 
-  /** Remembers the position of `offset`, which a sequential reader will request next. */
+  /**
+   * Caches the file position of `offset`, where a read has just ended. A sequential reader will ask for this offset
+   * next.
+   */
   markRead(offset: number, position: number): void {
     this.#readMarks.delete(offset)
     this.#readMarks.set(offset, position)
@@ -406,8 +412,8 @@ export class Segment {
   }
 
   /**
-   * True if the last entries of the offset index and the time index match the segment file, and the file ends with a
-   * complete batch. After a clean shutdown, the broker recovers the active segment if this quick check fails.
+   * A quick integrity check: the last entry of each index must agree with the .log file, and that file must end with a
+   * complete batch. If the active segment fails this check at startup, it is recovered even after a clean shutdown.
    */
   get indexesFit(): boolean {
     if (this.writtenBytes === 0) return true
@@ -416,7 +422,8 @@ export class Segment {
       const located = this.readSync(findBatch(last.position, this.writtenBytes, () => true))
       if (located?.batch.lastOffset !== last.offset) return false
     }
-    // The file must end with a complete batch, because records appended after invalid bytes could not be found again.
+    // Check that the file ends with a complete batch. Otherwise new records would be appended after garbage, where no
+    // reader could find them.
     let end = last.position
     this.readSync(
       findBatch(last.position, this.writtenBytes, (batch, position) => {
@@ -465,9 +472,10 @@ export class Segment {
   }
 
   /**
-   * Removes the batch that holds `offset` and everything after it, and reopens the segment for appends. All appended
-   * bytes must have been written to the file before this call. The truncation is synced, because if removed records
-   * came back after a power failure, a checkpointed high watermark would make them count as committed.
+   * Removes the batch that holds `offset` and everything after it, and reopens the segment for appends. The caller must
+   * first write any pending appends to the file.
+   * The truncation is synced to disk, so that the removed records cannot reappear after a power failure. If they did, a
+   * high watermark checkpointed since then could make them look committed.
    */
   truncateTo(offset: number, nowMs: number): void {
     const position = this.readSync(this.locate(offset))?.position ?? this.#endOfBatches()
@@ -483,8 +491,8 @@ export class Segment {
       this.writtenBytes = position
       this.flushedBytes = Math.min(this.flushedBytes, position)
     }
-    // The indexes of a closed segment were not validated at startup, so check them before using them to find the new
-    // log end.
+    // The indexes are about to be used to find the new log end. Check them first, since startup does not validate the
+    // indexes of closed segments.
     if (!this.indexesFit) {
       this.offsetIndex.clear()
       this.timeIndex.clear()
@@ -499,9 +507,9 @@ export class Segment {
   }
 
   /**
-   * Truncates the segment file and syncs it. If bytes above `size` were passed to sendfile, a socket may still refer to
-   * their pages in the page cache. Truncating in place would then corrupt the data being sent. In that case the file is
-   * replaced by a shorter copy, unless the disk has no room for it (ADR 21).
+   * Truncates the segment file and syncs it.
+   * Truncating in place would corrupt bytes that a socket is still sending with sendfile. Where that risk exists, the
+   * file is replaced by a shorter copy instead, disk space permitting (ADR 21).
    */
   #truncateFile(size: number): void {
     if (size < this.#sharedBytes) {
@@ -614,9 +622,9 @@ export class Segment {
   }
 
   /**
-   * Cleans up after an earlier segment with the same base offset, and is called before `create`. It removes that
-   * segment's indexes and empties its `.log` file. The `.log` file is not removed, because if the partition has no
-   * records, the file's name may be the only place that stores the log end offset.
+   * Cleans up after an earlier segment with the same base offset. Call it before `create`. The indexes are removed. The
+   * `.log` file is only emptied, because a partition without records relies on the file's name to recover its log end
+   * offset.
    */
   removeLeftovers(): void {
     for (const kind of SEGMENT_SUFFIXES) {

@@ -60,8 +60,8 @@ export class Segments {
   }
 
   /**
-   * Yields the segments that may contain abort markers: the closed segments with aborted transactions, from the segment
-   * `first` onwards, and then the active segment.
+   * Yields the segments to search for aborted transactions, starting at `first`. Closed segments without aborts are
+   * skipped. The active segment is always included.
    */
   *withAbortsFrom(first: Segment): Generator<Segment, void, undefined> {
     this.#withAborts ??= this.#segments.slice(0, -1).filter(hasAborts)

@@ -13,8 +13,8 @@ export class SlicedSnapshot {
   readonly offset: number
   readonly #producers: ReadonlyMap<number, ProducerEntry>
   /**
-   * Maps each producer that has changed since the snapshot began to the state it had when the snapshot began. The state
-   * is undefined for a producer that did not exist then.
+   * Producers can change while the snapshot is being written, so their original state is saved here, by producer id.
+   * Undefined marks a producer that was added after the snapshot began.
    */
   readonly #before = new Map<number, Row | undefined>()
   readonly #writer: ProducerSnapshotWriter

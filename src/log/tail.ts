@@ -7,15 +7,13 @@ export const MAX_TAIL_BYTES_PER_LOG = 8 * 1024 * 1024
 /** The most bytes of recent batches that all logs of a node keep in memory together. */
 export const MAX_TAIL_BYTES = 64 * 1024 * 1024
 /**
- * How many bytes of its newest batches a log keeps in memory, as long as no reader asks for older batches. The amount
- * is small, because most readers are near the end of the log, and buffers that are reused soon are still in the CPU
- * cache.
+ * How many bytes of its newest batches a log caches while all its readers keep up. The limit is low so that buffers are
+ * recycled quickly, while they are still in the CPU cache.
  */
 const SHORT_TAIL_BYTES = 256 * 1024
 /**
- * Logs whose readers keep up need only a small cache of recent batches. All such caches together are limited to this
- * size. With a higher limit, buffers would live long enough to reach the garbage collector's old generation, where
- * memory is freed late.
+ * A log whose readers are caught up caches only its last few batches. This limits the total size of those small caches.
+ * With a higher limit, buffers would live long enough to reach V8's old generation, which is rarely collected.
  */
 const ALL_SHORT_TAILS_BYTES = 4 * 1024 * 1024
 /**
@@ -24,19 +22,22 @@ const ALL_SHORT_TAILS_BYTES = 4 * 1024 * 1024
  */
 export const TAIL_IDLE_MS = 10_000
 
-/** A read of cached batches updates their last-used time only if that time is at least this old. */
+/**
+ * The minimum time between two updates of a cached batch's last-used time. Updating it on every read would slow reads
+ * down.
+ */
 const TOUCH_INTERVAL_MS = 1000
 
 /** Batches up to this size are copied into a shared buffer, so that adjacent batches are written and sent together. */
 const ALWAYS_COPY_BYTES = 4 * 1024
 /**
- * A batch of at least this size is cached in the buffer in which it arrived, without being copied. The value is chosen
- * so that this includes the Java producer's full batches, which are just below 16 KiB.
+ * Batches of at least this size are cached in their receive buffer, without a copy. The threshold is low enough to
+ * include the Java producer's full batches, which are just under 16 KiB.
  */
 const NEVER_COPY_BYTES = 12 * 1024
 /**
- * Caching a batch in its receive buffer keeps that whole buffer in memory. So a batch smaller than NEVER_COPY_BYTES is
- * copied if the ratio of buffer size to batch size exceeds this value.
+ * Caching a small batch keeps its whole receive buffer in memory. To limit the waste, the batch is copied if the buffer
+ * is more than this many times as large as the batch.
  */
 const MAX_SLAB_RATIO = 4
 const MIN_ARENA_BYTES = 4 * 1024
@@ -65,9 +66,9 @@ export interface Chunk {
 }
 
 /**
- * Limits the memory that all logs of a node use to cache their recent batches. A cached batch pins the whole pooled
- * buffer that holds it, so the full size of each such buffer is counted, once. Above the limit, the oldest cached data
- * is evicted, whichever log it belongs to.
+ * Each log caches its newest batches in memory. This class limits the total for all logs of a node, evicting the oldest
+ * data first. A cached batch keeps the whole pooled buffer around it alive, so the buffer's full size counts towards
+ * the limit.
  */
 export class TailMemory {
   readonly nowMs: () => number
@@ -133,8 +134,8 @@ export class TailMemory {
   evictIdle(beforeMs: number): boolean {
     for (let chunk = this.#oldest; chunk !== undefined; ) {
       const { newer } = chunk
-      // The chunks of a log become idle from oldest to newest, and this loop visits them in that order. So an idle
-      // `chunk` is the oldest one left in its log.
+      // `evictOldest` removes exactly this chunk of the cache. Any older chunks of the same log were idle too, so this
+      // loop has already evicted them.
       if (chunk.touchedMs < beforeMs) chunk.tail.evictOldest()
       chunk = newer
     }
@@ -142,7 +143,7 @@ export class TailMemory {
   }
 }
 
-/** Identifies the bytes in memory that hold an appended batch until it is written to the segment file. */
+/** Where an appended batch is held in memory while it waits to be written to the segment file. */
 export interface KeptBytes {
   chunk: Chunk
   start: number
@@ -187,8 +188,8 @@ export class Tail {
       buffer: copy ? Buffer.from(new ArrayBuffer(this.#arenaFor(batch.length))) : batch,
       used: 0,
       firstOffset,
-      // To save memory, `starts` and `lasts` are created with one element instead of empty. V8 would allocate room for
-      // 17 elements at the first `push` to an empty array.
+      // Create the arrays with their first element, to save memory. Pushing onto an empty array makes V8 allocate 17
+      // slots.
       starts: [0],
       lasts: [lastOffset],
       touchedMs: nowMs,
@@ -217,8 +218,8 @@ export class Tail {
   }
 
   /**
-   * Returns the size of a new buffer into which small batches are copied. The size is small at first, and grows while
-   * the log is busy.
+   * Returns the size of the next buffer for caching small batches. The size doubles with each buffer, up to a limit, so
+   * only busy logs get large ones.
    */
   #arenaFor(bytes: number): number {
     const arena = Math.max(this.#arenaBytes, bytes)
@@ -252,7 +253,7 @@ export class Tail {
    */
   #touchFrom(index: number): void {
     const nowMs = this.#memory.nowMs()
-    // Skip the loop below if this chunk was marked as used a moment ago. The later chunks were then marked too.
+    // If this chunk was marked as used a moment ago, so were all later chunks. Skip marking them again.
     if (this.#chunks[index]!.touchedMs > nowMs - TOUCH_INTERVAL_MS) return
     for (let at = index; at < this.#chunks.length; at++) {
       const chunk = this.#chunks[at]!
@@ -261,10 +262,11 @@ export class Tail {
   }
 
   /**
-   * Reads batches of one segment from memory, starting with the batch that contains `offset`, or with the next batch if
-   * none contains it. Only batches that end below `upTo` are read. As in Apache Kafka, the last batch may be cut off at
-   * `maxBytes`, but the first batch is never cut off if `minOneBatch` is set. Returns undefined if the first batch is
-   * not in memory. The bytes are in pooled buffers, which the caller must release with `giveBack` (base/slabs.ts).
+   * Reads cached batches of one segment from `offset` on, or returns undefined on a cache miss. The caller must release
+   * the returned buffers with `giveBack` (base/slabs.ts).
+   * @param maxBytes the size limit. As in Apache Kafka, it may cut off the last batch.
+   * @param upTo only batches that end below this offset are read
+   * @param minOneBatch if true, the first batch is returned whole even if it exceeds `maxBytes`
    */
   read(offset: number, maxBytes: number, upTo: number, minOneBatch: boolean): TailSlice | undefined {
     const oldest = this.#chunks[0]
@@ -337,7 +339,7 @@ function fits(chunk: Chunk, batch: Buffer, segment: Segment, position: number): 
   )
 }
 
-/** Returns the position in the chunk's buffer after the last batch that ends below the offset `upTo`. */
+/** Returns how many bytes of the chunk are taken up by the batches that lie entirely below the offset `upTo`. */
 function endBelow(chunk: Chunk, upTo: number): number {
   if (chunk.lasts.at(-1)! < upTo) return chunk.used
   return chunk.starts[firstAtLeast(chunk.lasts, upTo)]!

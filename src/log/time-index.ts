@@ -6,8 +6,8 @@ import { countWhile, grownCapacity, IndexFile } from './index-file.ts'
 const ENTRY_BYTES = 12
 
 /**
- * An entry of the time index: the largest timestamp seen so far in the segment, and the last offset of the first batch
- * with that timestamp.
+ * A time index entry. `timestamp` is the largest timestamp in the segment so far. `offset` is the last offset of the
+ * batch in which that timestamp first appeared.
  */
 export interface TimestampOffset {
   timestamp: number
@@ -32,11 +32,10 @@ export class TimeIndex extends IndexFile {
   }
 
   /**
-   * Adds an entry if its timestamp is higher than that of the last entry. A segment without timestamps keeps an empty
-   * index.
-   *
-   * @param closing true if the segment is being closed. The entry may then use the slot that is reserved for this
-   *   purpose.
+   * Adds an entry if its timestamp is higher than the last entry's. If the records have no timestamps, the index stays
+   * empty.
+   * @param closing true for the final entry, written when the segment is closed. The index reserves its last slot for
+   *   that entry.
    */
   maybeAppend({ timestamp, offset }: TimestampOffset, closing = false): void {
     const last = this.last()
@@ -98,9 +97,8 @@ export class TimeIndex extends IndexFile {
   }
 
   /**
-   * Returns whether a slot holds an index entry, and not the zero padding of a preallocated file. An entry whose
-   * timestamp and relative offset are both 0 looks like padding. Such an entry carries no information, so it is treated
-   * as padding.
+   * Returns whether a slot holds a real entry, as opposed to the zero padding of a preallocated file. An entry with
+   * timestamp 0 and relative offset 0 also looks like padding, but losing it is harmless.
    */
   protected isEntry(entry: number): boolean {
     return this.#timestamps[entry]! > 0 || this.#offsets[entry]! > 0

@@ -17,9 +17,9 @@ const throttledReplicas = (value: readonly string[]) =>
     : 'expected * or a comma-separated list of partition:broker'
 
 /**
- * The config keys of a topic. Each key defaults to the first of its broker synonyms that is set (see
- * `defaultsFromSynonyms`). All keys can be changed at runtime, and take effect with the next append, segment roll or
- * retention check.
+ * The config keys of a topic. Their defaults come from the corresponding broker settings, such as log.retention.ms for
+ * retention.ms. All keys can be changed at runtime, and take effect with the next append, segment roll or retention
+ * check.
  */
 export const topicConfig = configTable({
   'cleanup.policy': list({

@@ -28,7 +28,7 @@ export class TopicIdFile {
     this.#path = fileIn(dir, PARTITION_METADATA_FILE)
   }
 
-  /** Reads the file, which must exist. */
+  /** Loads the topic id from partition.metadata. The file must exist. */
   read(logger: Logger): void {
     try {
       this.topicId = decodePartitionMetadata(this.#disk.readFile(this.#path).toString())

@@ -10,8 +10,8 @@ export interface AbortedTxn {
   firstOffset: number
   lastOffset: number
   /**
-   * The last stable offset at the time when the abort marker was written. A fetch that ends below this offset can skip
-   * the index entries after this entry, because their transactions begin at or above this offset.
+   * The partition's last stable offset when the abort marker was written. All later index entries are for transactions
+   * that begin at or above this offset, so a fetch of lower offsets can skip them.
    */
   lastStableOffset: number
 }
@@ -43,8 +43,9 @@ export class TxnIndex {
   }
 
   /**
-   * Returns whether the file is valid: it holds only complete entries of a known version, and their last offsets
-   * increase and are not below `baseOffset`. If the file is invalid, the segment must be recovered.
+   * Checks the transaction index file for damage. Every entry must be complete and have a known version, and the
+   * entries must be in increasing order of last offset, from `baseOffset` on. If the check fails, the segment must be
+   * recovered.
    */
   isSane(baseOffset: number): boolean {
     const bytes = this.#disk.exists(this.path) ? this.#disk.readFile(this.path) : Buffer.alloc(0)

@@ -9,9 +9,9 @@ import { type CheckedRecords, checkPlainBatch, checkRecords } from './record-che
 import type { TopicConfig } from './topic-config.ts'
 
 /**
- * A callback that runs the validation of a batch's records and returns the result. Validating compressed records can be
- * slow, so the callback may abort the append by throwing an UnfinishedCheck. The Produce code catches that error and
- * validates the records in the background. It then retries the append with a callback that just returns the result.
+ * A callback that runs the record validation during an append. It exists because compressed batches can be slow to
+ * validate. If validation takes too long, the callback may abort the append by throwing UnfinishedCheck. The Produce
+ * handler then finishes validating in the background and retries the append.
  */
 export type CheckRunner = (start: () => Steps<CheckedRecords>) => CheckedRecords
 
@@ -28,8 +28,8 @@ export interface ValidationContext {
   baseOffset: number
   leaderEpoch: number
   /**
-   * Runs the validation of the records, and may abort the append if the validation is slow. By default, the validation
-   * runs to completion.
+   * Lets the caller control how record validation runs, for example to abort the append if it takes too long. By
+   * default it runs to completion.
    */
   runCheck?: CheckRunner | undefined
 }
@@ -154,10 +154,9 @@ function place(batch: BatchView, baseOffset: number, leaderEpoch: number): void 
 }
 
 /**
- * Validates the batches that a follower has fetched, and returns the batches to append. The checksums must be valid,
- * and the offsets must increase and be at least `nextOffset`. An incomplete last batch is left out. The result ends
- * before the first batch whose leader epoch is higher than `leaderEpoch`, the epoch in which the follower sent its
- * fetch.
+ * Validates a follower's fetched batches, and returns those to append. Checksums must match, and offsets must increase,
+ * starting at `nextOffset` or later. Stops at an incomplete batch, or at a batch from a later epoch than the fetch's
+ * `leaderEpoch`.
  */
 export function validateForFollower(records: Buffer, nextOffset: number, leaderEpoch: number): BatchView[] {
   const accepted: BatchView[] = []

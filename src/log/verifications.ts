@@ -3,13 +3,13 @@ export interface Verification {
   readonly producerId: number
   epoch: number
   /**
-   * The lowest base sequence among the batches that arrived while the coordinator was verifying the transaction. Only
-   * the batch with that sequence may begin the transaction.
+   * A producer may send several batches while the coordinator is verifying its transaction. This is the base sequence
+   * of the earliest of them. That batch must be appended first, to keep the records in order.
    */
   lowestSequence: number
   /**
-   * True if the client uses transaction version 2, which bumps the producer epoch after every transaction. In that
-   * version, a producer for which this partition has no state must begin at sequence 0.
+   * True if the client uses transaction version 2, which bumps the producer epoch after every transaction. A producer
+   * that is new to this partition must then begin at sequence 0.
    */
   readonly supportsEpochBump: boolean
   readonly sinceMs: number
@@ -24,8 +24,8 @@ export class Verifications {
   }
 
   /**
-   * Notes that the transaction coordinator is being asked whether this partition belongs to a producer's transaction
-   * (KIP-890). If such a verification is already pending for the producer, updates and returns the pending one.
+   * Registers a pending verification (KIP-890), in which the coordinator confirms that a producer's transaction
+   * includes this partition. If the producer already has one pending, that one is updated and returned.
    */
   start(wanted: Verification): Verification {
     const pending = this.#pending.get(wanted.producerId)
@@ -43,8 +43,8 @@ export class Verifications {
   }
 
   /**
-   * Forgets a producer's pending transaction verification. It is called once that transaction has begun in the log or
-   * has ended.
+   * Drops a producer's pending transaction verification (KIP-890). Called once the log holds the transaction's first
+   * batch or its end marker.
    */
   finish(producerId: number): void {
     this.#pending.delete(producerId)

@@ -31,8 +31,8 @@ export const ACL_CODES = {
   /** A resource of type CLUSTER always has this name. */
   CLUSTER_NAME: 'kafka-cluster',
   /**
-   * The wildcard. It matches all resources when it is the resource name of an ACL with the LITERAL pattern type, and
-   * all hosts when it is the host of an ACL.
+   * The wildcard in ACLs. As a host, it matches every host. As a resource name with the pattern type LITERAL, it
+   * matches every resource.
    */
   WILDCARD: '*',
 } as const
@@ -110,8 +110,8 @@ export const aclKey = (acl: Acl): string =>
   ])
 
 /**
- * Uses the name index to find the ACLs that have the filter's resource name. Returns undefined if the filter can also
- * match other names, in which case the index is of no use.
+ * Looks up ACLs by the filter's resource name, which avoids a scan of all ACLs. This works only if the filter asks for
+ * one exact name. For other filters, returns undefined.
  */
 export const aclsNamedBy = ({ security }: MetadataImage, filter: AclFilter): AclEntry[] | undefined =>
   filter.resourceName === null || filter.patternType === PATTERN_TYPE.MATCH

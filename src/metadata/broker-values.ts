@@ -112,7 +112,10 @@ function problemOfCombination(values: Readonly<Record<string, unknown>>): string
   )
 }
 
-/** Checks that each broker-wide default for groups lies between the broker's minimum and maximum for that setting. */
+/**
+ * Checks that group settings lie within their configured bounds. For example, group.consumer.session.timeout.ms must
+ * not exceed group.consumer.max.session.timeout.ms.
+ */
 export function problemOfGroupBounds(values: Readonly<Record<string, unknown>>): string | undefined {
   for (const name of Object.keys(values)) {
     const [, kind, rest] = GROUP_MIN_KEY.exec(name) ?? []

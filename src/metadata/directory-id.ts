@@ -28,8 +28,8 @@ export function directoryForNewReplica(broker: BrokerImage | undefined): string 
 }
 
 /**
- * Returns whether a replica's log directory counts as online. It does if the broker lists the directory id among its
- * log directories, or if the id is UNASSIGNED or MIGRATING.
+ * Returns whether a log directory is online on this broker. The placeholder ids UNASSIGNED and MIGRATING always count
+ * as online.
  */
 export function isOnlineDirectory(broker: BrokerImage, directory: string): boolean {
   if (directory === DIRECTORY.LOST) return false

@@ -52,7 +52,7 @@ export interface StaticConfig {
   readonly acceptedKeys?: () => ConfigTable
   /** The values that are set in the configuration file, in environment variables or by flags, as text. */
   readonly given: ReadonlyMap<string, string>
-  /** The parsed value of each broker config. A value from `given` takes precedence over the default. */
+  /** The parsed value of each broker config, with defaults filled in. */
   readonly values: Readonly<Record<string, unknown>>
 }
 
@@ -100,10 +100,7 @@ export class EffectiveConfig {
     return values as ConfigOf<Table>
   }
 
-  /**
-   * Returns the effective config values of this broker. A dynamic value is ignored if its key takes effect only at
-   * startup.
-   */
+  /** Returns this broker's effective config values. Settings that are read only at startup ignore dynamic overrides. */
   brokerValues(image: MetadataImage): Readonly<Record<string, unknown>> {
     const overrides = this.#overrides(image)
     if (this.#broker === undefined || !isSame(this.#broker.overrides, overrides)) {
@@ -276,7 +273,8 @@ export class EffectiveConfig {
       const value = key?.default === undefined ? null : key.format(key.default)
       if (value !== null) found.push({ name, value, source: CONFIG_SOURCE.DEFAULT })
     }
-    // Start the result at the first entry that is named `primary`. Without such an entry, report no synonyms.
+    // The list of synonyms must begin with the setting's main name, such as `log.retention.ms`. Drop any leading
+    // entries with other names, such as `log.retention.hours`.
     const first = found.findIndex(({ name }) => name === primary)
     return first < 0 ? [] : found.slice(first)
   }
@@ -312,9 +310,8 @@ function apply(
 }
 
 /**
- * Writes the dynamic broker configs into `values`: first the cluster-wide defaults, then this broker's own overrides.
- * Keys that are read-only or need a restart are skipped. A cluster-wide default is also skipped if its key can be
- * updated only per broker.
+ * Applies the dynamic broker configs to `values`: first the cluster-wide defaults, then this broker's own overrides.
+ * Only keys that can change without a restart are applied. Per-broker keys ignore the cluster-wide defaults.
  */
 function applyOverrides(table: ConfigTable, { own, defaults }: Overrides, values: Record<string, unknown>): void {
   apply(table, defaults, values, ({ update, needsRestart }) => update === 'cluster-wide' && !needsRestart)

@@ -43,8 +43,8 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
 ])
 
 /**
- * Returns an error message with advice if this release does not support the finalized level of a feature, and otherwise
- * undefined. Level 0 is always supported, because it means that the feature is off.
+ * Checks that this release supports the cluster's finalized level of a feature. If not, returns an error message that
+ * says what to upgrade. Level 0 means "off" and always passes.
  */
 export function problemOfLevel(feature: string, level: number): string | undefined {
   const range = SUPPORTED_FEATURES.get(feature)

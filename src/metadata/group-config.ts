@@ -257,9 +257,9 @@ export function groupListSetting(
 }
 
 /**
- * Returns the broker's minimum and maximum for a group config. A limit that does not exist is undefined. For example,
- * the limits of `consumer.session.timeout.ms` are the values of the broker configs
- * `group.consumer.min.session.timeout.ms` and `group.consumer.max.session.timeout.ms`.
+ * Returns the minimum and maximum that the broker allows for a group config. Either may be undefined. For example,
+ * `consumer.session.timeout.ms` is bounded by `group.consumer.min.session.timeout.ms` and
+ * `group.consumer.max.session.timeout.ms`.
  */
 function boundsOf(name: string, broker: Readonly<Record<string, unknown>>): (number | undefined)[] {
   const [, kind, key = ''] = /^([a-z]+)\.(?:num\.)?(.+)$/.exec(name) ?? []

@@ -51,8 +51,8 @@ export interface BrokerImage {
   readonly features: ReadonlyMap<string, VersionRange>
   readonly rack: string | null
   /**
-   * True if the broker is offline for clients. A fenced broker leads no partition and is removed from each ISR.
-   * However, the last member of an ISR stays in it unless eligible leader replicas (KIP-966) are enabled.
+   * True if the broker is offline for clients. A fenced broker leads no partitions and is removed from all ISRs. One
+   * exception: with eligible leader replicas (KIP-966) disabled, an ISR keeps its last member.
    */
   readonly fenced: boolean
   readonly inControlledShutdown: boolean
@@ -73,10 +73,8 @@ export interface TopicsImage {
   readonly byName: ReadonlyMap<string, TopicImage>
   readonly byId: ReadonlyMap<string, TopicImage>
   /**
-   * An index for finding topic names that would collide. Names can collide because metric names treat `.` and `_`
-   * alike, and because some file systems ignore case. Each key is a name in lower case with `.` replaced by `_` (see
-   * `collidingName`). The value lists the topic names that convert to that key. Only topic names that contain `.`, `_`
-   * or a capital letter are indexed.
+   * An index for finding topic names that collide. Metric names treat `.` as `_`, and some file systems ignore case, so
+   * `My.Topic` is listed under the key `my_topic`. Only names that contain `.`, `_` or a capital letter are indexed.
    */
   readonly byCollidingName: ReadonlyMap<string, readonly string[]>
 }
@@ -157,10 +155,7 @@ interface ProducerIdsImage {
   readonly next: ProducerId
 }
 
-/**
- * Quotas, SCRAM credentials, ACLs and delegation tokens. Credentials, ACLs and tokens are stored as the values of their
- * metadata records.
- */
+/** The cluster's quotas, SCRAM credentials, ACLs and delegation tokens. */
 export interface SecurityImage {
   /** The quota values of each entity. The outer key is the JSON of the entity's [type, name] pairs, sorted by type. */
   readonly quotas: ReadonlyMap<string, ReadonlyMap<string, number>>

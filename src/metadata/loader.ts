@@ -17,8 +17,8 @@ export class MetadataLoader {
   #published: MetadataImage
   #delta: MetadataDelta
   /**
-   * The offset and epoch for the next metadata image, if building that image has been put off. Until `subscribe` is
-   * called, images are built only on demand.
+   * The offset and epoch of the next metadata image, if building it has been put off. Until the loader has a
+   * subscriber, it builds an image only when asked for one.
    */
   #unpublished: { offset: Offset; epoch: number } | undefined
   #inTransaction = false
@@ -30,7 +30,9 @@ export class MetadataLoader {
     this.#delta = new MetadataDelta(image)
   }
 
-  /** The metadata image after the last committed batch that is not inside an open metadata transaction. */
+  /**
+   * The latest committed metadata. The changes of a metadata transaction appear only once the transaction is complete.
+   */
   get image(): MetadataImage {
     this.#settle()
     return this.#published

@@ -46,7 +46,10 @@ export class PersistentMap<V> implements ReadonlyMap<string, V> {
     return new PersistentMap(remove(this.#root!, key, hashOf(key), 0), this.size - 1)
   }
 
-  /** Calls `visit` for each key whose value differs from that in `older`. Nodes that both maps share are skipped. */
+  /**
+   * Calls `visit` for each key that has changed since `older`. For speed, it skips the subtrees that the two maps
+   * share.
+   */
   compareWith(older: PersistentMap<V>, visit: Difference<V>): void {
     compare(older.#root, this.#root, 0, visit)
   }
@@ -195,8 +198,8 @@ function compare<V>(
 function childOf<V>(node: Node<V> | undefined, bit: number, shift: number): Node<V> | undefined {
   if (node === undefined) return undefined
   if ('slots' in node) return node.bitmap & bit ? node.slots[indexOf(node.bitmap, bit)] : undefined
-  // A leaf has no children. Return the leaf itself for the slot in which its hash belongs, so that the caller can
-  // compare a leaf with a branch slot by slot.
+  // `node` is a leaf, which has no slots. Pretend that it is a branch with this leaf in the slot for its hash. That
+  // lets the caller compare a leaf with a branch slot by slot.
   return bitOf(node.hash, shift) === bit ? node : undefined
 }
 

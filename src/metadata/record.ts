@@ -58,8 +58,8 @@ type WrittenType = keyof typeof WRITTEN
 export type RecordValue<Type extends MetadataRecord['type']> = Extract<MetadataRecord, { type: Type }>['value']
 
 /**
- * Creates a metadata record, and fills omitted fields with their defaults. The result equals the record that other
- * nodes decode from the log. A node that replays the result directly therefore reaches the same state as those nodes.
+ * Creates a metadata record, and fills omitted fields with their defaults. This node applies the result directly, so it
+ * must equal the record that other nodes decode from the log.
  */
 export function record<Type extends WrittenType>(
   type: Type,

@@ -6,8 +6,8 @@ import { imageRecords } from './image-records.ts'
 import { record } from './record.ts'
 
 /**
- * Returns the records that turn an older metadata image into the state of a snapshot. First come removals of everything
- * that the snapshot lacks. Then comes the snapshot's content, without unchanged topics and partitions.
+ * Compares `image` with a newer snapshot (`content`), and yields the metadata records that bring the image up to date.
+ * Removals come first, followed by the snapshot's records. Unchanged topics and partitions are skipped.
  */
 export function* snapshotChanges(
   image: MetadataImage,
@@ -66,10 +66,7 @@ function* removedSecurity({ security }: MetadataImage, target: MetadataImage): G
 const missing = <Key>(from: ReadonlyMap<Key, unknown>, target: ReadonlyMap<Key, unknown> | undefined): Key[] =>
   [...from.keys()].filter((key) => !target?.has(key))
 
-/**
- * Returns whether a topic or partition record adds nothing to the older metadata image, because that image already has
- * the topic, or has the partition in the same state.
- */
+/** Returns whether a topic or partition record is redundant, because `before` already has the same information. */
 function isKnown(before: TopicsImage, after: TopicsImage, { type, value }: MetadataRecord): boolean {
   if (type === 'TopicRecord') return before.byId.has(value.topicId)
   if (type !== 'PartitionRecord') return false

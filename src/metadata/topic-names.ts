@@ -18,9 +18,8 @@ export function problemOfTopicName(name: string): string | undefined {
 }
 
 /**
- * Returns the name of an existing topic that equals `name` when `.` and `_` are treated as the same character. If such
- * a topic exists, Apache Kafka refuses to create the topic `name`, because the metrics of both topics would have the
- * same names.
+ * Finds an existing topic whose name collides with `name`, as `a.b` does with `a_b`. Apache Kafka forbids such pairs,
+ * because their metrics would have the same names.
  */
 export function collidingTopic(image: MetadataImage, name: string): string | undefined {
   return similarTopics(image, name).find((other) => other.replaceAll('.', '_') === name.replaceAll('.', '_'))

@@ -231,8 +231,8 @@ class ChangingTopic implements TopicDelta {
 }
 
 /**
- * Applies a PartitionChangeRecord and returns the partition's new state. Unless `record.leader` is LEADER_UNCHANGED, a
- * new leader epoch starts, even if the record names the current leader.
+ * Applies a PartitionChangeRecord and returns the partition's new state. Any record that sets the leader bumps the
+ * leader epoch, even if the leader stays the same.
  */
 export function changedPartition(old: PartitionImage, record: RecordValue<'PartitionChangeRecord'>): PartitionImage {
   const leaderGiven = record.leader !== LEADER_UNCHANGED
@@ -270,8 +270,8 @@ function directoriesAfter(old: PartitionImage, replicas: readonly number[]): rea
 export const NO_CHANGES: LocalChanges = { deletes: [], leaders: [], electedLeaders: [], followers: [] }
 
 /**
- * Returns the key of a topic name in `TopicsImage.byCollidingName`: the name in lower case, with each `.` replaced by
- * `_`. Returns undefined if the name has no capital letter, `.` or `_`, because such a name is not indexed.
+ * Normalizes a topic name, to detect names that collide: `My.Topic` and `my_topic` both give `my_topic`. Returns
+ * undefined for a name with no capital, dot or underscore, because the collision index leaves such names out.
  */
 export const collidingName = (name: string): string | undefined =>
   /[._A-Z]/.test(name) ? name.toLowerCase().replaceAll('.', '_') : undefined

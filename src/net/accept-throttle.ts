@@ -4,8 +4,8 @@ import type { Timer, Timers } from '../base/time.ts'
 /** Measures the rate of new connections, and checks it against the configured limits (KIP-612). */
 export interface AcceptRates {
   /**
-   * Checks a new connection against the rate quota of the client's address. Within the quota, counts the connection and
-   * returns 0. Otherwise returns the delay in ms after which to close the connection.
+   * Applies the per-IP connection rate quota to a new connection. Returns 0 if the connection is admitted, which counts
+   * against the quota. Otherwise returns how many ms to wait before closing it.
    */
   refusalMs(listener: string, host: string): number
   /** Counts a new connection on `listener`, and returns how long it must wait before it is accepted. */

@@ -1,20 +1,19 @@
 import type { Timer, Timers } from '../base/time.ts'
 
 /**
- * The minimum progress of a client that is sending a request while other connections wait for memory. Every `periodMs`,
- * the client must send at least the fraction `part` of the bytes reserved for its request. Otherwise its connection is
- * closed.
+ * The minimum upload speed for a request when memory is scarce. While other connections are waiting for request memory,
+ * a client must send 10% of the bytes reserved for it every 2 seconds. A slower client is disconnected to free that
+ * memory.
  */
 const PROGRESS = { part: 0.1, periodMs: 2000 }
 
-/**
- * The interface through which the shared memory budget for requests inspects, resumes and closes a client connection.
- */
+/** A client connection, as seen by the memory budget that all incoming requests share. */
 export interface BudgetWaiter {
   /** The number of bytes that have arrived so far for the request that the connection is receiving. */
   readonly arrivedBytes: number
   /**
-   * True if the client is throttled or is waiting for a response. In both cases it may be unable to send more bytes.
+   * True if the client is throttled or is waiting for a response. If its next request arrives slowly, that may be the
+   * broker's fault, so the client is not disconnected for it.
    */
   readonly isHeldUp: boolean
   /** Called when request memory is available again. */
@@ -31,16 +30,17 @@ export class RequestBudget {
   readonly #limitBytes: number
   readonly #waiting = new Set<BudgetWaiter>()
   /**
-   * The bytes charged for each partly received request, oldest request first. Unlike in Apache Kafka, only the memory
-   * allocated so far is charged. So a client that merely announces a large request delays no other client.
+   * The bytes allocated so far for each partly received request, oldest request first. Only these bytes count against
+   * the memory limit, so a client cannot block others just by announcing a large request. Apache Kafka counts the full
+   * announced size instead.
    */
   readonly #arriving = new Map<BudgetWaiter, number>()
   #arrivingBytes = 0
   #wholeBytes = 0
   readonly #timers: Timers
   /**
-   * For each connection with a partly received request, how many bytes of the request must have arrived by the next
-   * progress check. A connection that falls short counts as stalled.
+   * Used to detect connections that stall in the middle of a request. Maps each connection to the number of bytes that
+   * it must have received by the next check.
    */
   readonly #due = new Map<BudgetWaiter, number>()
   #progressTimer: Timer | undefined
@@ -66,15 +66,14 @@ export class RequestBudget {
   }
 
   /**
-   * Reserves `bytes` in total for a partly received request, including what earlier calls reserved. Returns false if no
-   * memory is left, and notifies `waiter` when it should try again.
+   * Grows the memory reservation of a partly received request to `bytes`. If no memory is left, returns false, and
+   * later tells `waiter` to try again.
    */
   reserve(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0
     if (bytes <= reserved || this.#limitBytes === Number.POSITIVE_INFINITY) return true
-    // When the oldest partly received request asks for memory, ignore the memory that the other partly received
-    // requests hold. Without this exception, partly received requests could fill the budget and wait for each other
-    // forever.
+    // Partly received requests could fill the whole budget, and then none of them could finish. To avoid this deadlock,
+    // the oldest one ignores the memory that the others hold.
     const isOldest = this.#arriving.keys().next().value === waiter
     if (this.#wholeBytes + (isOldest ? 0 : this.#arrivingBytes - reserved) >= this.#limitBytes)
       return this.#wait(waiter)
@@ -83,7 +82,9 @@ export class RequestBudget {
     return true
   }
 
-  /** Releases `bytes` of the memory that fully received requests were using, and resumes the waiting connections. */
+  /**
+   * Returns the memory of fully received requests to the budget, and resumes connections that were waiting for memory.
+   */
   release(bytes: number): void {
     this.#wholeBytes -= bytes
     if (this.#waiting.size === 0) return

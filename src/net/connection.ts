@@ -12,10 +12,14 @@ import { Outbox } from './outbox.ts'
 
 /** Maximum number of pipelined requests that a connection runs at the same time. */
 export const MAX_REQUESTS_IN_FLIGHT = 64
-/** No further request starts once the requests in flight have this many bytes. A single request can be larger. */
+/**
+ * A connection stops starting new requests once its in-flight requests total this many bytes. This does not limit the
+ * size of a single request.
+ */
 export const MAX_BYTES_IN_FLIGHT = 8 * 1024 * 1024
 /**
- * The maximum number of bytes that a connection reads from its socket in advance while its next request has to wait.
+ * The most bytes that a connection buffers while it cannot start its next request. At this limit, it stops reading from
+ * the socket.
  */
 export const MAX_BYTES_READ_AHEAD = 64 * 1024
 /** While a connection has more unsent response bytes than this, it starts no further requests. */
@@ -90,15 +94,13 @@ interface Failure {
 }
 
 /**
- * Passes the requests of one client to `dispatch` and sends the responses in the order of the requests.
+ * One client connection. It dispatches the requests and sends the responses in the same order.
  *
- * As in Apache Kafka, a request normally starts only after the previous one has been answered. The exceptions are
- * Produce requests and the requests that brokers forward to the controller for clients. These are pipelined: one can
- * start while other pipelined requests are still waiting for their responses.
+ * As in Apache Kafka, requests normally run one at a time. Two kinds are pipelined instead: Produce requests, and
+ * client requests that a broker forwards to the controller.
  *
- * A connection goes through the states `open`, `draining`, `ending` and `closed`, in this order. In `draining`, the
- * requests in flight finish and no new request starts. In `ending`, the last responses are sent. Every state can also
- * change directly to `closed`.
+ * A graceful close goes from `open` to `draining` (running requests finish, no new ones start), `ending` (the last
+ * responses are sent) and `closed`. Any state can also jump straight to `closed`.
  */
 export class Connection implements ClientConnection {
   readonly listener: string
@@ -120,8 +122,8 @@ export class Connection implements ClientConnection {
   #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
   #next: IncomingRequest | Token | undefined
   /**
-   * While a request's header is being decoded, the number of bytes that the request holds in the server's memory
-   * budget. If the header is invalid, the field stays set until the connection closes.
+   * The bytes reserved in the server's memory budget for the request whose header is being decoded. If the header is
+   * invalid, they stay reserved until the connection closes.
    */
   #admittedBytes: number | undefined
   readonly #inFlight: Slot[] = []
@@ -444,14 +446,14 @@ export class Connection implements ClientConnection {
   }
 
   /**
-   * Pauses or resumes reading from the socket. Reading pauses if the next request has to wait and enough bytes are
-   * already buffered, or if the connection is throttled or closing.
+   * Pauses or resumes reading from the socket, for backpressure. Reading pauses when too many bytes have piled up
+   * behind a blocked request. It also pauses while the connection is throttled or closing.
    */
   #readOrPause(step: Step): void {
     if (this.#state === 'closed') return
     const isFull = step === 'blocked' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
-    // Do not read while the connection is throttled (muted). An acks=0 producer may send requests and then close its
-    // socket. Reading to the end of the stream would close the connection before those requests are handled.
+    // A throttled (muted) connection must not read either. An acks=0 producer may close its socket right after sending.
+    // If the broker read that EOF, it would close the connection and lose the requests that are still waiting.
     const pause = this.#state !== 'open' || isFull || this.isMuted
     if (pause === this.#paused) return
     this.#paused = pause

@@ -4,8 +4,8 @@ import { hold, release, type SlabPool } from '../base/slabs.ts'
 export const SIZE_BYTES = 4
 
 /**
- * A buffer for a whole frame is allocated only after 1 / MAX_ALLOCATION_FACTOR of the frame has arrived. Otherwise a
- * peer could use up memory merely by announcing large frames.
+ * A frame's full buffer is allocated only once a quarter of the frame has arrived. Otherwise a peer could exhaust
+ * memory just by announcing large frames.
  */
 export const MAX_ALLOCATION_FACTOR = 4
 /**
@@ -45,8 +45,8 @@ export class FrameReader {
   #frame: Buffer | undefined
   #filled = 0
   /**
-   * True if the buffer for the incoming frame was borrowed with `SlabPool.takeAhead`, before most of the frame had
-   * arrived. The pool limits such loans, so it must be told when the frame is complete or abandoned.
+   * True if the frame's whole buffer was taken from the pool early, before most of its bytes had arrived. The pool
+   * limits these early allocations, so it must be told when the frame is complete or abandoned.
    */
   #isAhead = false
 
@@ -105,8 +105,8 @@ export class FrameReader {
   }
 
   /**
-   * If `chunk` holds the beginning of a frame but not its end, tries to get a buffer for the whole frame and copy
-   * `chunk` into it. Returns whether `chunk` was copied.
+   * Tries to start assembling a frame that spans several chunks: gets a buffer for the whole frame and copies this
+   * first chunk into it. Returns whether the chunk was copied.
    */
   #begin(chunk: Buffer): boolean {
     if (this.#size >= 0 || this.#waitingBytes > 0 || chunk.length < SIZE_BYTES) return false
@@ -195,8 +195,8 @@ export class FrameReader {
   }
 
   /**
-   * Returns a buffer to hold a frame, or undefined if too few of the frame's bytes have arrived to justify allocating
-   * one.
+   * Returns a buffer for a whole frame, or undefined if it is too early for one. Memory is allocated only after a good
+   * part of the frame has arrived, since the rest may never come.
    */
   #place(size: number, arrived: number): Buffer | undefined {
     if (arrived >= size / MAX_ALLOCATION_FACTOR) return this.#allocate(size)
@@ -209,8 +209,7 @@ export class FrameReader {
 
   #allocateFrame(): void {
     const size = this.#size
-    // If the whole frame has already arrived, there is no need to allocate a buffer for the socket to read the rest
-    // into.
+    // The whole frame has already arrived, so no receive buffer is needed.
     if (this.#waitingBytes >= size) return
     const frame = this.#place(size, this.#waitingBytes)
     if (frame === undefined) return

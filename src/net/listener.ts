@@ -136,8 +136,8 @@ function normalName(name: string): string {
 }
 
 /**
- * Returns whether listeners on these two hosts would conflict if they used the same port. The listeners can share a
- * port only if one host is an IPv4 address and the other host is an IPv6 address.
+ * Returns whether listeners on these two hosts would conflict on the same port. They always do, unless one host is an
+ * IPv4 address and the other an IPv6 address.
  */
 function clash(one: string, other: string): boolean {
   const family = (host: string) => (host.includes(':') ? 6 : /^\d+\.\d+\.\d+\.\d+$/.test(host) ? 4 : undefined)

@@ -13,8 +13,8 @@ export class Outbox {
   readonly #socket: Socket
   #chunks: Chunk[] = []
   /**
-   * The chunks of each unfinished socket write that sends bytes straight from a file. The chunks are kept so that
-   * `clear` can release their files if the socket closes before the write finishes.
+   * The unfinished socket writes that send bytes straight from files. If the socket closes in the middle of a write,
+   * `clear` uses this set to release the files.
    */
   readonly #writesWithFiles = new Set<Chunk[]>()
   /** Bytes not passed to the socket yet. */

@@ -12,10 +12,7 @@ export class PeerPool {
   readonly #connections = new Map<string, Promise<Peer>>()
   #isClosed = false
 
-  /**
-   * Creates an empty pool. If `options` does not set a timeout, a connection takes its timeout from the first request
-   * that needs the connection.
-   */
+  /** If `options` has no timeout, each connection uses the timeout of the request that opens it. */
   constructor(connector: Connector, options: ConnectOptions) {
     this.#connector = connector
     this.#options = options

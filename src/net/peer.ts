@@ -32,9 +32,9 @@ export interface PeerOptions {
   address: HostPort
   clientId: string
   /**
-   * The software name and version sent in ApiVersions (KIP-511). The default name identifies the client as a node of
-   * the cluster. A broker offers all API versions to a node of the cluster, even if `odradek.as.version` makes the
-   * broker imitate an older Kafka release.
+   * The client software name and version to send in ApiVersions (KIP-511). The default tells the broker that this
+   * client is another node of the cluster. The broker then offers all API versions, even if it imitates an older Kafka
+   * release for ordinary clients (`odradek.as.version`).
    */
   software?: { name: string; version: string }
   /** Credentials for a listener with SASL. */
@@ -222,9 +222,8 @@ export class Peer {
   }
 
   /**
-   * Asks the server for its API versions, starting with the newest version of the ApiVersions request. A server that
-   * does not support that version responds in v0 and lists the ApiVersions versions that it supports. The client then
-   * repeats the request in one of the listed versions (KIP-35).
+   * Finds out which API versions the server supports (KIP-35). If the ApiVersions request is itself too new, the
+   * server's v0 error response says which version to use, and the request is sent again.
    */
   async #negotiate(): Promise<void> {
     const { name: clientSoftwareName, version: clientSoftwareVersion } = this.#options.software ?? {

@@ -9,8 +9,8 @@ export interface SaslClientAuthenticator {
   readonly mechanism: string
   begin(): SaslClientExchange
   /**
-   * The advice that is added to the error message if the listener turns out not to use SASL. The default advice is
-   * about Kafka client properties.
+   * The advice to show the user if the listener turns out not to use SASL. The default advice assumes that the client
+   * is configured with Kafka client properties.
    */
   readonly adviceWithoutSasl?: string
 }

@@ -39,7 +39,9 @@ const WARNING_PERIOD_MS = 10_000
  * 32,767 bytes long.
  */
 const MAX_CLIENT_TEXT = 300
-/** The maximum number of checks for idle connections within one period of connections.max.idle.ms. */
+/**
+ * Limits how often the server scans for idle connections: at most 64 times in each period of connections.max.idle.ms.
+ */
 const IDLE_CHECKS = 64
 
 export interface ListenerTls {
@@ -57,8 +59,8 @@ export interface NetServerOptions {
   config: NetConfig
   listeners: readonly ListenerSpec[]
   /**
-   * The name of the inter-broker listener. Unless it is the only listener, the inter-broker listener is exempt from the
-   * broker-wide connection limit, so that clients cannot lock out other brokers.
+   * The name of the inter-broker listener. On a broker with several listeners, this one is exempt from the broker-wide
+   * connection limit, so that clients cannot lock out other brokers.
    */
   interBroker?: string
   /** The host name to advertise for a listener that binds all interfaces and has no advertised host of its own. */

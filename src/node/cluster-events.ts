@@ -44,7 +44,7 @@ export class ClusterEvents {
   #noController: Timer | undefined
   #gathering: Timer | undefined
   #image: MetadataImage | undefined
-  /** Partitions whose ISR a broker has left, by broker id. */
+  /** For each broker id, the partitions in which that broker has dropped out of the ISR. */
   readonly #leftIsr = new Map<number, Partitions>()
   readonly #joinedIsr = new Map<number, Partitions>()
   #lostLeader: Partitions = new Set()
@@ -80,8 +80,8 @@ export class ClusterEvents {
     this.#controllerId = id
     this.#noController?.cancel()
     this.#noController = undefined
-    // Log nothing while this node is still catching up with the metadata (`#image` is undefined). During that time, the
-    // previous leader (`former`) may be a stale id from before this node's restart.
+    // Do not log controller changes while this node is still catching up after startup (`#image` is undefined). At that
+    // point, `former` may be an outdated controller id from before the restart.
     if (former === undefined || this.#image === undefined || (former === id && afterMs < NO_CONTROLLER_MS)) return
     if (epoch <= (writtenEpochs.get(logger) ?? -1)) return
     writtenEpochs.set(logger, epoch)
@@ -133,8 +133,8 @@ export class ClusterEvents {
 
   #comparePartition(name: string, old: PartitionImage, { isr, replicas, leader }: PartitionImage): void {
     if (old.isr !== isr) {
-      // Report a broker that has left the ISR only if it is still a replica. A replica that a reassignment has moved
-      // away has not failed.
+      // Report the brokers that dropped out of the ISR. Skip those that a reassignment removed from the partition,
+      // since that is not a failure.
       for (const id of old.isr)
         if (!isr.includes(id) && replicas.includes(id)) this.#note(id, name, this.#leftIsr, this.#joinedIsr)
       for (const id of isr) if (!old.isr.includes(id)) this.#note(id, name, this.#joinedIsr, this.#leftIsr)
@@ -175,7 +175,10 @@ export class ClusterEvents {
     this.#foundLeader = new Set()
   }
 
-  /** Logs the changes of brokers, except for fencing, which the controller logs together with its reason. */
+  /**
+   * Logs the brokers that have come back or been unregistered. Fencing is logged by the controller, which knows the
+   * reason.
+   */
   #writeBrokers(): void {
     const { brokers } = this.#image!.cluster
     for (const { id, fenced } of brokers.values()) {

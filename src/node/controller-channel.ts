@@ -72,10 +72,7 @@ export class ControllerChannel {
     return this.#closed
   }
 
-  /**
-   * Closes the connection to the quorum's former leader, because that node may have died without closing the
-   * connection.
-   */
+  /** Drops the connection to the quorum's former leader. If that node has died, the connection may still look open. */
   leaderChanged(): void {
     const { id, endpoint } = this.#options.leader()
     if (id >= 0) this.#pool.retainOnly(endpoint === undefined || id === this.#options.nodeId ? [] : [endpoint])
@@ -87,8 +84,8 @@ export class ControllerChannel {
   }
 
   /**
-   * Sends the request once to the last known leader of the quorum. Resolves with undefined if no answer arrives, or if
-   * this node is the leader but not the active controller.
+   * Sends the request to the quorum leader, without retrying. Resolves with undefined if no controller could handle it:
+   * either the leader cannot be reached, or this node is the leader and its controller is not active yet.
    */
   async #ask(key: ApiKey, body: unknown, timeoutMs: number): Promise<object | undefined> {
     const { leader, nodeId, callLocal } = this.#options

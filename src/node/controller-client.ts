@@ -9,7 +9,7 @@ import { ControllerChannel } from './controller-channel.ts'
 import type { ImageWatch } from './image-watch.ts'
 import type { NodeResources } from './node-resources.ts'
 
-/** How long a broker waits until a topic that it created appears in its metadata image. */
+/** After creating a topic, a broker waits at most this long for the topic to appear in its metadata image. */
 const TOPIC_APPEARS_MS = 5000
 const TOPIC_CREATION_MS = 30_000
 const PRODUCER_IDS_MS = 5000

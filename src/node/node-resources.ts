@@ -31,8 +31,8 @@ export interface NodeResources {
   readonly logs: LogManager
   readonly quorum: MetadataQuorum
   /**
-   * The controller listeners that have been bound. The list is empty on a node that is only a broker. It is also empty
-   * in a single-node cluster that has no controller listener and calls its controller in-process.
+   * The open controller listeners. A broker-only node has none. A single-node cluster may have none either, since its
+   * broker can call the controller in-process.
    */
   readonly controllerListeners: readonly OpenListener[]
   onFatal(cause: unknown): void

@@ -69,8 +69,8 @@ export class Node {
   #separateDir: SeparateMetadataDir | undefined
   #controllerServer: NetServer | undefined
   /**
-   * Handles the requests to the controller ports. The node binds those ports before it creates its controller role, and
-   * this field is undefined until that role exists.
+   * Handles requests on the controller listeners. It is briefly undefined during startup, because the node binds the
+   * ports before it sets up the controller.
    */
   #controllerDispatch: Dispatch | undefined
   #quorum: MetadataQuorum | undefined
@@ -114,8 +114,8 @@ export class Node {
   }
 
   /**
-   * Whether this node's cluster has other nodes, judging by the configuration alone. The `voters` argument of `start`
-   * does not affect the result.
+   * Whether this node's configuration implies that the cluster has other nodes. Quorum voters that are passed to
+   * `start()` instead of being configured do not count.
    */
   get hasOtherNodes(): boolean {
     const { values } = this.#setup.config
@@ -156,9 +156,9 @@ export class Node {
   }
 
   /**
-   * Opens the log directories and binds the controller ports. `start` calls this if it has not been called yet. When a
-   * whole cluster runs in one process, all nodes bind before any starts. The operating system may choose the ports, and
-   * each node needs to know the ports of the others in order to start.
+   * Opens the log directories and binds the controller ports. Normally `start` calls this method. When a whole cluster
+   * runs in one process, all nodes bind before any of them starts. A node needs the others' ports to start, and a port
+   * chosen by the OS is not known until it is bound.
    */
   async bind(): Promise<void> {
     if (this.#logs) return
@@ -256,9 +256,8 @@ export class Node {
       if (!hasOtherNodes) await this.#registry?.prepare(schemas, true)
       await this.#setup.beforeServing?.(components)
     })
-    // In a cluster, the schemas from the start options are registered only after this node has begun to serve requests.
-    // Registering writes to the topic `_schemas`, and the followers of that topic must be able to fetch the new records
-    // from this node.
+    // In a cluster, register the initial schemas only now that this node serves requests. The write to `_schemas`
+    // cannot complete until followers can fetch it from this node.
     if (hasOtherNodes) await this.#registry?.prepare(schemas, false)
     this.#registry?.load()
     this.#serves = true
@@ -330,8 +329,8 @@ export class Node {
     }
     await this.#controllerServer?.close()
     await this.#quorum?.close()
-    // The clean shutdown marker stores the broker epoch. If the broker has not registered since it started, it has no
-    // epoch, and the epoch of its previous run is stored again.
+    // The broker epoch goes into the clean shutdown marker. A broker that stops before it has registered has no epoch
+    // yet (-1), so the marker then gets the epoch of its previous run.
     const epoch = components?.broker?.lifecycle.epoch ?? -1n
     // Shut down the logs only after the quorum has closed the metadata log. `shutdown` unlocks the log directories, and
     // another process could then open the metadata log.

@@ -3,7 +3,7 @@ import type { Connector } from '../net/connector.ts'
 import { PeerPool } from '../net/peer-pool.ts'
 import type { QuorumPeers } from '../quorum/ports.ts'
 
-/** Returns the client through which this node's member of the metadata quorum sends Raft requests to other nodes. */
+/** Creates the client that sends this node's Raft requests to the other nodes of the metadata quorum. */
 export function quorumPeers(connector: Connector, nodeId: number): QuorumPeers {
   const pool = new PeerPool(connector, { clientId: `raft-client-${nodeId}` })
   return {

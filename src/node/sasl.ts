@@ -51,9 +51,7 @@ export interface NodeSasl {
 
 /**
  * Reads the SASL settings from the node's configuration. Throws a ConfigError if they are invalid.
- *
- * @param alone true if the configuration names no other node. The credentials for connecting to other nodes may then be
- *   missing.
+ * @param alone true if this is the only configured node, which makes inter-node credentials optional
  */
 export function nodeSasl(
   { values, given, ofListeners, jaasFile, validateToken, scramUsers }: NodeSetup['config'],

@@ -5,9 +5,9 @@ const file = process.env.ODRADEK_SENT_VERSIONS
 const noted = new Set<string>()
 
 /**
- * A function that records which API versions clients send, or undefined if ODRADEK_SENT_VERSIONS is not set. That
- * environment variable names a file, which `npm run docs -- --sent` reads. The function appends each new pair of API
- * key and version to the file. The write is synchronous, so that no line is lost when a test kills its broker.
+ * Records which API versions clients send, as input for `npm run docs -- --sent`. To enable it, set
+ * ODRADEK_SENT_VERSIONS to the path of the output file. Writes are synchronous, so that nothing is lost when a test
+ * kills its broker.
  */
 export const noteVersion = file
   ? ({ apiKey, apiVersion }: RequestHeader): void => {

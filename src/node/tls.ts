@@ -34,7 +34,10 @@ interface Loaded {
   readonly stores: Stores
   readonly rules: PrincipalRules
   readonly client: TlsContext
-  /** The server's TLS context, or undefined if this node only connects to the listener. */
+  /**
+   * The TLS context for accepting connections on this listener. It is undefined if the listener exists only on other
+   * nodes, and this node is just a client.
+   */
   readonly server: TlsContext | undefined
   readonly checksHostName: boolean
   readonly checkClient: PeerCheck
@@ -133,8 +136,8 @@ export class NodeTls {
     const loaded = this.#loaded.get(name ?? '')
     const certificate = loaded?.stores.identities[0]?.chain[0].raw
     if (loaded === undefined || certificate === undefined) return undefined
-    // With ssl.client.auth=none, other nodes never ask for this node's certificate. If this node accepts connections on
-    // the listener too, assume that all nodes have the same ssl.client.auth.
+    // If this node also accepts connections on the listener, assume that the other nodes configure it the same way.
+    // With ssl.client.auth=none, they never ask for this node's certificate, so they cannot derive a user name from it.
     if (loaded.server !== undefined && loaded.config['ssl.client.auth'] === 'none') return undefined
     return loaded.rules(subjectOf(certificate))
   }

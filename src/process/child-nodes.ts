@@ -50,8 +50,8 @@ export class ChildNodes {
   async #watch(child: ChildProcess, nodeId: number): Promise<void> {
     const failure = await new Promise<string | undefined>((resolve) => {
       child.on('error', ({ message }) => resolve(message))
-      // An exit by SIGINT counts as a normal exit, because the terminal sends Ctrl+C to the child processes too,
-      // possibly before they have a handler for it.
+      // Being killed by SIGINT is not a failure. Ctrl+C in the terminal reaches the children too, and kills any child
+      // that has not installed its signal handler yet.
       child.once('exit', (code, signal) =>
         resolve(code === 0 || signal === 'SIGINT' ? undefined : (signal ?? `exit code ${code}`)),
       )

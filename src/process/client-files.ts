@@ -56,9 +56,8 @@ export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags)
 }
 
 /**
- * Adds a loopback listener through which the broker processes on this machine reach each other. Throws if the quorum
- * has nodes on other machines, because --tls and --sasl generate their secrets locally, so each machine would have
- * different secrets.
+ * Adds a loopback listener for traffic between the broker processes on this machine. Throws if the cluster spans
+ * several machines, because --tls and --sasl would generate different secrets on each.
  */
 function listenerForProcesses(options: ProcessOptions): { listeners: string } {
   const { values } = resolveConfig(withContainerDefaults(options, false))

@@ -10,9 +10,9 @@ const CHECK_INTERVAL_MS = 1000
 const DETACHES = /(?:^|[^&>])&(?:[^&>]|$)|\b(?:nohup|setsid)\b/
 
 /**
- * Calls `onGone` when the `npx` or `npm start` that runs this process has ended. This process has to poll for that,
- * because a stop signal sent to npm does not reach it: npm starts the program through a shell, and the shell exits
- * without forwarding the signal.
+ * Calls `onGone` when the `npx` or `npm start` that launched this process has exited. A stop signal sent to npm never
+ * reaches this process, because the shell between them does not forward it. This function therefore polls whether npm
+ * is still alive.
  */
 export function onNpmExit(onGone: () => void): void {
   const script = process.env.npm_lifecycle_script

@@ -8,7 +8,7 @@ import { onNpmExit } from './npm-parent.ts'
  */
 const REPEATED_SIGNAL_MS = 500
 
-/** The longest time that a shutdown waits for a node that is still starting to finish its start. */
+/** If a shutdown is requested during startup, wait up to this long for the startup to finish. */
 const START_WITHIN_MS = 2000
 
 /**
@@ -16,10 +16,7 @@ const START_WITHIN_MS = 2000
  * or with `--owned`, the exit of the parent program also triggers a shutdown.
  */
 export class ProcessShutdown {
-  /**
-   * A hook that a clean stop runs first, before the function that was given to `stopWith`. Its duration does not count
-   * towards the stop's time limit.
-   */
+  /** A hook that runs at the very beginning of a clean shutdown, before the shutdown's time limit starts. */
   beforeStop: () => Promise<void> = async () => {}
   #stop: () => void = () => process.exit(0)
   #stoppingSinceMs: number | undefined
@@ -33,8 +30,8 @@ export class ProcessShutdown {
   constructor({ owned = false }: { readonly owned?: boolean } = {}) {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal())
     if (!isUnderNohup()) process.on('SIGHUP', () => this.#onSignal())
-    // Under nohup, SIGHUP must be ignored. That takes an empty handler, because Node.js resets the signal to its
-    // default action at startup.
+    // nohup starts the process with SIGHUP ignored, but Node.js undoes that at startup. An empty handler ignores the
+    // signal again.
     else process.on('SIGHUP', () => {})
     onNpmExit(() => this.begin())
     if (owned) onInputEnd(() => this.begin())
@@ -82,8 +79,8 @@ export class ProcessShutdown {
  */
 function onInputEnd(callback: () => void): void {
   const input = process.stdin.once('end', callback).on('error', callback).resume()
-  // Standard input must not keep the process alive after a failed start. A stream that is redirected from a file has no
-  // `unref` method. Such a stream needs none, because it ends at the end of the file.
+  // Unref stdin, so that the process can exit after a failed start. If stdin is a file, it has no `unref` and needs
+  // none, because reading soon reaches the end.
   if ('unref' in input) input.unref()
 }
 
@@ -120,9 +117,9 @@ async function stopInOrder(starting: Promise<unknown>, stop: () => Promise<void>
 }
 
 /**
- * Returns whether the process runs under nohup. This is assumed if the environment variable `_` names nohup, since a
- * shell sets that variable to the program it has started. It is also assumed if standard input is write-only, which is
- * how nohup leaves it.
+ * Guesses whether the process runs under nohup, from either of two signs:
+ * - `$_`, which shells set to the program that they launch, names nohup.
+ * - Standard input is write-only, which is how nohup leaves it.
  */
 function isUnderNohup(): boolean {
   if (basename(process.env._ ?? '') === 'nohup') return true

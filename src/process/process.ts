@@ -27,8 +27,8 @@ import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics 
 
 export interface ProcessOptions extends StartOptions {
   /**
-   * True if another program has launched this process and controls how long it runs. That program reads one line of
-   * JSON from this process's standard output, and closes this process's standard input to stop it.
+   * True if a parent program manages this process. The parent gets one line of JSON on stdout when the node is ready,
+   * and stops the node by closing its stdin.
    */
   readonly owned?: boolean
   /** The directory to which the options --tls and --sasl have written the files that clients need to connect. */
@@ -36,12 +36,12 @@ export interface ProcessOptions extends StartOptions {
 }
 
 /**
- * The time limit for the clean shutdown of a single-node cluster. When it expires, the process exits, unless the node
- * has begun to flush its logs.
+ * How long a single-node cluster gets to shut down cleanly before the process exits anyway. The limit is extended while
+ * the node is making progress in flushing its logs.
  */
 const STOP_WITHIN_MS = 2000
 
-/** Time limit for the clean stop of a node that hands over leadership. */
+/** The time limit for a controlled shutdown, in which a node hands its leaderships to other nodes. */
 const HAND_OVER_WITHIN_MS = 35_000
 
 /** Runs one node as this process. Writes the banner to standard output and the log to standard error. */

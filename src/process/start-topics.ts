@@ -16,9 +16,8 @@ export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
 }
 
 /**
- * Loads the files written by `odradek dump` into the cluster, if `setup` names any such files. This function is used
- * when some nodes of the cluster run in other processes. This node must already be serving requests, because the
- * followers fetch the loaded records from this node. If loading fails, the process stops.
+ * Imports the dump given with --load, if any, into a cluster that spans several processes. Call it once this node
+ * serves requests, so that the followers can replicate the imported records. A failure stops the process.
  */
 export async function loadWhileServing(node: Node, setup: NodeSetup, logger: Logger, end: ProcessShutdown) {
   if (setup.dump === undefined) return
@@ -34,8 +33,8 @@ export async function loadWhileServing(node: Node, setup: NodeSetup, logger: Log
 }
 
 /**
- * Throws if a topic is to be filled with initial records (seeds) and the cluster has nodes in other processes. Seeds
- * are written directly into the local logs, so this process must lead all partitions.
+ * Refuses --seed (initial records for a topic) if the cluster has nodes in other processes. The records are written
+ * straight into the local logs, so this process must lead every partition.
  */
 export function refuseRemoteSeeds(setup: NodeSetup): void {
   if (setup.topics.some((topic) => 'seed' in topic) && !isWholeCluster(setup))

@@ -94,8 +94,8 @@ export class CommittedBatches {
   }
 
   /**
-   * Reads and delivers batches from the log. Stops at `upTo`, or at the first batch that this node still has in memory
-   * because it appended the batch as the leader. Returns false if it has delivered no batch.
+   * Reads committed batches below `upTo` from the log and delivers them. Returns whether it delivered any. Batches that
+   * this node appended as leader are delivered from memory instead, so reading stops at the first of those.
    */
   #passStored(upTo: Offset): boolean {
     let hasPassed = false

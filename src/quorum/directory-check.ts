@@ -28,9 +28,9 @@ export function ensureDirSupported(disk: Disk, dir: string): void {
   const segments = names.filter((name) => SEGMENT.test(name)).sort()
   const first = segments.findLastIndex((name) => Number.parseInt(name, 10) <= start)
   try {
-    // Check bootstrap.checkpoint only if there is no metadata log yet, because the file is never read once a log
-    // exists. In an upgraded cluster, the file may still name a metadata.version from before Kafka 3.3. That version is
-    // unsupported, but must not prevent the node from starting.
+    // bootstrap.checkpoint is used only until a metadata log exists, so check it only until then. In an upgraded
+    // cluster, the file may still name an unsupported metadata.version from before Kafka 3.3, which must not stop the
+    // node from starting.
     const hasLog = start > 0 || segments.some((name) => (disk.stat(path.join(logDir, name))?.size ?? 0) > 0)
     if (!hasLog && disk.exists(bootstrapFile(dir))) ensureSupported(disk.readFile(bootstrapFile(dir)))
     if (snapshot) ensureSupported(disk.readFile(path.join(logDir, snapshot)))

@@ -72,10 +72,11 @@ export class MetadataLog implements LogView {
   }
 
   /**
-   * Repairs the log at startup. A power failure can leave a gap in the offsets near the end of the log. The records
-   * after the gap are removed, which is safe because they were never synced and so never counted towards a commit. A
-   * crash during the installation of a snapshot can leave a log that ends before that snapshot. Such a log is emptied
-   * and restarts at the snapshot's end.
+   * Repairs two kinds of crash damage at startup:
+   * - A gap in the offsets, left by a power failure. The log is truncated at the gap. That is safe, because the later
+   *   records were never synced and so never counted towards a commit.
+   * - A log that ends before the latest snapshot, because installing the snapshot was interrupted. The log is emptied
+   *   and restarts at the snapshot's end.
    */
   #reconcile(): void {
     const { latest } = this.snapshots
@@ -103,8 +104,8 @@ export class MetadataLog implements LogView {
   }
 
   /**
-   * Loads the initial voters from the snapshot file that was written when the directory was formatted. Call this method
-   * after formatting an empty directory.
+   * Call this after the log directory has been formatted. Formatting writes a snapshot with the initial voters, and
+   * this method loads them.
    */
   formatted(): void {
     this.snapshots.refresh()

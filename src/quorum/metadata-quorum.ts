@@ -32,7 +32,7 @@ export interface QuorumOptions {
   /** The metadata directory (metadata.log.dir), which contains `__cluster_metadata-0` and bootstrap.checkpoint. */
   readonly dir: string
   readonly nodeId: number
-  /** Directory id in meta.properties of `dir`. */
+  /** The `directory.id` from the meta.properties file in the metadata directory. */
   readonly directoryId: string
   readonly clusterId: string
   /** Whether the node has the controller role. Other nodes only follow the log. */
@@ -69,10 +69,12 @@ interface Append {
 }
 
 /**
- * Implements this node's part in the metadata quorum (KRaft). The class keeps a copy of the metadata log, votes if the
- * node is a voter, and appends records for the active controller. It uses the same files and requests as Apache Kafka.
- * A committed batch is delivered first to `loader`, then to the `onCommit` listeners in the order of their
- * registration, and last to the caller of `append`.
+ * This node's part in the KRaft metadata quorum. It keeps a copy of the metadata log, votes if it is a voter, and
+ * appends the active controller's records. Its files and requests are the same as Apache Kafka's.
+ * When a batch is committed, these are notified in order:
+ * 1. the metadata loader
+ * 2. the `onCommit` listeners, in the order they were added
+ * 3. the caller of `append`
  */
 export class MetadataQuorum {
   readonly loader: MetadataLoader
@@ -213,8 +215,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * True if this voter refuses to vote, even for itself, because it may have lost its log. Its vote could otherwise
-   * elect a leader that lacks committed records. The voter still votes for a candidate with an empty log, so that a new
+   * True if this voter abstains from elections because it may have lost its log. Without the log, it cannot tell
+   * whether a candidate has all committed records. It still votes for a candidate whose log is empty, so that a new
    * cluster can elect its first leader.
    */
   get withholdsVote(): boolean {
@@ -253,8 +255,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * The number of committed records that the metadata image still lacks. Control records never enter the image, so the
-   * offset of the image can stay below the high watermark although nothing is missing.
+   * The number of committed records that have yet to be applied to the metadata image. It can be 0 while the image's
+   * offset is still below the high watermark, because the image skips control records.
    */
   get imageLag(): number {
     const { transactionOpen, image } = this.loader
@@ -309,9 +311,9 @@ export class MetadataQuorum {
   }
 
   /**
-   * Appends an atomic batch. Resolves with its last offset after it is committed and all listeners have been called.
-   * Rejects with ProtocolError NOT_CONTROLLER if this node does not lead or stops leading; the batch may then still be
-   * committed.
+   * Appends the records as one atomic batch. Resolves with its last offset once it is committed and all listeners have
+   * been called. Rejects with ProtocolError NOT_CONTROLLER if this node is not the leader, or loses leadership while
+   * waiting. In the second case, the next leader may still commit the batch.
    */
   append(records: readonly MetadataRecord[]): Promise<Offset> {
     assert(records.length > 0, 'nothing to append to the metadata log')
@@ -407,8 +409,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Tells the `onClaim` listeners that this node is now the leader, once a record of the current epoch has been
-   * committed and applied. A sole voter need not wait for the commit, because no other node can truncate its log.
+   * Tells the `onClaim` listeners when this node is ready to act as leader. A new leader is ready once a record of its
+   * own epoch is committed and applied. A sole voter is ready at once, because no other node can truncate its log.
    */
   #maybeClaim(raft: Raft): void {
     const { role, epoch, epochStartOffset } = raft.leadership

@@ -17,7 +17,7 @@ const NO_NODE = -1
 export class QuorumStateStore {
   readonly path: string
   readonly #disk: Disk
-  /** The new content of the file, if its write was deferred until `settle`. */
+  /** Content that is waiting to be written to the quorum-state file. */
   #pending: string | undefined
 
   /** Creates the store for the file quorum-state in `dir`, which is the directory of the metadata log. */
@@ -41,11 +41,10 @@ export class QuorumStateStore {
   }
 
   /**
-   * Stores the election state. Under kraft.version 0, the file lists the voters and omits the directory id of the
-   * candidate that this node voted for.
-   *
-   * @param wait if true, the file is written and synced before this method returns. If false, the write is deferred
-   *   until `settle` is called. Deferring is safe only if this node is the only member of the quorum.
+   * Stores the election state in the quorum-state file. With kraft.version 0, the file also lists the voters, and has
+   * no `votedDirectoryId` field.
+   * @param wait if true, the file is written and synced now. If false, that is put off until `settle()` is called,
+   *   which is safe only in a single-node quorum.
    */
   write(state: ElectionState, quorum: { kraftVersion: 0 | 1; voterIds: readonly number[] }, wait: boolean): void {
     const { epoch: leaderEpoch, leaderId, votedKey } = state
@@ -67,7 +66,7 @@ export class QuorumStateStore {
     return this.#pending === undefined
   }
 
-  /** Writes the state to disk if an earlier call of `write` has deferred that. */
+  /** Completes a deferred write of the quorum-state file, if one is pending. */
   async settle(): Promise<void> {
     const text = this.#pending
     if (text === undefined) return

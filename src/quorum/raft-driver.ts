@@ -28,18 +28,23 @@ export interface DriverOptions {
   readonly log: MetadataLog
   readonly stateStore: QuorumStateStore
   readonly peers: QuorumPeers | undefined
-  /** Files that have to be synced before the first commit. */
+  /**
+   * The files that were just written by formatting the metadata directory. They must be synced to disk before Raft
+   * commits anything.
+   */
   readonly unsynced: readonly string[]
   readonly onLeadership: (leadership: Leadership) => void
   readonly onHighWatermark: (offset: Offset) => void
-  /** Called after the log was reset to this snapshot. */
+  /** Called after a snapshot from the leader has replaced this node's metadata log. */
   readonly onInstalled: (id: SnapshotId) => void
   /** Called each time the Raft state machine has handled an input and all resulting actions have been carried out. */
   readonly onTurn: (raft: Raft) => void
   readonly onFailure: (cause: unknown) => void
 }
 
-/** A warning is logged once for each peer that rejects this node's requests, but for no more than this many peers. */
+/**
+ * The maximum number of peers for which this node logs a warning about rejected requests. Each peer is reported once.
+ */
 const MAX_REJECTED_BY = 1000
 /**
  * The warnings that are logged when another node rejects a request, by error code. These errors persist until the
@@ -76,9 +81,7 @@ export class RaftDriver {
   readonly #waiting = new Map<number, Waiting>()
   #nextToken = 1
   readonly #shutdowns: (() => void)[] = []
-  /**
-   * One function for each pending `run` call. `halt` calls these functions to resolve the pending calls with undefined.
-   */
+  /** Callbacks that cancel the pending `run` calls when the driver halts. A cancelled call resolves with undefined. */
   readonly #runs = new Set<() => void>()
   /** The addresses of the nodes that have rejected this node's requests. */
   readonly #rejectedBy = new Set<string>()
@@ -220,14 +223,14 @@ export class RaftDriver {
     }
   }
 
-  /** Stores the election state. It must be on disk before a message tells another node of a vote or a leader. */
+  /** Stores the election state. A vote or a new leader must be on disk before it is announced to other nodes. */
   #persist({ electionState, leadership }: Ready): void {
     const { stateStore, log, raft } = this.#options
     if (electionState) {
       const voters = log.voterSet?.voters ?? raft.staticVoters
       const quorum = { kraftVersion: log.kraftVersion, voterIds: voters.map(({ id }) => id) }
-      // If this node is the only voter and has no controller listener, no other node depends on its vote. The election
-      // state then does not have to be on disk until the first commit.
+      // A vote must be on disk before other nodes hear of it. A sole voter without a controller listener has no other
+      // node to tell, so it can put off the sync until the first commit.
       const isAlone = raft.endpoints.length === 0 && voters.length === 1 && voters[0]!.id === raft.local.id
       stateStore.write(electionState, quorum, !isAlone)
     }
@@ -247,8 +250,8 @@ export class RaftDriver {
   }
 
   /**
-   * Carries out the steps of a snapshot download that Raft has requested. If a step installs the snapshot, returns the
-   * snapshot's id. Returns 'damaged' if the downloaded snapshot is corrupt, and undefined otherwise.
+   * Performs the file operations that Raft has requested for a snapshot download. Once the download is complete,
+   * returns the id of the installed snapshot, or 'damaged' if it is corrupt.
    */
   #download({ snapshot }: Ready): SnapshotId | 'damaged' | undefined {
     const { log, onInstalled } = this.#options
@@ -350,8 +353,8 @@ export class RaftDriver {
   }
 
   /**
-   * Syncs the metadata log if this node is a controller, because a voter must sync before it fetches again. A broker
-   * does not sync: if it loses records, it fetches them again.
+   * Flushes the metadata log to disk on a controller. A voter's next fetch acknowledges the records that it has, so
+   * they must be durable by then. A broker needs no flush, because it can simply fetch lost records again.
    */
   #sync(): void {
     const { log, raft, stateStore } = this.#options
@@ -371,8 +374,8 @@ export class RaftDriver {
     const files = this.#unsynced
     this.#unsynced = []
     try {
-      // Sync the log last. After a restart, the node assumes that its metadata directory is fully formatted if the log
-      // is not empty.
+      // Sync the other files before the log. A restarted node takes a non-empty log as proof that the rest of the
+      // metadata directory is complete.
       await Promise.all([stateStore.settle(), ...files.map((file) => syncFile(environment.disk, file))])
       await Promise.all(dirsOf(files).map((dir) => environment.disk.syncDirAsync(dir)))
       await log.log.flush()
@@ -386,8 +389,8 @@ export class RaftDriver {
 }
 
 /**
- * Converts a failed request to an error code. Raft treats an unsupported request and a refused connection differently
- * from other errors.
+ * Converts the exception from a failed request to an error code for Raft. Raft needs to tell an unsupported request and
+ * a refused connection apart from other failures.
  */
 function errorOf(cause: unknown): ErrorCode {
   if (cause instanceof ProtocolError) return cause.code

@@ -51,8 +51,9 @@ export class LogCleaner {
 }
 
 /**
- * Returns the snapshot at which the log should start, or undefined if nothing has to be removed. The oldest snapshot is
- * removed if it is too old, or if the log and the snapshots together are too large. The newest snapshot is always kept.
+ * Works out how much of the metadata log to delete under the age and size limits. Returns the oldest snapshot to keep;
+ * the log will then start at that snapshot. Returns undefined if there is nothing to delete. The newest snapshot is
+ * always kept.
  */
 function newStart(log: MetadataLog, config: RetentionConfig, nowMs: number): SnapshotId | undefined {
   const { snapshots } = log

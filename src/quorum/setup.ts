@@ -57,8 +57,8 @@ export function formatIfEmpty(
   const isFresh = records.length === 0
   const files = isFresh ? [formatBootstrap(disk, dir, freshRecords(), { nowMs })] : []
   if (log.voterSet === undefined && staticVoters.length === 0) {
-    // No voters are known. This node becomes the only voter, unless controller.quorum.bootstrap.servers names another
-    // node.
+    // No voters are known yet. If controller.quorum.bootstrap.servers points to other nodes, follow their quorum.
+    // Otherwise start a new one, with this node as the only voter.
     if (areAllLocal(bootstrapServers, endpoints)) {
       const voter: Voter = { id, directoryId, endpoints: [...endpoints], kRaftVersionFeature: KRAFT_VERSIONS }
       files.push(formatVoters(disk, dir, [voter], { nowMs }, records))
@@ -113,9 +113,8 @@ function roleProblem({ isController, config }: Node): string | undefined {
 }
 
 /**
- * Returns an error message if this node is a controller and has reached the largest possible epoch, after which no
- * leader can be elected. A node without the controller role passes this check, because it can still follow a leader of
- * that epoch.
+ * Returns an error message if a controller has run out of Raft epochs, so that no new leader can be elected.
+ * Broker-only nodes are exempt, because they can still follow the leader of the final epoch.
  */
 function epochProblem({ isController, dir }: Node, { epoch }: Found): string | undefined {
   if (!isController || epoch < LAST_EPOCH) return undefined

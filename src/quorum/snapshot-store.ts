@@ -33,16 +33,16 @@ interface Partial {
 export interface SnapshotWriter {
   write(bytes: Buffer): void
   /**
-   * Syncs the snapshot file to disk, then calls `isWanted`. The snapshot is kept only if `isWanted` returns true.
-   * Resolves with true if the snapshot was kept.
+   * Syncs the snapshot file to disk. Afterwards, `isWanted` decides whether to keep or discard the snapshot. Resolves
+   * with true if it was kept.
    */
   finish(isWanted: () => boolean): Promise<boolean>
   abandon(): void
 }
 
 /**
- * Manages the snapshot files in the directory of the metadata log. They include the snapshot with offset 0 and epoch 0,
- * which is written when the directory is formatted and is never sent to other nodes.
+ * Manages the snapshot files of the metadata log. One of them is the bootstrap snapshot (offset 0, epoch 0), which is
+ * written by formatting and never sent to other nodes.
  */
 export class SnapshotStore {
   readonly #disk: Disk

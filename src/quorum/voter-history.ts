@@ -13,8 +13,8 @@ export class VoterHistory {
   #versions: { readonly offset: Offset; readonly version: 0 | 1 }[] = []
 
   /**
-   * Resets the history to the voter set and kraft.version level in the control records of a snapshot that ends at
-   * `offset`.
+   * Discards the history and starts again from a snapshot. `records` are the snapshot's control records, which give the
+   * voters and kraft.version. `offset` is its end offset.
    */
   restart(records: readonly ControlRecord[], offset: Offset): void {
     this.#sets = []
@@ -52,7 +52,7 @@ export class VoterHistory {
     return this.#versions.at(-1)?.version ?? 0
   }
 
-  /** Returns the voters that were in force for the records below `endOffset`. */
+  /** Returns the voter set that was in effect just before `endOffset`. */
   below(endOffset: Offset): VoterSet | undefined {
     return this.#sets.findLast(({ offset }) => offset < endOffset)?.voters
   }

@@ -10,8 +10,8 @@ const IP_QUOTA = 'connection_creation_rate'
  */
 export class AddressLimits implements MapIndex<ReadonlyMap<string, number>> {
   /**
-   * Maps each canonical IP address to the limits of all quotas for that address. One address can have several quotas,
-   * because the same address can be spelled in different ways.
+   * The connection rate limits, keyed by canonical IP address. An address can have several limits, because quotas may
+   * spell it differently, such as `::1` and `0:0:0:0:0:0:0:1`.
    */
   readonly #limits = new Map<string | null, Map<string, number>>()
 

@@ -17,14 +17,17 @@ export interface ConnectionRatesOptions {
   /** The static settings whose keys begin with `listener.name.`, with their unparsed values. */
   readonly ofListeners: ReadonlyMap<string, string>
   /**
-   * The listener that is exempt from the broker-wide connection rate limit. The inter-broker listener is exempt if the
-   * broker has several listeners. If the broker has only one listener, the value is undefined.
+   * The listener that is exempt from the broker-wide connection rate limit, namely the inter-broker listener. A broker
+   * with only one listener exempts none.
    */
   readonly protectedListener: string | undefined
   image(): MetadataImage
 }
 
-/** Measures new connections against the limits of the broker, of their listener and of their address (KIP-612). */
+/**
+ * Tracks the rate of new connections and compares it with three limits: per broker, per listener and per client IP
+ * address (KIP-612).
+ */
 export class ConnectionRates {
   readonly broker: RateMeter
   readonly listeners = new Map<string, { readonly accepted: RateMeter; readonly addressThrottleTimes: RecentValues }>()
@@ -41,8 +44,8 @@ export class ConnectionRates {
   }
 
   /**
-   * Counts a new connection against the quota of its IP address. Returns 0 if the address is within its quota. A result
-   * above 0 means that the connection is refused: the caller must wait that many ms and then close the connection.
+   * Counts a new connection against its IP address's quota. Returns 0 to accept the connection. To refuse it, returns a
+   * delay in ms, after which the caller must close it.
    */
   refusalMs(listener: string, host: string): number {
     const limits = this.#addressLimits.indexOf(this.#options.image().security.quotas)

@@ -20,8 +20,8 @@ export interface Limit {
 export type Limits = Readonly<Partial<Record<QuotaName, Limit>>>
 
 /**
- * A user name or client id that is longer than this is replaced by its hash in the key of a rate meter, since a client
- * id can be 32 kB long.
+ * User names and client ids become part of map keys, and a client id can be 32 kB long. Names longer than this are
+ * therefore hashed.
  */
 const MAX_NAME_LENGTH = 200
 
@@ -32,10 +32,9 @@ const MAX_NAME_LENGTH = 200
 type Part = string | null | undefined
 
 /**
- * Returns the quotas that apply to a client, or undefined if there are none. For each kind of quota, the most specific
- * matching entity wins (KIP-55). The winning entity also determines which clients share the quota. For example, a quota
- * for a user is shared by all clients of that user. A default quota is not shared between users or client ids: each
- * user or client id that it applies to gets the full amount.
+ * Returns the quotas that apply to a client, if any. For each kind of quota, the most specific match wins (KIP-55). A
+ * quota for a user is shared by all of that user's clients. With a default quota, each user or client id gets the full
+ * amount to itself.
  */
 export function limitsOf(quotas: SecurityImage['quotas'], user: string, clientId: string): Limits | undefined {
   let limits: Partial<Record<QuotaName, Limit>> | undefined

@@ -35,10 +35,7 @@ export class RequestUsage {
    * waiting.
    */
   #workBeganMs: number | undefined
-  /**
-   * The time that the event loop has spent on the request in earlier periods of work. A period that is still running is
-   * not included.
-   */
+  /** The event-loop time spent on this request so far, excluding the stretch of work now in progress. */
   #workedMs = 0
   /** The number of record bytes of this Fetch response that have already been charged to the fetch quota. */
   #fetchedBytes: number | undefined
@@ -50,7 +47,7 @@ export class RequestUsage {
     this.#workBeganMs = clock.monotonicMs()
   }
 
-  /** How long the client must pause, given the usage that this request has counted against its quotas so far. */
+  /** The throttle time that this request has incurred so far. */
   get throttleMs(): number {
     return this.#throttleMs
   }
@@ -69,10 +66,7 @@ export class RequestUsage {
     if (limit !== undefined) this.#charge(this.#meters.produce, limit, bytes)
   }
 
-  /**
-   * The size of the largest Fetch response that a client can get without being throttled, if it has fetched nothing
-   * recently.
-   */
+  /** The largest Fetch response that the client's full quota allows, in bytes. */
   get maxFetchBytes(): number {
     const { count, sizeMs } = this.#meters.windows
     const perSecond = this.#limits.consumer_byte_rate?.perSecond ?? Number.POSITIVE_INFINITY
@@ -91,9 +85,8 @@ export class RequestUsage {
     const bytes = bytesOf(records)
     const wasQuiet = meter.used(nowMs) < limit.perSecond
     meter.record(bytes, nowMs)
-    // A single batch can be too large for the fetch quota, however long the client waits. Apache Kafka never delivers
-    // such a batch. Odradek delivers the batch if the client has fetched little recently, and throttles the client
-    // afterwards.
+    // A batch can be so large that it exceeds the fetch quota all by itself. Apache Kafka would never deliver it.
+    // Odradek lets it through once the client's recent usage is low, and throttles the client afterwards.
     const isOversized = bytes > this.maxFetchBytes && wasQuiet
     const throttleMs = isOversized
       ? Math.round((bytes * 1000) / limit.perSecond)
@@ -142,10 +135,7 @@ export class RequestUsage {
     this.#workedMs += durationMs
   }
 
-  /**
-   * Runs `work`, and adds its duration to the request's processing time. If that time is already being measured, the
-   * duration is not added twice.
-   */
+  /** Runs `work`, and adds its duration to the request's processing time. Nested calls are counted only once. */
   during<T>(work: () => T): T {
     if (this.#workBeganMs !== undefined) return work()
     this.#workBeganMs = this.#clock.monotonicMs()
@@ -168,9 +158,9 @@ export class RequestUsage {
   }
 
   /**
-   * Updates the client's quotas after a response has been encoded. The encoding time counts towards the request quota.
-   * For a Fetch response, the protocol overhead around the records counts towards the fetch quota. The response's
-   * throttle time is already fixed, so these amounts can throttle only later requests.
+   * Charges the client for the costs that are known only after a response is encoded. Encoding time goes to the request
+   * quota, and a Fetch response's protocol overhead to the fetch quota. It is too late to throttle this response, so
+   * only later requests are affected.
    */
   encoded(chunks: readonly Chunk[]): void {
     const { consumer_byte_rate: fetch, request_percentage: request } = this.#limits
@@ -198,8 +188,8 @@ export class RequestUsage {
 export const asWorkOf = <T>(usage: RequestUsage | undefined, work: () => T): T => (usage ? usage.during(work) : work())
 
 /**
- * Returns the response with its `throttleTimeMs` set to the throttle time of `usage`. If the response already has a
- * longer throttle time, which the controller may have set, the response is returned unchanged.
+ * Returns the response with the request's throttle time filled in. A longer throttle time that is already there, such
+ * as the controller's, is kept.
  */
 export function withThrottleTime(response: unknown, usage: RequestUsage): { readonly throttleTimeMs?: number } {
   const given = response as { readonly throttleTimeMs?: number }

@@ -12,9 +12,11 @@ import type { Peer, RaftReply, RaftRequestOf } from './types.ts'
 import { sameKey } from './voters.ts'
 
 /**
- * This file handles Vote requests, with which a candidate asks for a vote in the epoch `replicaEpoch`. If `preVote` is
- * set, `replicaEpoch` is the sender's current epoch, and the sender only asks whether it would get a vote in the next
- * epoch (KIP-996). The sender need not be in the receiver's voter set, because that voter set may be out of date.
+ * This file handles Vote requests, of which there are two kinds:
+ * - A real vote. `replicaEpoch` is the epoch that the candidate wants to lead.
+ * - A pre-vote (KIP-996), which only asks whether a real vote would be granted. `replicaEpoch` is the sender's current
+ *   epoch.
+ * This node may vote for a candidate that is missing from its voter set, because that set may be out of date.
  */
 
 type VotePartition = VoteRequest['topics'][number]['partitions'][number]
@@ -126,15 +128,18 @@ export function handleVoteResponse(
 }
 
 /**
- * Schedules the next election earlier than usual, if this node cannot reach the leader and another voter has refused to
- * vote for this node. The other voter has probably not noticed the leader's failure yet, or is a candidate itself, so
- * it may grant the vote a moment later (ADR 10).
+ * Retries an election sooner than usual (ADR 10). This applies when the leader is unreachable, yet another voter has
+ * refused to vote for this node. That voter has probably not noticed the leader's failure yet, or is a candidate
+ * itself, so it may say yes a moment later.
  */
 function retryEarly(quorum: QuorumState, role: Prospective | Candidate): void {
   if (role.attempts > 0) role.electionAtMs = Math.min(role.electionAtMs, quorum.drawAttemptAtMs(role.attempts))
 }
 
-/** Skips the pre-vote if a voter does not support it, as Apache Kafka does. */
+/**
+ * Starts the real election at once if a voter answers a pre-vote with UNSUPPORTED_VERSION, as Apache Kafka does.
+ * Returns false for any other error.
+ */
 export function handleVoteError(quorum: QuorumState, errorCode: number): boolean {
   if (errorCode !== ErrorCode.UNSUPPORTED_VERSION || quorum.role.name !== 'prospective') return false
   quorum.becomeCandidate()

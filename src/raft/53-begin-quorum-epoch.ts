@@ -9,7 +9,7 @@ import type { QuorumState } from './quorum-state.ts'
 import { isMisaddressed, isOfOtherCluster, leaderOf, nodeEndpoints, voterRequestError } from './replies.ts'
 import type { RaftReply, RaftRequestOf } from './types.ts'
 
-/** BeginQuorumEpoch: the leader of an epoch announces itself to voters that do not fetch from it. */
+/** A leader sends BeginQuorumEpoch to announce its leadership to any voter that is not fetching from it. */
 
 type Partition = BeginQuorumEpochRequest['topics'][number]['partitions'][number]
 
@@ -37,8 +37,8 @@ export function handleBeginQuorumEpochRequest(
 const refusal = (errorCode: ErrorCode): BeginQuorumEpochResponse => ({ errorCode, topics: [], nodeEndpoints: [] })
 
 /**
- * Makes this node a follower of the leader that sent the request. As in Apache Kafka, the node follows that leader even
- * if the request was addressed to a different voter. In that case the function returns INVALID_VOTER_KEY.
+ * Makes this node a follower of the leader that sent the request. A request that was meant for another voter gets
+ * INVALID_VOTER_KEY, but still takes effect, as in Apache Kafka.
  */
 function follow(
   quorum: QuorumState,

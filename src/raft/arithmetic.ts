@@ -35,15 +35,15 @@ export function successionDelayMs(place: number, candidates: number, maxMs: numb
 }
 
 /**
- * The longest random delay before a follower of an unreachable leader starts its first election. The delay is random
- * because simultaneous candidates would split the votes.
+ * When the leader becomes unreachable, each follower waits a random time, up to this long, before its first election.
+ * If all started at once, they would split the vote.
  */
 const ATTEMPT_SPREAD_MS = 150
 const MAX_DOUBLINGS = 10
 
 /**
- * Returns the upper limit of the random delay before an election when the leader is unreachable. The limit doubles with
- * each failed election, so that a voter cut off from a healthy leader does not flood the other voters with Vote
+ * A voter that cannot reach the leader waits a random time, up to this limit, before it starts an election. The limit
+ * doubles after each failed election, so that a voter cut off from a healthy leader does not flood the others with Vote
  * requests.
  */
 export const attemptSpreadMs = (attempts: number): number => ATTEMPT_SPREAD_MS * 2 ** Math.min(attempts, MAX_DOUBLINGS)

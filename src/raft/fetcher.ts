@@ -55,10 +55,9 @@ export function fetchFromAnyNode(quorum: QuorumState): number {
 }
 
 /**
- * Pauses fetching after corrupt data has arrived. Fetches from the bootstrap servers are paused too, because one of
- * those servers may be the leader that sent the data. The pause doubles with each failure at the same offset, so that a
- * large corrupt snapshot is not downloaded over and over. The pause is capped at half the fetch timeout, so that
- * neither the leader nor the follower times out.
+ * Pauses fetching after corrupt data has arrived, so that a large corrupt snapshot is not downloaded in a tight loop.
+ * The pause doubles each time, but is capped at half the fetch timeout so that no node times out. Fetches from the
+ * bootstrap servers pause too, since the leader may be one of those servers.
  */
 export function pauseFetches(quorum: QuorumState, role: Follower): void {
   const { retryBackoffMs, fetchTimeoutMs } = quorum.config
@@ -71,9 +70,8 @@ export function pauseFetches(quorum: QuorumState, role: Follower): void {
 }
 
 /**
- * Handles a refused connection. If the connection was to the leader, the follower treats the leader as unreachable. The
- * leader is recognized by its address, because it may have been contacted as a bootstrap server, and the node id of a
- * bootstrap server is unknown.
+ * Called when a peer refuses a connection. If that peer is the leader, the leader is marked as unreachable. It is
+ * recognized by its address, because a peer that was contacted as a bootstrap server has no known node id.
  */
 export function connectionRefused(quorum: QuorumState, { host, port }: Peer): void {
   const { role } = quorum
@@ -186,8 +184,7 @@ function truncate(quorum: QuorumState, role: Follower, end: EpochEnd): void {
  */
 function download(quorum: QuorumState, role: Follower, id: SnapshotId): void {
   if (role.download?.id.offset === id.offset && role.download.id.epoch === id.epoch) return
-  // The snapshot will replace this node's log, so it must cover all committed records. A committed record beyond the
-  // snapshot's end would disappear from the metadata image.
+  // The snapshot will replace this node's log. If it ended below the high watermark, committed records would be lost.
   assert(
     id.offset >= role.highWatermark,
     `the leader's snapshot ends at ${id.offset}, below the high watermark ${role.highWatermark}`,

@@ -14,11 +14,14 @@ export class Follower implements RoleState {
   readonly votedKey: ReplicaKey | undefined
   highWatermark: Offset
   /**
-   * The time at which the fetch timeout expires. A voter then starts an election. An observer keeps fetching, and
-   * `Raft.isLeaderSilent` is true until the leader answers again.
+   * The deadline for the next successful fetch from the leader. If it passes, a voter starts an election, while an
+   * observer just keeps trying.
    */
   fetchAtMs: number
-  /** True after a successful fetch in this epoch. The node then grants no pre-votes (KIP-996). */
+  /**
+   * True after a successful fetch in this epoch. That shows that the leader is alive, so this node refuses pre-votes
+   * (KIP-996).
+   */
   hasFetched = false
   /** The time at which this node next checks whether its entry in the voter set must be added or updated. */
   reportAtMs: number
@@ -28,8 +31,8 @@ export class Follower implements RoleState {
    */
   isLeaderUnreachable = false
   /**
-   * Number of elections that this voter has started because the leader was unreachable, since the leader's last
-   * response.
+   * How many elections this voter has started because it could not reach the leader. A response from the leader resets
+   * the count.
    */
   attempts = 0
   /** True once the current leader has accepted an UpdateRaftVoter request from this follower. */
@@ -84,9 +87,8 @@ export class Follower implements RoleState {
   }
 
   /**
-   * Schedules an early election, because the leader's port refuses connections (ADR 10). Apache Kafka would wait for
-   * the fetch timeout instead. This node no longer considers the leader healthy, so it now grants pre-votes to other
-   * voters. This node keeps trying to fetch until the election starts.
+   * Called when the leader refuses a connection. Schedules an early election (ADR 10), whereas Apache Kafka waits for
+   * the fetch timeout. Until the election, this node keeps trying to fetch, but also grants pre-votes to others.
    */
   leaderUnreachable(quorum: QuorumState): void {
     if (this.isLeaderUnreachable || !quorum.mayStartElection) return

@@ -18,8 +18,8 @@ interface NodeEndpoint {
 }
 
 /**
- * Extracts the leader's endpoint from the node endpoints of a response. The response has no listener name, so the
- * endpoint is taken to belong to the listener to which the request was sent.
+ * Finds the leader's host and port in a response's list of node endpoints. Responses carry no listener name, so this
+ * fills in the name of the listener that the request used.
  */
 export function endpointsIn(quorum: QuorumState, nodes: readonly NodeEndpoint[], leaderId: number): VoterEndpoint[] {
   const node = nodes.find(({ nodeId }) => nodeId === leaderId)
@@ -27,8 +27,8 @@ export function endpointsIn(quorum: QuorumState, nodes: readonly NodeEndpoint[],
 }
 
 /**
- * Returns false if a message names a leader for the current epoch that conflicts with what this node knows. An epoch
- * has only one leader.
+ * Returns false if a message contradicts what this node knows about the leader of the current epoch. An epoch has only
+ * one leader.
  */
 export function isConsistent({ role, local }: QuorumState, { epoch, leaderId }: LeaderInfo): boolean {
   if (epoch !== role.epoch || leaderId === NO_NODE || leaderId === role.leaderId) return true
@@ -36,9 +36,9 @@ export function isConsistent({ role, local }: QuorumState, { epoch, leaderId }: 
 }
 
 /**
- * Updates this node's role from the leader and epoch that another node has reported. If the reported epoch is higher
- * than the current epoch, this node moves to the reported epoch. If the two epochs are equal and this node did not know
- * the leader or the leader's endpoints, this node starts to follow the reported leader.
+ * Updates this node's state when another node reports the current leader and epoch. If the reported epoch is newer,
+ * this node moves to it. If it is the same epoch, this node only learns what it did not know yet: the leader's id or
+ * endpoints.
  */
 export function observeLeader(quorum: QuorumState, info: LeaderInfo): void {
   const { role } = quorum
@@ -58,11 +58,11 @@ export function observeLeader(quorum: QuorumState, info: LeaderInfo): void {
 }
 
 /**
- * Updates this node's role from the epoch, leader and error code in a response. Call it before using the rest of the
- * response.
- *
- * @returns `current` if the rest of the response can be used, or `failed` if the request must be repeated later.
- *   `moved` means that this node's role has changed, so the request no longer matters.
+ * Every Raft response names an epoch and a leader. This function updates the node's role to match, and must run before
+ * the rest of the response is used. It returns:
+ * - `current`: go on and use the response.
+ * - `failed`: retry the request later.
+ * - `moved`: the node's role has changed, so the request is obsolete.
  */
 export function observeResponse(
   quorum: QuorumState,

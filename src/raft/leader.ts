@@ -15,7 +15,7 @@ import type { ReplicaKey, Voter, VoterEndpoint, VoterSet } from './types.ts'
 import { appendVoters, settleChange, type VoterChange } from './voter-change.ts'
 import { isDescribed, isVoter, votersRecords, withVoter } from './voters.ts'
 
-/** A leader resigns if it has not heard from a majority of the voters for this multiple of the fetch timeout. */
+/** A leader resigns after CHECK_QUORUM times the fetch timeout without hearing from a majority of the voters. */
 const CHECK_QUORUM = 1.5
 
 export class Leader implements RoleState {
@@ -34,8 +34,8 @@ export class Leader implements RoleState {
   /** Time of the last BeginQuorumEpoch request, by voter id. */
   readonly lastBeginMs = new Map<number, number>()
   /**
-   * The endpoints and supported versions that statically configured voters have reported with UpdateRaftVoter, by node
-   * id.
+   * What each voter of a static quorum has reported about itself in UpdateRaftVoter: its endpoints and supported
+   * versions. Keyed by node id.
    */
   readonly reported = new Map<number, Voter>()
   highWatermark: Offset = UNKNOWN_OFFSET
@@ -47,10 +47,7 @@ export class Leader implements RoleState {
   candidate: { readonly request: AddRaftVoterRequest; isSent: boolean } | undefined
   #voters: VoterSet
   #checkQuorumAtMs: number
-  /**
-   * The ids of the voters that have contacted this leader since it last confirmed that it is in contact with a
-   * majority.
-   */
+  /** The ids of the voters that this leader has heard from since its last successful quorum check. */
   readonly #contacted = new Set<number>()
 
   constructor(candidate: Candidate, quorum: QuorumState) {
@@ -191,9 +188,9 @@ export class Leader implements RoleState {
   }
 
   /**
-   * Advances the high watermark to the offset that a majority of the voters has reached. For the leader itself, only
-   * records that are synced to disk count toward that majority (ADR 7). Otherwise, a power failure of the leader could
-   * leave a committed record on less than a majority of the voters, and the next leader might lack it.
+   * Advances the high watermark to the offset that a majority of the voters has reached. The leader counts its own
+   * records only once they are synced to disk (ADR 7). Otherwise a power failure could erase its copy, leaving a
+   * committed record on too few voters to survive the next election.
    */
   advance(quorum: QuorumState): void {
     const endOffsets = this.replicas.voters.map(({ endOffset }) => endOffset)
@@ -206,7 +203,7 @@ export class Leader implements RoleState {
     completeFetches(quorum, quorum.parked.takeAll())
   }
 
-  /** Returns whether the removal of this leader from the voters is committed. */
+  /** Returns whether this leader has been removed from the voter set and that change is committed. */
   #hasLeft({ log, local }: QuorumState): boolean {
     return log.voterSet !== undefined && !isVoter(this.#voters, local) && log.voterSet.offset < this.highWatermark
   }

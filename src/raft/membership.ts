@@ -14,8 +14,8 @@ import { isDescribed, voterOf } from './voters.ts'
  */
 
 /**
- * Asks the leader to add this node to the voter set, or to update its entry there. The request takes the place of a
- * fetch, and is sent at most once per fetch timeout. Returns whether a request was sent.
+ * Asks the leader to add this node as a voter, or to update its details if it already is one. Does so at most once per
+ * fetch timeout. Returns true if a request was sent, in which case the caller holds off its next fetch.
  */
 export function requestMembership(quorum: QuorumState, role: Follower, leader: Peer): boolean {
   if (!quorum.options.controllerRole || quorum.nowMs < role.reportAtMs) return false
@@ -25,8 +25,9 @@ export function requestMembership(quorum: QuorumState, role: Follower, leader: P
 }
 
 /**
- * Sends UpdateRaftVoter if the log has outdated endpoints or kraft.version levels for this voter. A statically
- * configured voter has no entry in the log, and sends the request once to each new leader.
+ * Sends UpdateRaftVoter, which tells the leader this voter's endpoints and supported kraft.version range. In a dynamic
+ * quorum, it is sent when this voter's entry in the voter set is out of date. In a static quorum, it is sent once to
+ * each new leader.
  */
 function report(quorum: QuorumState, role: Follower, leader: Peer): boolean {
   const isKnown = quorum.log.kraftVersion === 0 ? role.hasReported : isDescribed(quorum.voters, quorum.localVoter)
@@ -36,9 +37,9 @@ function report(quorum: QuorumState, role: Follower, leader: Peer): boolean {
 }
 
 /**
- * Asks the leader to add this controller to the voters, if controller.quorum.auto.join.enable is set and kraft.version
- * is 1. If the voter set still lists this controller with an old directory id, as after a disk replacement, asks the
- * leader to remove that entry instead.
+ * Asks the leader to make this controller a voter. This requires controller.quorum.auto.join.enable and kraft.version
+ * 1. After a disk replacement it takes two calls. The first removes the voter entry with the old directory id, and the
+ * second adds the new entry.
  */
 function join(quorum: QuorumState, leader: Peer): boolean {
   const { clusterId, config } = quorum.options
@@ -64,8 +65,8 @@ function join(quorum: QuorumState, leader: Peer): boolean {
 }
 
 /**
- * Handles an AddRaftVoter response. Returns false if the next request to the leader must wait for the retry backoff.
- * REQUEST_TIMED_OUT needs no backoff, because `requestMembership` already spaces out the attempts to join.
+ * Decides whether to back off after an AddRaftVoter response: false means back off. No backoff is needed after a
+ * timeout, because attempts to join the quorum are spaced out anyway.
  */
 export const handleAddRaftVoterResponse = (_: QuorumState, { errorCode }: AddRaftVoterResponse): boolean =>
   isTemporary(errorCode) || errorCode === ErrorCode.DUPLICATE_VOTER

@@ -57,7 +57,10 @@ export class ParkedFetches {
     return this.#take(({ untilMs }) => untilMs <= this.#quorum.nowMs)
   }
 
-  /** Removes and returns the fetches that wait for a record below `endOffset`. */
+  /**
+   * Called when the log has grown to `endOffset`. Removes and returns the waiting fetches that now have records to
+   * read.
+   */
   takeBelow(endOffset: Offset): FetchCall[] {
     return this.#take(({ offset }) => offset < endOffset)
   }

@@ -18,8 +18,8 @@ export function onlyPartition<P>(
 }
 
 /**
- * Returns a request's entry for the metadata partition, if that is the only partition in the request. Otherwise returns
- * undefined. This function is for the APIs that identify topics by name.
+ * Extracts the entry for `__cluster_metadata-0` from a Raft request that identifies topics by name. Returns undefined
+ * if the entry is missing or the request also lists other partitions.
  */
 export const metadataPartition = <P extends { readonly partitionIndex: number }>(
   topics: readonly { readonly topicName: string; readonly partitions: readonly P[] }[],

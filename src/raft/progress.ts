@@ -30,9 +30,10 @@ const unknownProgress = (key: ReplicaKey): Progress => ({
 })
 
 /**
- * Records a replica's fetch from `endOffset`. The replica is caught up now if `endOffset` has reached the leader's
- * current log end offset. Otherwise, the replica counts as caught up at the time of its previous fetch, if `endOffset`
- * has reached the log end offset that the leader had at that time.
+ * Records a replica's fetch, and updates the time at which the replica was last caught up.
+ *
+ * Under constant writes, even a healthy replica is always a little behind. So a replica that has reached the leader's
+ * end offset from one fetch ago counts as having been caught up at the time of that fetch.
  */
 export function recordFetch(progress: Progress, endOffset: Offset, leaderEndOffset: Offset, nowMs: number): void {
   if (endOffset >= leaderEndOffset) progress.lastCaughtUpMs = nowMs
@@ -53,13 +54,13 @@ export const hasCaughtUp = (progress: Progress | undefined, nowMs: number): bool
 /** Progress of the other replicas, as the leader knows it. */
 export class Replicas {
   /**
-   * All voters except the leader. The entry of a statically configured voter has no directory id, so a fetch from that
-   * node matches the entry whatever directory id the fetch carries.
+   * All voters except the leader. Statically configured voters have no directory id here, so their fetches are matched
+   * by node id alone.
    */
   #voterSet: VoterSet = []
   /**
-   * The progress of each voter, in the order of `#voterSet`. An entry's `key` has the directory id that the voter sent
-   * in its last fetch.
+   * The replication progress of each voter, in the same order as the voter set. The directory id in each entry is the
+   * one from that voter's latest Fetch request.
    */
   #voters: Progress[] = []
   /** Progress of observers, in the order of their last fetch. */

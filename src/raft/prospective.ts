@@ -18,8 +18,8 @@ export class Prospective implements RoleState {
   readonly highWatermark: number
   readonly election: Election
   /**
-   * The number of elections that this node has started since its leader became unreachable. The number is 0 if the
-   * current election was not caused by an unreachable leader.
+   * How many elections this node has started since its leader became unreachable. It is 0 if the current election has
+   * another cause.
    */
   readonly attempts: number
   votedKey: ReplicaKey | undefined

@@ -66,8 +66,9 @@ export class QuorumState {
 
   constructor(options: RaftOptions) {
     this.options = options
-    // With an even number of voters, a voter that lost its log can safely vote. Any two majorities then share at least
-    // two voters, so another shared voter still has the committed records.
+    // A voter that has lost its log could help to elect a leader that lacks committed records. An even number of voters
+    // rules this out. With 4 voters, for example, a commit and an election each need 3. So at least 2 voters take part
+    // in both, and one of them still has the records.
     this.mayHaveLostLog = options.mayHaveLostLog === true && options.staticVoters.length % 2 === 1
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })
@@ -104,13 +105,13 @@ export class QuorumState {
   }
 
   /**
-   * Whether this node may start an election. It must be a voter, or a removed voter whose removal may not be committed
-   * yet.
+   * Whether this node may start an election. Only voters may. A removed voter keeps this right until it knows that its
+   * removal is committed.
    */
   get mayStartElection(): boolean {
     if (!this.options.controllerRole) return false
-    // A voter that may have lost records votes only for candidates with an empty log. So if its own log is not empty,
-    // it cannot even vote for itself.
+    // A voter that may have lost records cannot tell whether a candidate's log is complete. So it votes only for
+    // candidates with an empty log, as in a brand-new cluster. The same rule applies to voting for itself.
     if (this.mayHaveLostLog && (this.log.endOffset > 0 || this.isLogPending)) return false
     if (this.isVoter) return true
     // A removed voter may still start elections until its removal is known to be committed. It might have the longest
@@ -175,9 +176,8 @@ export class QuorumState {
   }
 
   /**
-   * Picks a random time for this node's next attempt to get elected while the leader is unreachable. The possible delay
-   * doubles with the number of failed `attempts`. Callers use this time only if it is earlier than their regular fetch
-   * timeout or election timeout.
+   * When the leader is unreachable, this node starts an election early instead of waiting for its timeout. Picks a
+   * random time for that election. The maximum delay doubles with each failed attempt.
    */
   drawAttemptAtMs(attempts: number): number {
     return this.nowMs + this.options.random.below(attemptSpreadMs(attempts))
@@ -273,14 +273,14 @@ export class QuorumState {
     return this.#shutdownAtMs !== undefined
   }
 
-  /** Time at which a node that shuts down stops waiting for a new leader. */
+  /** During shutdown, a leader resigns and waits for a successor. This is the deadline for that wait. */
   get shutdownAtMs(): number {
     return this.#shutdownAtMs ?? Number.POSITIVE_INFINITY
   }
 
   /**
-   * Whether a node that is shutting down can stop now. A leader that has resigned can stop once there is a new leader
-   * or the shutdown timeout has expired. Any other node, including a sole voter, can stop at once.
+   * Whether the node may finish shutting down. A leader that has resigned waits until its successor is elected or the
+   * shutdown times out. All other nodes may finish at once, and so may a leader that is the only voter.
    */
   get isShutDown(): boolean {
     if (!this.isShuttingDown) return false

@@ -33,8 +33,9 @@ import type {
 } from './types.ts'
 
 /**
- * The KRaft state machine (KIP-595, KIP-630, KIP-853, KIP-996), which does no I/O. types.ts describes its inputs and
- * outputs, and quorum-state.ts its roles. A sole voter is the leader after the first call of `ready`.
+ * The KRaft state machine (KIP-595, KIP-630, KIP-853, KIP-996). It does no I/O itself: the caller collects the pending
+ * I/O by calling `ready()`. If this node is the only voter, it is already the leader after the first such call. See
+ * types.ts for the inputs and outputs, and quorum-state.ts for the roles.
  */
 export class Raft {
   readonly #quorum: QuorumState
@@ -88,8 +89,8 @@ export class Raft {
   }
 
   /**
-   * Called when fetched records could not be appended. This node pauses before it fetches the records again, because
-   * the records may be damaged in the leader's log, and the next fetch would then fail too.
+   * Called when fetched records could not be appended. Backs off before the next fetch, to avoid a busy loop if the
+   * leader's copy is corrupt.
    */
   appendFailed(): void {
     const quorum = this.#quorum
@@ -127,8 +128,8 @@ export class Raft {
   }
 
   /**
-   * Upgrades kraft.version if this node leads `epoch`, and returns an error code. The code is NONE if the upgrade was
-   * accepted, if none was needed, or if `validateOnly` is set and the upgrade would be possible.
+   * Upgrades kraft.version to `level`. This node must be the leader in `epoch`. With `validateOnly`, it only checks
+   * that the upgrade is possible. Asking for the current level is not an error.
    */
   upgradeKRaftVersion(request: { epoch: number; level: number; validateOnly: boolean }): ErrorCode {
     const errorCode = upgradeKRaftVersion(this.#quorum, request)
@@ -170,8 +171,8 @@ export class Raft {
   }
 
   /**
-   * Whether this node knows that it has all committed records. A follower knows this once it has reached the high
-   * watermark that its leader last reported. A leader knows it once its own high watermark is known.
+   * Whether this node is sure to have all committed records. A follower must have caught up to the leader's last
+   * reported high watermark. A leader must have established its high watermark.
    */
   get hasAllCommitted(): boolean {
     const { role } = this.#quorum
@@ -197,7 +198,7 @@ export class Raft {
     return this.#quorum.isVoter
   }
 
-  /** Returns the I/O that has become due since the last call, which src/quorum must carry out. */
+  /** Returns the I/O actions that have been queued since the last call. The caller must carry them out. */
   ready(): Ready {
     return this.#quorum.effects.take(this.#quorum.leadership)
   }

@@ -13,8 +13,9 @@ export const leaderOf = ({ role }: QuorumState): { leaderId: number; leaderEpoch
 })
 
 /**
- * Returns a list with the leader's endpoint for the listener on which the request arrived. The list is empty if that
- * endpoint is unknown, or if this version of the response has no field for endpoints.
+ * Builds a response's `nodeEndpoints` field, which tells the sender where to reach the leader on `listener`. It is
+ * empty if that endpoint is unknown.
+ * @param hasField false for response versions that lack the field
  */
 export function nodeEndpoints(quorum: QuorumState, listener: string, hasField: boolean) {
   const endpoint = hasField ? quorum.leaderEndpoint(listener) : undefined
@@ -42,8 +43,8 @@ export function leaderRequestError(quorum: QuorumState, epoch: number): ErrorCod
 }
 
 /**
- * Returns whether the request is addressed to another node or directory. A negative node id or an all-zero directory id
- * means that the sender left the field unset, and such a field is not checked.
+ * Returns whether the request was meant for a different node id or directory id. An unset id (negative or all zeros)
+ * matches anything.
  */
 export function isMisaddressed({ local }: QuorumState, id: number, directoryId: string): boolean {
   return (id >= 0 && id !== local.id) || (directoryId !== ZERO_UUID && directoryId !== local.directoryId)

@@ -16,13 +16,15 @@ import type { Random } from '../base/random.ts'
 import type { Clock } from '../base/time.ts'
 
 /**
- * This file defines the inputs and outputs of the Raft state machine, which does no I/O itself. `RaftDriver` in
- * src/quorum does the I/O. An input is a call from the driver: `receive` for a request, `handleResult` for a response,
- * `tick` at `nextDeadlineMs`, and `logChanged` after an append, truncation or sync. The other inputs are
- * `snapshotInstalled`, `resign`, `shutdown` and `upgradeKRaftVersion`. If data from the leader is damaged, the driver
- * calls `appendFailed` instead of `logChanged`, and `snapshotFailed` instead of `snapshotInstalled`. After each input,
- * the driver calls `ready()` and carries out the returned actions in the order that `Ready` describes. Only then does
- * the driver give the next input.
+ * The inputs and outputs of the Raft state machine. The state machine does no I/O. `RaftDriver` in src/quorum does
+ * that, and passes in these inputs:
+ * - `receive` for a request, and `handleResult` for a response
+ * - `tick` when the time `nextDeadlineMs` is reached
+ * - `logChanged` after an append, truncation or sync, or `appendFailed` if the leader's records were damaged
+ * - `snapshotInstalled`, or `snapshotFailed` if the leader's snapshot was damaged
+ * - `resign`, `shutdown` and `upgradeKRaftVersion`
+ * After each input, the driver calls `ready()` to get the resulting actions. It must carry them out before the next
+ * input, in the order documented on `Ready`.
  */
 
 /**
@@ -95,10 +97,9 @@ export interface LogView {
    */
   readonly lastEpoch: number
   /**
-   * Searches the log's epoch history for the largest epoch that is not above `epoch`, and returns that epoch with its
-   * end offset. The history includes an epoch that `Ready.beginEpoch` has started, even if that epoch has no record
-   * yet. If the search finds nothing, returns the epoch and offset of the oldest snapshot, or 0 for both if there is no
-   * snapshot.
+   * Finds the log's latest leader epoch at or below `epoch`, and returns it with its end offset. The result can be a
+   * new epoch that has no records yet. If the log does not go back far enough, the result is the oldest snapshot's
+   * epoch and offset, or zeros if there is no snapshot.
    */
   endOfEpoch(epoch: number): EpochEnd
   /**
@@ -110,10 +111,12 @@ export interface LogView {
   /** Returns the size in bytes of a complete snapshot; undefined if it is missing or is the bootstrap checkpoint. */
   snapshotSize(id: SnapshotId): number | undefined
   /**
-   * The newest voter set, committed or not. It comes from the log, or from the latest snapshot if the log has no voter
-   * set. The value is undefined if the voters are statically configured. For a set from the log, `offset` is the offset
-   * of the set's record. For a set from a snapshot, `offset` is the snapshot's last offset, which is -1 for the
-   * bootstrap checkpoint. The same object is returned until the set changes.
+   * The newest voter set, committed or not. Undefined for a static quorum. The same object is returned until the set
+   * changes.
+   * `offset` depends on where the set comes from:
+   * - the log: the offset of the set's record
+   * - a snapshot: the snapshot's last offset
+   * - the bootstrap checkpoint: -1
    */
   readonly voterSet: { readonly voters: VoterSet; readonly offset: Offset } | undefined
   /**
@@ -159,9 +162,9 @@ export interface RaftOptions {
   /** Content of quorum-state; undefined if there is no file. */
   readonly stored: ElectionState | undefined
   /**
-   * True if this voter's disk may have been replaced, so that the voter may have lost records that it has acknowledged.
-   * This is suspected if the metadata log is empty at startup, and the node either finds its metadata directory
-   * unformatted or already stores topic partitions. The default is false.
+   * True if this voter may have lost records that it had acknowledged, for example because its disk was replaced. This
+   * is suspected if the node starts with an unformatted metadata directory, or with partition data but an empty
+   * metadata log. The default is false.
    */
   readonly mayHaveLostLog?: boolean
   readonly clock: Clock
@@ -257,8 +260,8 @@ export interface Peer {
 }
 
 /**
- * A request that the Raft state machine wants sent to another node, without retries. The sender must pass the response,
- * or an error, to `handleResult` within `timeoutMs`.
+ * A request from the Raft state machine to another node. The caller sends it once, without retries. Within `timeoutMs`,
+ * the caller must pass the response or an error to `handleResult`.
  */
 export type OutgoingRequest = {
   [A in SentApi as A['apiKey']]: {
@@ -271,9 +274,10 @@ export type OutgoingRequest = {
 }[SentApi['apiKey']]
 
 /**
- * The outcome of a request to another node: either the response or an error code. The code is UNSUPPORTED_VERSION if
- * the peer supports no version of the API that has all the fields that the request needs. The code is
- * BROKER_NOT_AVAILABLE if the peer's port refuses connections. Any other code means that the peer may still be running.
+ * The outcome of a request to another node: a response or an error code.
+ * - UNSUPPORTED_VERSION: the peer's API versions lack a field that the request needs.
+ * - BROKER_NOT_AVAILABLE: the peer refused the connection.
+ * - Any other code: the request failed, but the peer may still be running.
  */
 export type RequestResult =
   | { readonly requestId: number; readonly body: SentApi['response']; readonly error?: undefined }
@@ -285,12 +289,15 @@ export type SnapshotStep =
   | { readonly step: 'begin'; readonly id: SnapshotId }
   | { readonly step: 'write'; readonly id: SnapshotId; readonly position: number; readonly bytes: Buffer }
   /**
-   * Verifies the downloaded file, gives it its final name, empties the log so that it restarts at the snapshot's end
-   * offset, and loads the snapshot. `RaftDriver` then calls `snapshotInstalled`. If the file is damaged, `RaftDriver`
-   * removes it and calls `snapshotFailed` instead.
+   * Replaces the log with the downloaded snapshot. The file is verified, renamed and loaded, and the log starts over,
+   * empty, at the snapshot's end offset. The outcome is reported to Raft through `snapshotInstalled`. A damaged file is
+   * deleted and reported through `snapshotFailed`.
    */
   | { readonly step: 'install'; readonly id: SnapshotId }
-  /** Removes the partial file: the leader no longer has this snapshot, or there is another leader. */
+  /**
+   * Abandons a snapshot download and removes its partial file. This happens when the leader changes or no longer has
+   * the snapshot.
+   */
   | { readonly step: 'drop'; readonly id: SnapshotId }
 
 export type RoleName = 'unattached' | 'prospective' | 'candidate' | 'leader' | 'follower' | 'resigned'
@@ -311,17 +318,17 @@ export interface Leadership {
 }
 
 /**
- * The I/O actions that the Raft state machine asks its caller to carry out, in field order unless a field says
- * otherwise. An undefined field or an empty list needs no action. The caller must call `logChanged` after any
- * truncation, new epoch, append or sync of the log, even one that was not requested here.
+ * The I/O actions that the Raft state machine asks its caller to perform. Perform them in field order, unless a field
+ * says otherwise.
+ * Report every change to the log back to the state machine with `logChanged`, even a change that it did not ask for.
+ * Changes are truncations, appends, syncs and new epochs.
  */
 export interface Ready {
   /** The new content of the quorum-state file. It must be written and synced before any other action. */
   readonly electionState: ElectionState | undefined
   /**
-   * The new high watermark. It never decreases, and is at least the end offset of an installed snapshot. The caller
-   * must first carry out the changes to the log (the fields `truncateTo` through `snapshot`), and only then apply this
-   * value.
+   * The new high watermark. The caller must first carry out the truncation, appends and snapshot installation that the
+   * other fields ask for. The high watermark never decreases, and is at least the end offset of an installed snapshot.
    */
   readonly highWatermark: Offset | undefined
   /**
@@ -335,8 +342,8 @@ export interface Ready {
    */
   readonly truncateTo: Offset | undefined
   /**
-   * The new epoch in which this node has become the leader. Before anything is appended, the log's epoch history must
-   * record that this epoch starts at the current log end offset.
+   * Set to the new epoch when this node has just become leader. Before appending anything, the caller must record that
+   * the epoch starts at the current log end offset.
    */
   readonly beginEpoch: number | undefined
   /**

@@ -25,9 +25,8 @@ export class Unattached implements RoleState {
   }
 
   /**
-   * Returns whether this node votes for `candidate`. A node that has already voted in this epoch votes only for the
-   * same candidate again. A node that has not voted yet requires that no leader is known, and that the candidate's log
-   * is at least as complete as the local log.
+   * Returns whether this node votes for `candidate`. A vote cannot be changed within an epoch. `isUpToDate` means that
+   * the candidate's log is at least as complete as this node's log.
    */
   grantsVote(candidate: ReplicaKey, isUpToDate: boolean): boolean {
     if (this.votedKey !== undefined) return matchesKey(this.votedKey, candidate)

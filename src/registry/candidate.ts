@@ -31,9 +31,9 @@ export class JobResults {
 }
 
 /**
- * The text forms into which a stored schema is converted before it is compared with a request's schema. Several forms
- * are needed, because one schema can be stored as different texts: it may have been registered with `normalize`, or by
- * another registry implementation.
+ * How much to normalize schema texts before comparing them. The same schema can be stored as different texts, for
+ * example if it was registered with `normalize`. 'loose' goes furthest: it also hides the rewrites that other
+ * registries make.
  */
 type Form = 'asGiven' | 'normalized' | 'loose'
 
@@ -58,7 +58,9 @@ interface CandidateOptions {
   readonly printed: Printed
 }
 
-/** A request's validated schema, with methods that compare it with the existing versions of one subject. */
+/**
+ * A schema that a client has submitted, already validated. Its methods compare it with a subject's existing versions.
+ */
 export class Candidate {
   /**
    * What is stored if the schema is registered as a new version of the subject. The schema text is in the registry's
@@ -113,8 +115,8 @@ export class Candidate {
   }
 
   /**
-   * Searches all subjects in the schema context for a version with the same content as this schema. A registration
-   * reuses the schema id of such a version.
+   * Finds a registered schema with the same content, so that its id can be reused. The search covers all subjects in
+   * this schema's context (its namespace in the registry).
    */
   sameContent(): Version | undefined {
     const { state, subject, printed } = this.#options
@@ -126,8 +128,8 @@ export class Candidate {
   }
 
   /**
-   * Throws a RegistryError if the format's own compiler, such as protoc, would refuse the schema. The check is skipped
-   * if the same content is already registered under a schema id.
+   * Throws a RegistryError for a schema that the official compiler, such as protoc, would reject. Schemas that are
+   * already registered are exempt.
    */
   checkCompiles(): void {
     const { objection } = this.#options.printed
@@ -135,9 +137,9 @@ export class Candidate {
   }
 
   /**
-   * Finds the newest version of the subject that has this schema, even if the version's text is formatted differently.
-   * A version with identical text is preferred, unless the `normalize` option is set. Metadata and rules are compared
-   * only if the request has them.
+   * Finds the newest version of the subject that already has this schema, even if it is formatted differently. A
+   * version with identical text is preferred, unless `normalize` is set. Any metadata or rules in the request must
+   * match too.
    */
   async findVersion(withDeleted = false): Promise<Version | undefined> {
     const { state, subject, normalize, printed, jobs, schema } = this.#options
@@ -154,11 +156,11 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // If `keepsSpelling` is false, the numbers in this version's schema may have been rounded to doubles. So also try
-      // the client's schema with its numbers rounded.
+      // Some registries round a schema's numbers to doubles when they store it. If this version may have been stored
+      // that way, compare it with a rounded copy of the client's schema.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
-      // If this version already matches exactly, do not reformat its schema. Reformatting can reorder the JSON keys of
-      // an Avro schema, which would break the match.
+      // Try an exact match before reformatting the stored schema. Reformatting can reorder the JSON keys of an Avro
+      // schema, which would spoil the match.
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')
       if (found === exact || (found === rounded && !version.keepsSpelling)) return version
@@ -210,8 +212,8 @@ export class Candidate {
   }
 
   /**
-   * Finds the first of `versions` with which the schema is incompatible, and returns the reasons for that
-   * incompatibility. Returns an empty list if there is no such version.
+   * Checks the schema against each of `versions`, and stops at the first that is incompatible. Returns the reasons, or
+   * an empty list if all are compatible.
    */
   async incompatibilities(versions: readonly Version[]): Promise<string[]> {
     const { passed } = this.#options.results
@@ -241,8 +243,9 @@ export class Candidate {
   }
 
   /**
-   * Calls `use` with the text of a stored schema and its references. If this registry finds the schema invalid, the
-   * error is returned instead of thrown. That can happen with a schema that another registry implementation has stored.
+   * Calls `use` with the text of a stored schema and its references. Returns a RegistryError instead of throwing it.
+   * Such errors are to be expected, since another registry may have stored a schema that this registry considers
+   * invalid.
    */
   async #withStored<T>(version: Version, use: (schema: SchemaTexts) => Promise<T>): Promise<T | RegistryError> {
     try {

@@ -56,9 +56,7 @@ export function parseLogins(text: string): Login[] | undefined {
   return entries.includes(null) ? undefined : entries.map((entry) => ({ user: entry![1]!, password: entry![2]! }))
 }
 
-/**
- * Returns a message that says why the registry must not open its HTTP port with these settings, or undefined if it may.
- */
+/** Validates the schema registry's settings. Returns an error message if they are inconsistent or unsafe. */
 export function problemOfRegistry(config: RegistryConfig): string | undefined {
   const at = parseHttpAddress(config['odradek.schema.registry.listener'] ?? '')
   if (at === undefined && config['odradek.schema.registry.validated.topics'].length > 0)

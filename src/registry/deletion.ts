@@ -53,9 +53,8 @@ const SOFT_DELETED = 'was soft deleted. Set permanent=true to delete it permanen
 const NOT_SOFT_DELETED = 'was not deleted first before being permanently deleted.'
 
 /**
- * Throws if the `versions` to be deleted are still referenced by another schema. A soft deletion ignores references
- * from soft-deleted schemas. A permanent deletion does not, because clients can still fetch a soft-deleted schema by id
- * and then need the schemas that it references.
+ * Throws if another schema references one of the versions to be deleted. Even a soft-deleted schema blocks a permanent
+ * deletion, because clients can still fetch it by id and then need its references.
  */
 function checkUnreferenced(state: RegistryState, versions: readonly Version[], isPermanent: boolean): void {
   const deleted = new Set(versions)

@@ -1,6 +1,6 @@
-// This file imports schema versions from another registry, and keeps their ids. Imported schemas are trusted, like the
-// records that another registry writes directly to the `_schemas` topic: they are neither parsed nor checked for
-// compatibility.
+// This file imports schema versions from another registry, and keeps their ids. The schemas are trusted, so they are
+// neither parsed nor checked for compatibility. The same goes for schemas that another registry writes directly to
+// `_schemas`.
 import type { CompatibilityLevel } from './config.ts'
 import { type Content, fingerprintOf } from './content.ts'
 import { notPermitted } from './errors.ts'
@@ -90,8 +90,8 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // If a schema's GUID is not its fingerprint, the schema comes from a registry other than Odradek. Such a registry may
-  // have rounded the schema's numbers, so `keepsSpelling` (the second argument) is false.
+  // The second argument says whether the numbers in the schema's text are exact. Other registries may round them, so it
+  // is true only for schemas exported from Odradek, which uses the fingerprint as the GUID.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   // The imported version keeps its original GUID.
   return { key, value: { ...value, guid, deleted } }

@@ -17,9 +17,9 @@ export type ClientCounting = IndexCounting | 'unknown'
  * @param client the HTTP header Confluent-Client-Version, such as `python/2.16.2`, or else the User-Agent header
  */
 export function countingOf(schema: string, client = ''): ClientCounting {
-  // Confluent's serializers for Python and JavaScript both send the schema as a FileDescriptorProto in Base64, so only
-  // the client's name tells them apart. When numbering nested types, the Python serializer includes the types generated
-  // for `map` fields, and the JavaScript serializer skips them.
+  // A Base64 schema can come from Confluent's Python serializer or its JavaScript one, and only the client name tells
+  // which. The two number nested Protobuf types differently: Python includes the types generated for `map` fields, and
+  // JavaScript skips them.
   if (isSerialized(schema))
     return client.startsWith('python/')
       ? 'withMapEntries'
@@ -29,16 +29,15 @@ export function countingOf(schema: string, client = ''): ClientCounting {
   // Confluent's Go serializer numbers the message types by their order in its compiled descriptor. The `.proto` text
   // that it sends does not reveal that order, so the registry cannot tell which number stands for which type.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // The client has sent `.proto` text, and counts only the message types declared there. A declared type for a `map`
-  // field can be recognized by `option map_entry`.
+  // This client counts exactly the message types declared in its `.proto` text. Check whether the text spells out the
+  // types that Protobuf generates for `map` fields. They are marked with `option map_entry`.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 
 /**
- * Returns the `_schemas` records that add `counting` to `version.countings`. The result is empty if `counting` is
- * already listed, or if the schema version is deleted or read-only.
- *
- * @param counting how a client numbers the nested message types of a Protobuf schema
+ * Clients differ in how they number the nested message types of a Protobuf schema. Returns the `_schemas` records that
+ * save one client's numbering with the schema version. The list is empty if the numbering is already saved, or if the
+ * version is deleted or read-only.
  */
 export function countingRecords(
   state: RegistryState,

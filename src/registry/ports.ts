@@ -19,8 +19,8 @@ export interface SchemasTopic {
   /** The topic id in this node's metadata, or undefined if there is no such topic. */
   readonly id: string | undefined
   /**
-   * The offset after the last committed record. It is defined only if this node has the only replica of `_schemas`,
-   * because the node then knows the offset without asking another broker.
+   * The high watermark of `_schemas`, if this node holds its only replica. Otherwise it is undefined, and the leader
+   * must be asked.
    */
   readonly knownEnd: number | undefined
   /** Whether the registries of other nodes may also write to the `_schemas` topic. */
@@ -35,9 +35,9 @@ export interface SchemasTopic {
    */
   checkMissing(): Promise<void>
   /**
-   * Asks the partition's leader for the offset after the last committed record. Returns undefined if the leader is
-   * newly elected and does not know that offset yet. Rejects if the broker that answered cannot be confirmed to still
-   * be the leader, because a replaced leader may report an outdated offset.
+   * Asks the partition's leader for the high watermark. Returns undefined if a newly elected leader does not know it
+   * yet. A deposed leader could report a stale offset, so the call rejects if it cannot confirm that the broker still
+   * leads.
    */
   end(): Promise<number | undefined>
   /**
@@ -48,8 +48,9 @@ export interface SchemasTopic {
    */
   read(from: Position, lastEpoch: number): Promise<Buffer | undefined>
   /**
-   * Appends a batch if the log ends at the position `at`, and resolves with true when the batch is committed. Resolves
-   * with false if the log ends elsewhere. If the promise rejects, the batch may or may not have been appended.
+   * Appends a batch as a compare-and-set: `at` is where the caller expects the log to end. Resolves with true once the
+   * batch is committed, or with false if the log ends elsewhere. If the promise rejects, the batch may or may not have
+   * been appended.
    */
   append(at: Position, batch: Buffer): Promise<boolean>
 }

@@ -64,8 +64,8 @@ function imported(
 }
 
 /**
- * Returns the `_schemas` record that adds a version to a subject, and the response for the client. If the schema is
- * already registered as the version `same`, the new version reuses that version's GUID and schema text.
+ * Builds the `_schemas` record and the client response for a subject's new version.
+ * @param same an existing version with the same schema, whose GUID and text are reused
  */
 function added(
   subject: string,

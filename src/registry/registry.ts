@@ -94,8 +94,8 @@ export class Registry {
 }
 
 function lookupIn(store: Store): SchemaLookup {
-  // Resolves with the result of `find`. Rejects if that result is undefined and this node's copy of `_schemas` may be
-  // outdated.
+  // Runs `find` on this node's copy of the `_schemas` topic. An outdated copy cannot prove that an item does not exist,
+  // so a miss in such a copy rejects instead of returning undefined.
   const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
     store
       // Report a missing item as a 404. `store.read` turns the 404 into an "unavailable" error if this node's copy of

@@ -14,8 +14,8 @@ export interface StartSchema {
   /** The format of the schema. By default it is detected from the extension of the file and from the text. */
   readonly schemaType?: SchemaType | undefined
   /**
-   * The schemas that this schema refers to. If this field is omitted, the references are found by searching this
-   * schema's text for the names of the schemas that were registered earlier during startup.
+   * The schemas that this schema refers to. By default, they are detected automatically: the names used in this schema
+   * are looked up among the schemas registered before it at startup.
    */
   readonly references?: readonly SchemaReference[] | undefined
 }
@@ -52,9 +52,9 @@ export interface EarlierSchema extends StartSchema {
 }
 
 /**
- * Returns the request that registers a schema during startup. Unless the schema lists its references, they are derived
- * from its text: each Avro type name, Protobuf import or `$ref` is looked up among the `earlier` schemas. If several of
- * those schemas match, the last one wins.
+ * Builds the request that registers a schema at startup. If the schema lists no references, they are inferred from its
+ * Avro type names, Protobuf imports or `$ref`s. These names are looked up in `earlier`, the schemas registered before
+ * it. The last match wins.
  */
 export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]): SchemaRequest {
   const { text, file = '', schemaType = typeOfSchemaFile(file, text) } = schema
@@ -68,8 +68,8 @@ export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]
 }
 
 /**
- * If the Avro schema `text` uses the top-level type of `other` without defining it, returns an array with that type's
- * full name. Otherwise returns an empty array.
+ * Finds out whether the Avro schema `text` refers to the top-level type of the schema `other`. If so, returns that
+ * type's full name, as in `['com.shop.Address']`. Otherwise returns `[]`.
  */
 function avroNames(text: string, other: EarlierSchema): string[] {
   const top = jsonOf(other.text)
@@ -81,8 +81,8 @@ function avroNames(text: string, other: EarlierSchema): string[] {
 }
 
 /**
- * Returns the Protobuf imports and `$ref` URLs in `text` that refer to the schema `other`. An import or URL refers to
- * `other` if it matches the subject, the `$id` or the file name of `other`.
+ * Returns the Protobuf imports and `$ref` URLs in `text` that point to the schema `other`, whether by its subject, its
+ * `$id` or its file name.
  */
 function fileNames(text: string, other: EarlierSchema): string[] {
   const pattern = /\bimport\s+(?:public\s+|weak\s+)?["']([^"']+)|"\$ref"\s*:\s*"([^"#]+)/g

@@ -13,8 +13,8 @@ export function checkWritable(state: RegistryState, subject: string | null): voi
 }
 
 /**
- * Returns a subject's config. For a subject without a config of its own, this function returns the global config if
- * `orGlobal` is set. Otherwise the function throws NO_SUBJECT_CONFIG, which is the error that clients expect.
+ * Returns a subject's config. For a subject without its own config, throws NO_SUBJECT_CONFIG as clients expect, or
+ * returns the global config if `orGlobal` is set.
  */
 export function configOf(state: RegistryState, subject: string | null, orGlobal = false): Settings {
   const own = subject === null || orGlobal ? state.settingsOf(subject) : state.configs.get(subject)

@@ -12,8 +12,8 @@ export interface Version extends Content {
   readonly id: number
   readonly guid: string
   /**
-   * A hash of the schema's content. The hash equals `guid`, unless another registry implementation wrote this version
-   * to `_schemas`.
+   * A hash of the schema's content. It equals the schema's `guid` if Odradek registered this version, but may differ if
+   * another registry implementation did.
    */
   readonly fingerprint: string
   /**
@@ -27,13 +27,14 @@ export interface Version extends Content {
    */
   readonly keepsSpelling: boolean
   /**
-   * Clients compute Protobuf message indexes in different ways (see `IndexCounting`). This list has the ways seen when
-   * clients registered or looked up this version. It is empty if all ways give the same indexes.
+   * A Protobuf record identifies its message type by number, but client libraries number nested types differently. This
+   * lists the numbering schemes seen among the clients that registered or looked up this version. It stays empty if the
+   * scheme makes no difference for this schema.
    */
   readonly countings: readonly ClientCounting[]
   /**
-   * How producers compute the Protobuf message indexes for this schema id. Set only if all clients that registered or
-   * looked up the id are known to compute the indexes in the same way.
+   * How the clients of this schema id number its Protobuf message types. A record names its type by these numbers, and
+   * client libraries differ in how they count. Undefined if the numbering is unknown or the clients disagree.
    */
   messageIndexes?: IndexCounting | undefined
   /** True if this version has been soft-deleted. */
@@ -52,8 +53,8 @@ export interface Settings {
   /** The subject to which requests for this subject are redirected. */
   readonly alias?: string
   /**
-   * The name of the metadata property that divides a subject's versions into groups. A new schema is checked for
-   * compatibility only against the versions in which this property has the same value as in the new schema.
+   * The name of a metadata property that limits compatibility checks. For example, if this is `major`, a new schema is
+   * checked only against versions whose metadata has the same `major` value.
    */
   readonly compatibilityGroup?: string
   readonly defaultMetadata?: JsonObject
@@ -128,8 +129,8 @@ export class RegistryState {
   readonly configs = new Map<string | null, Settings>()
   readonly modes = new Map<string | null, Mode>()
   /**
-   * Maps a JSON record key in `_schemas` to the other spellings of that key, such as one that another registry wrote
-   * with a different field order. Compaction compares bytes, so deleting a key takes one tombstone for each spelling.
+   * The alternative spellings of each record key in `_schemas`. The keys are JSON, so another registry may have written
+   * the same key with a different field order. Compaction compares bytes, so each spelling needs its own tombstone.
    */
   readonly keySpellings = new Map<string, readonly string[]>()
   /**
@@ -262,8 +263,8 @@ export class RegistryState {
   }
 
   /**
-   * Returns a version that has this schema id, preferably in the schema context (namespace) of `subject`. If another
-   * registry product wrote `_schemas`, the same id may stand for different schemas in different contexts.
+   * Finds a schema version by schema id. If another registry product wrote the data, the same id can mean different
+   * schemas in different contexts (namespaces). So the context of `subject` is searched first.
    */
   byId(id: number, subject = ''): Version | undefined {
     return this.#ids.find(id, inContextOf(subject)) ?? this.#ids.find(id)
@@ -273,7 +274,10 @@ export class RegistryState {
     return this.#guids.find(guid.toLowerCase())
   }
 
-  /** Returns any version that has this content hash and is in the same schema context (namespace) as `subject`. */
+  /**
+   * Finds a registered schema version by its content hash. Only the schema context (namespace) of `subject` is
+   * searched.
+   */
   byFingerprint(fingerprint: string, subject: string): Version | undefined {
     return this.#fingerprints.find(fingerprint, inContextOf(subject))
   }
@@ -302,8 +306,8 @@ export class RegistryState {
   }
 
   /**
-   * Removes the prefix `:.:`, which names the default context, from a subject name. The prefix is kept if the registry
-   * has a subject whose stored name includes it.
+   * Turns the subject name `:.:orders` into `orders`. The prefix `:.:` stands for the registry's default context
+   * (namespace). If a subject really is stored under the prefixed name, the name is returned unchanged.
    */
   unqualified(subject: string): string {
     const isStored = this.#subjects.has(subject) || this.configs.has(subject) || this.modes.has(subject)

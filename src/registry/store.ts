@@ -10,8 +10,8 @@ import { TopicCopy, type TopicCopyOptions } from './topic-copy.ts'
 import { encodeRecords, type TopicRecord } from './topic-records.ts'
 
 /**
- * The time limit for writing to `_schemas`, and for reading it if this node has not loaded the topic yet. The limit is
- * long enough for the controller to replace a partition leader that no longer answers.
+ * The timeout for a write to `_schemas`, and for the initial load of that topic. It gives the controller enough time to
+ * replace an unresponsive leader.
  */
 const GIVE_UP_MS = 15_000
 /**
@@ -22,8 +22,8 @@ const RETRY_MS = 20
 /** A node pauses after this many writes to `_schemas`, so that other nodes get to write too. */
 const WRITES_BETWEEN_PAUSES = 16
 /**
- * The length of a pause that lets other nodes write, as a multiple of the duration of this node's last write. That
- * duration is capped at 100 ms.
+ * A node pauses now and then so that other nodes can write to `_schemas`. The pause is the duration of its last write
+ * multiplied by this factor, up to 300 ms.
  */
 const PAUSE_IN_WRITES = 3
 
@@ -40,13 +40,13 @@ interface Write<T> {
   readonly decide: Decide<T>
   readonly deadlineMs: number
   /**
-   * Has an entry for each batch that was sent but got no response. The key consists of the batch's offset and CRC. The
-   * value is the result to return if the batch is later found in `_schemas`.
+   * The attempts to write to `_schemas` that got no response, and so may have succeeded. The key is the batch's offset
+   * and CRC. The value is the result to return if that batch turns up in the topic.
    */
   readonly unanswered: Map<string, T>
   /**
-   * An append can succeed although its response is lost. If the batch is later found in `_schemas`, this field holds
-   * the value for `Store.write` to return, and the batch is not written again.
+   * Set when an append turns out to have succeeded although its response was lost. `Store.write` then returns this
+   * result instead of writing the batch again.
    */
   found?: { readonly result: T }
   /** The reason why the last attempt to write the change failed. */
@@ -56,12 +56,11 @@ interface Write<T> {
 const nameOf = (offset: number, { crc }: BatchView): string => `${offset} ${crc}`
 
 /**
- * Reads and changes the state of the registry, on any node.
+ * Reads and changes the registry's state, from any node.
  *
- * A node computes the records of a change from its local copy of the `_schemas` topic. The leader of the partition
- * appends them only if its log still ends where that copy ended. Otherwise the node reads the newer records and
- * computes the change again. So each change takes all earlier changes into account, and no schema id is assigned twice.
- * ADR 16 describes this design.
+ * Writes use optimistic concurrency (ADR 16). A node prepares a change from its local copy of `_schemas` and sends it
+ * to the partition leader. If the log has grown past that copy, the leader refuses, and the node catches up and tries
+ * again. So every change sees all earlier ones, and no schema id is assigned twice.
  */
 export class Store {
   readonly #system: Pick<System, 'clock' | 'timers'>
@@ -86,10 +85,9 @@ export class Store {
   }
 
   /**
-   * Calls `look` with a registry state that includes every change acknowledged by any node. If the leader of `_schemas`
-   * does not answer, this node's possibly outdated copy is used instead. That copy cannot prove that an item does not
-   * exist, so the read fails if the copy lacks the requested item.
-   *
+   * Calls `look` with the latest registry state, including changes made through other nodes.
+   * If the leader of `_schemas` does not answer, `look` gets this node's cached state instead. A "not found" error then
+   * becomes "unavailable", because the item may just be missing from the cache.
    * @throws RegistryError if `_schemas` cannot be read, or if `look` throws one
    */
   async read<T>(look: (state: RegistryState) => T | Promise<T>): Promise<T> {
@@ -115,8 +113,8 @@ export class Store {
   async write<T>(decide: Decide<T>): Promise<T> {
     const { clock } = this.#system
     let deadlineMs = clock.monotonicMs() + GIVE_UP_MS
-    // Call `decide` once before this change joins the write queue, so that `decide` can cache its expensive work. The
-    // queue runs one change at a time, so slow work there would hold up other changes.
+    // Compute the change once before joining the write queue, so that its expensive steps are cached. The queue runs
+    // one change at a time, so doing those steps there would hold up other writes.
     if (this.#copy.isCurrent || (await this.#updateWithin(STALE_AFTER_MS)) === undefined) {
       const { records, result } = await decide(this.#copy.last.state)
       if (records.length === 0) return result
@@ -207,8 +205,8 @@ export class Store {
       await pause(timers, 1)
     }
     if (!isAppended) return undefined
-    // Read the appended records back now, so that this node remembers any schema id that they assign. The node then
-    // will not reuse that id, even if someone deletes `_schemas`.
+    // Read the appended records back at once, so that this node remembers the schema ids in them. It then cannot hand
+    // out the same id twice, even if `_schemas` is deleted right afterwards.
     this.#copy.update().catch(() => {})
     // Pause now and then to let other nodes write. Otherwise the node that leads `_schemas` would win every race to
     // append, since its writes need no network round trip.
@@ -218,8 +216,8 @@ export class Store {
   }
 
   /**
-   * Calls `step`, an operation that needs the leader of `_schemas`. If the operation fails with an error that may be
-   * temporary, this method pauses and returns undefined.
+   * Runs one step of a write to `_schemas`. After a retriable error, it backs off and returns undefined, so that the
+   * caller can try again.
    */
   async #orPause<T>(write: Write<unknown>, step: () => Promise<T>): Promise<T | undefined> {
     try {

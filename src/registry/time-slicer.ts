@@ -30,8 +30,8 @@ export class TimeSlicer {
   }
 
   /**
-   * Pauses the registry, so that the event loop can serve Kafka clients. The longer the registry has run beyond
-   * `SLICE_MS`, the longer the pause, up to `LONGEST_PAUSE_MS`.
+   * Pauses the schema registry's work, so that the event loop can serve Kafka clients. The more the registry has
+   * exceeded its time slice, the longer the pause, up to LONGEST_PAUSE_MS.
    */
   #pause(): void {
     const ms = Math.min(Math.ceil(this.#usedMs - SLICE_MS), LONGEST_PAUSE_MS)

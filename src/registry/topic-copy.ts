@@ -34,7 +34,8 @@ export class TopicCopy {
   /** The queued read of `_schemas`, which starts when the read in progress has finished. */
   #next: Promise<void> | undefined
   /**
-   * The id of the `_schemas` topic whose deletion is expected. It is set when a test has asked to reset the registry.
+   * Resetting the registry in a test deletes `_schemas`. The topic's id is saved here first, so that the deletion is
+   * not mistaken for an accident.
    */
   #expectedToGo: string | undefined
 
@@ -48,16 +49,16 @@ export class TopicCopy {
   }
 
   /**
-   * Whether the in-memory state was read from the current `_schemas` topic, not from a deleted one. It may still lack
-   * the newest records.
+   * Whether the in-memory state was loaded from the `_schemas` topic that exists now. Becomes false if the topic is
+   * deleted or recreated. True does not mean that the newest records have been read.
    */
   get isLoaded(): boolean {
     return this.#copy.topicId === this.#options.topic.id
   }
 
   /**
-   * Whether the in-memory state is known to include all committed records of `_schemas`, so that the leader need not be
-   * asked.
+   * True if this node knows, without asking the leader of `_schemas`, that it has read all of that topic's committed
+   * records.
    */
   get isCurrent(): boolean {
     const { topicId, offset } = this.#copy
@@ -101,8 +102,9 @@ export class TopicCopy {
   }
 
   /**
-   * Replaces the in-memory state with a newly loaded one. The highest schema id is carried over, unless a test has
-   * reset the registry. Old ids must not be reused, because records in other topics may still contain them.
+   * Replaces the registry's in-memory state with one newly loaded from `_schemas`. The highest schema id is carried
+   * over, so that a new schema never gets an id that old records still use. Ids start over only when a test resets the
+   * registry.
    */
   #replace(copy: Copy): void {
     const { topicId, state } = this.#copy
@@ -117,12 +119,11 @@ export class TopicCopy {
   }
 
   /**
-   * Replays the records of `_schemas` into `copy`, starting at `copy.offset`. Returns false if the copy must be rebuilt
-   * from the start of the topic.
-   *
-   * @param end the offset at which to stop, or undefined to read all records that the leader serves
-   * @param refusesGaps whether to return false at a gap in the offsets. A gap may mean that compaction has removed a
-   *   tombstone that the copy needs.
+   * Updates the in-memory copy of `_schemas` by replaying the topic's new records. Returns false if the copy must be
+   * rebuilt from scratch.
+   * @param end the offset at which to stop, or undefined to read all that is available
+   * @param refusesGaps if true, a gap in the offsets forces a rebuild, because compaction may have removed a tombstone
+   *   that the copy has not seen
    */
   async #read(copy: Copy, end: number | undefined, refusesGaps: boolean): Promise<boolean> {
     if (end !== undefined && copy.offset > end) return false

@@ -17,16 +17,14 @@ export interface TopicRecord {
 }
 
 /**
- * Whenever versions are deleted permanently, the registry writes the highest schema id so far to a NOOP record under
- * this subject name. That id is thus remembered even if no version has it any more. Other registries ignore NOOP
- * records.
+ * When a schema is deleted permanently, the registry saves the highest schema id so far, so that no id is ever reused.
+ * The id goes into a NOOP record with this subject name. Other registry implementations ignore NOOP records.
  */
 const HIGHEST_ID = 'odradek.highest.id'
 
 /**
- * A `_schemas` record has this value in its field `odradekFormat` if the schema's numbers are exactly as the client
- * wrote them. In other records, JSON.parse may have altered the schema, for example from `1.0` to `1` (see
- * `roundedText`).
+ * `odradekFormat: 2` in a `_schemas` record means that the schema's number literals are stored exactly as the client
+ * wrote them. Without this marker, `1.0` may have become `1`.
  */
 const FORMAT = 2
 
@@ -81,9 +79,8 @@ export const highestIdRecord = (id: number): TopicRecord => ({
 })
 
 /**
- * Serializes records for the `_schemas` topic. The topic may hold several spellings of one JSON key, for example with
- * the fields in different orders. Compaction compares keys byte by byte, so a deletion produces one tombstone for each
- * spelling.
+ * Serializes records for the `_schemas` topic. Deleting a key can take several tombstones. The same JSON key may have
+ * been written with its fields in different orders, and compaction treats each variant as a separate key.
  */
 export function encodeRecords(
   state: RegistryState,

@@ -1,7 +1,7 @@
 import type { Logger } from '../base/logger.ts'
 import type { Timer, Timers } from '../base/time.ts'
 
-/** Missing replicas that are found within this time are reported in one log message. */
+/** How long to collect missing replicas before reporting them together in one log message. */
 const GATHER_MS = 1000
 /** The maximum number of partitions that are listed in one log message. */
 const MAX_NAMED = 10
@@ -15,8 +15,8 @@ export class AbsentReplicas {
   readonly #logger: Logger
   readonly #names = new Set<string>()
   /**
-   * The names of the partitions whose missing replicas have not been logged yet, grouped by the reason why they are
-   * missing.
+   * The partitions whose replica is missing, grouped by the reason. They are kept here until a message about them has
+   * been logged.
    */
   readonly #unreported = new Map<string, string[]>()
   #timer: Timer | undefined

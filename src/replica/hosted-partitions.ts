@@ -17,8 +17,9 @@ export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
   /**
-   * The cluster metadata at start-up, or `EMPTY_IMAGE` if all log directories were online. It is used to avoid creating
-   * an empty log for a replica whose log may be in an offline directory.
+   * If a log directory was offline at start-up, this is the cluster metadata from that time. Otherwise it is an empty
+   * image. The replicas in it may have their logs in the offline directory, so the broker must not create empty logs
+   * for them.
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
@@ -71,10 +72,9 @@ export class HostedPartitions {
   }
 
   /**
-   * Repairs logs that have a hole, which is a range of lost records. A follower truncates its log at the hole, to fetch
-   * the records again. This is postponed while the follower is in the ISR or the partition has no leader. A leader
-   * accepts the loss.
-   *
+   * Repairs logs that have a hole (a range of lost records). A follower waits until it is out of the ISR and the
+   * partition has a leader. It then truncates its log at the hole, to fetch the records again. A leader has nowhere to
+   * fetch from, so it accepts the loss.
    * @param image a metadata image that already includes this broker's current registration
    * @returns the replicas whose logs were truncated
    */
@@ -89,8 +89,8 @@ export class HostedPartitions {
 
   /** Applies metadata changes. Returns the replicas that have a new leader epoch or were deleted. */
   apply(changes: LocalChanges, changedConfigs: ReadonlySet<string>, image: MetadataImage): Partition[] {
-    // If a log directory is offline at start-up, keep the first metadata image. `#mayBeOld` uses the image to recognize
-    // replicas whose logs may be in that directory, so that they do not get new, empty logs.
+    // Remember which replicas existed at startup, if a log directory is offline. Their logs may be in that directory,
+    // so they must not get new, empty logs elsewhere.
     if (this.#atStart === undefined) this.#atStart = this.#logs.dirs.every(isOnline) ? EMPTY_IMAGE : image
     const restarted: Partition[] = []
     // This set collects the changed partitions. Requests that are waiting on these partitions are checked only after
@@ -131,8 +131,8 @@ export class HostedPartitions {
       return isNewEpoch ? partition : undefined
     } catch (error) {
       if (!isStorageFailure(error)) throw error
-      // If the replica was already open, the error means that its log directory has failed. Such a replica counts as
-      // offline, not as absent.
+      // A storage error on an existing replica means that its log directory has gone offline. Do not record the replica
+      // as one that could not be created.
       if (this.get(topic, index) !== undefined) return undefined
       this.#absent.add(topic, index, error.message)
       if (error instanceof DiskError && error.code === 'EEXIST')
@@ -210,7 +210,8 @@ export class HostedPartitions {
   logFailed(partition: Partition, error: DiskError): void {
     if (partition.state === 'offline' || partition.state === 'deleted') return
     this.#logs.failDir(partition.log.dir, error)
-    // Take this replica offline now, without relying on the log manager's own report of the failed directory.
+    // `failDir` normally takes all replicas in the directory offline, but it does nothing if the directory has already
+    // failed. So take this replica offline explicitly.
     this.#offline(partition)
   }
 

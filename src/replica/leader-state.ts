@@ -5,8 +5,8 @@ import { type FollowerProgress, RemoteReplica } from './isr/remote-replica.ts'
 import type { Partition, PartitionContext } from './partition.ts'
 
 /**
- * Tracks the progress of a partition's followers and its pending ISR change, and computes the high watermark. The
- * object exists for as long as this broker leads the partition, and survives a re-election.
+ * A leader's state for one partition. It tracks the followers' progress and any pending ISR change, and computes the
+ * high watermark. It is kept for as long as this broker stays the leader, even if the leader epoch changes.
  */
 export class LeaderState {
   readonly #partition: Partition
@@ -57,31 +57,32 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether compaction may remove tombstones and transaction markers below the offset `end`. Followers that are
-   * behind but still fetching delay the removal. A follower that misses a tombstone would keep the deleted record, and
-   * so must copy the whole log again (ADR 14).
+   * Returns whether compaction may remove tombstones and transaction markers below the offset `end`. All active
+   * followers must have replicated them first. A follower that misses a tombstone is left with a deleted record, and
+   * has to copy the whole log again (ADR 14).
    */
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
     const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
-    // Also wait for followers to reach `log.purge.to`, the offset below which tombstones may already have been removed.
-    // Any new removal can force a follower below that offset to copy the whole log again.
+    // Earlier compactions may have removed tombstones below `log.purge.to`. Wait for the followers to reach that offset
+    // too. If more tombstones were removed while a follower is still below it, that follower might have to refetch the
+    // whole log.
     const needed = Math.max(end, log.purge.to)
     return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
   }
 
   /**
-   * A follower that fetched with an empty log does not need the tombstones removed before that fetch. This method
-   * cancels that exemption. Call it if a leader epoch was skipped, because the follower may have fetched from another
-   * leader.
+   * Forgets which followers started from an empty log. Those followers skip the check for missed tombstones, because
+   * they have no stale records. Call this when another broker may have led in the meantime, since they could have
+   * fetched stale records from it.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined
   }
 
   /**
-   * The lowest log start offset among the partition's live replicas. If this replica is moving to another log
-   * directory, the new copy counts too.
+   * The lowest log start offset among the partition's live replicas. During a move between log directories, this
+   * includes the leader's future log.
    */
   get lowWatermark(): Offset {
     const { log, future } = this.#partition
@@ -93,9 +94,9 @@ export class LeaderState {
   }
 
   /**
-   * Advances the high watermark, and returns whether it moved. The new value is the lowest log end offset among the ISR
-   * members and the followers that are joining the ISR or are ready to join it. The high watermark never goes down, and
-   * does not move while the ISR is smaller than min.insync.replicas.
+   * Raises the high watermark to the lowest log end offset in the ISR, and returns whether it moved. Followers that are
+   * joining the ISR, or qualify to join it, count as members here. The high watermark stays put while the ISR is
+   * smaller than min.insync.replicas, and it never goes down.
    */
   advanceHighWatermark(): boolean {
     const { log, writtenEnd, hasEnoughInSync } = this.#partition

@@ -29,9 +29,8 @@ export class LogWriter {
   }
 
   /**
-   * Writes the logs of all partitions that were passed to `add`, and tells the waiting requests that their records are
-   * written. If a log also needs an fsync, its requests are told when the fsync has finished. This method does not wait
-   * for that.
+   * Writes all pending appends to their log files, and notifies the requests that wait for them. Where an fsync is
+   * required, the fsync and the notification follow in the background.
    */
   flush(): void {
     const dirty = this.#dirty

@@ -46,9 +46,15 @@ export const partitionKey = ({ topicId, index }: { topicId: string; index: numbe
  */
 export interface FutureCopy {
   readonly logStartOffset: Offset
-  /** Called when the log that is being copied has been truncated to `offset`. */
+  /**
+   * While a replica is being copied to another log directory, this tells the copy that the original log was truncated
+   * to `offset`.
+   */
   truncated(offset: Offset): void
-  /** Resumes the copying of the log. Called when the source log or the partition's metadata has changed. */
+  /**
+   * Resumes copying the partition's log to another log directory. Called when the log or the partition's metadata has
+   * changed.
+   */
   wake(): void
 }
 
@@ -94,7 +100,10 @@ export class Partition {
   #elr: readonly number[] = []
   #leaderState: LeaderState | undefined
   #epochStartOffset: Offset = 0
-  /** The offset below which all records are written, and also synced if flush.messages requires that. */
+  /**
+   * The records below this offset have been written to the log's files, including any fsync that flush.messages
+   * requires.
+   */
   #writtenEnd: Offset
   #writeWaiters: WriteWaiter[] = []
   #truncations = 0
@@ -227,7 +236,7 @@ export class Partition {
     if (image.partitionEpoch < this.#partitionEpoch) return false
     const newEpoch = image.leaderEpoch > this.#leaderEpoch
     const wasLeader = this.isLeader
-    // A pending ISR change is dropped only if the metadata has a new leader epoch or a higher partition epoch.
+    // A newer leader epoch or partition epoch makes any pending ISR change obsolete.
     if (newEpoch || image.partitionEpoch > this.#partitionEpoch) this.#leaderState?.dropProposal()
     if (image.leaderEpoch > this.#leaderEpoch + 1) this.#leaderState?.forgetCopies()
     this.#leader = image.leader
@@ -261,19 +270,19 @@ export class Partition {
   }
 
   /**
-   * Handles records that are missing from the middle of the log, for example because a segment file was removed. A
-   * follower truncates its log at the first missing offset, so that it fetches the records again.
-   *
-   * @param image the partition's metadata. It must be newer than this broker's registration. Older metadata may still
-   *   list this broker as the leader or in the ISR.
-   * @returns whether records were removed
+   * Repairs a hole in the middle of a follower's log, such as a missing segment file. The follower truncates at the
+   * hole, and then fetches the records again. Returns whether the log was truncated.
+   * The metadata passed in must be newer than this broker's registration. Older metadata may wrongly list the broker as
+   * leader or in the ISR.
    */
   removeHole({ leader, isr }: PartitionImage): boolean {
     const { holeOffset } = this.log
-    // A leader does not fetch from other replicas, so it accepts the loss of the missing records.
+    // If records are missing from the middle of the log, a leader cannot fetch them from another replica. It must
+    // accept the loss.
     if (this.isLeader && leader === this.#context.brokerId) this.log.acceptHoles()
     if (holeOffset === undefined || this.#state !== 'follower') return false
-    // Do not truncate if there is no leader to fetch from, or if this follower is in the ISR and may have to take over.
+    // A hole in the log is repaired by truncating there and fetching the rest again. That needs a leader to fetch from.
+    // This follower must also be out of the ISR, so that it cannot be elected with a truncated log.
     if (leader === NO_LEADER || isr.includes(this.#context.brokerId)) return false
     this.truncateTo(holeOffset as Offset)
     return true
@@ -304,8 +313,8 @@ export class Partition {
   }
 
   /**
-   * The number of times that the log has been truncated. A writer compares it before and after a write, to detect that
-   * the end offset of the write is outdated.
+   * How many times the log has been truncated. Asynchronous reads and writes use this counter to detect that the log
+   * was truncated while they were in progress.
    */
   get truncations(): number {
     return this.#truncations
@@ -345,7 +354,8 @@ export class Partition {
     }
     for (const batch of stored) {
       if (batch.magic === 2) batch.setPartitionLeaderEpoch(leaderEpoch)
-      // The batch comes from a dump or a test's snapshot, so its producer id and sequence number are not valid here.
+      // The batch was imported from a dump or a test's snapshot. Its producer id and sequence number mean nothing in
+      // this cluster.
       batch.clearProducer()
       this.log.appendAsFollower(batch.bytes, { leaderEpoch, isFilling: true })
     }
@@ -360,8 +370,8 @@ export class Partition {
     const { log } = this
     const [oldHighWatermark, oldStart] = [log.highWatermark, log.logStartOffset]
     log.highWatermark = Math.min(highWatermark, this.#writtenEnd)
-    // Adopt the leader's log start offset, unless this follower's log ends below that offset. In that case the follower
-    // empties its log after the next fetch.
+    // Adopt the leader's log start offset if this follower has replicated that far. If it has not, its next fetch will
+    // be out of range, and it will then discard its whole log.
     if (logStartOffset <= log.logEndOffset) log.advanceLogStart(logStartOffset)
     return log.highWatermark !== oldHighWatermark || log.logStartOffset !== oldStart
   }

@@ -11,9 +11,8 @@ import type { BrokerEpoch } from '../base/brand.ts'
  */
 export interface LeaderLink {
   /**
-   * Sends a Fetch request to the leader. The memory of the response's records is reused by the next call, unless the
-   * caller holds on to it as described in base/slabs.ts.
-   *
+   * Sends a Fetch request to the leader. The response's records are in a pooled buffer that the next call reuses. See
+   * base/slabs.ts for how to keep them longer.
    * @param version the Fetch version, chosen from the cluster's metadata.version so that every broker supports it
    */
   fetch(request: typeof FetchRequest.Input, version: number, timeoutMs: number): Promise<FetchResponse>

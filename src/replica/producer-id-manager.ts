@@ -19,10 +19,11 @@ export type AllocateBlock = () => Promise<ProducerIdBlock>
 const PREFETCH_AT = 0.9
 
 /**
- * Assigns producer ids (KIP-98) from blocks that the controller allocates. Ids that are left in a block when the broker
- * stops are never used. When no ids are left, this class makes callers wait for the next block, whereas Apache Kafka
- * answers COORDINATOR_LOAD_IN_PROGRESS. Only one request for a block is pending at a time, and all waiting callers
- * share the outcome of that request. If the request fails, the next call sends a new request.
+ * Hands out producer ids (KIP-98) from blocks that the controller allocates to this broker. Unused ids are discarded
+ * when the broker stops.
+ * When the ids run out, callers wait for the next block (Apache Kafka answers COORDINATOR_LOAD_IN_PROGRESS). Only one
+ * request for a block is pending at a time. If it fails, all waiting callers get the error, and the next call tries
+ * again.
  */
 export class ProducerIdManager {
   readonly #allocate: AllocateBlock
@@ -36,7 +37,7 @@ export class ProducerIdManager {
     this.#allocate = allocate
   }
 
-  /** Returns a new producer id. Rejects if no block could be allocated. */
+  /** Returns a new producer id. Rejects if this broker has run out of ids and cannot get more from the controller. */
   async next(): Promise<ProducerId> {
     for (;;) {
       if (this.#next === this.#end) this.#startNextBlock()

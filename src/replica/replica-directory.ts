@@ -16,12 +16,10 @@ export function assignedDirectoryOf({ replicas, directories }: PartitionImage, b
 }
 
 /**
- * Decides whether an empty log may be created for a replica that has no log in any online directory (KIP-858). Returns
- * undefined if the log may be created, or else the reason why the replica must stay without a log. The check exists
- * because a replica that once had records must not become leader with an empty log: its followers would truncate their
- * logs.
- *
- * @param isOld whether the replica may have existed on this broker before the broker last started
+ * Decides whether to create an empty log for a replica that is not in any online directory (KIP-858). Returns undefined
+ * if that is safe, or else the reason against it. The danger is a replica that once had records: if it became leader
+ * with an empty log, its followers would truncate theirs.
+ * @param isOld whether the replica may date from before this broker's last start
  */
 export function whyAbsent(
   partition: PartitionImage,

@@ -67,8 +67,8 @@ export interface ReplicaManagerOptions {
   topicConfig(image: MetadataImage, topic: string): TopicConfig
   logger: Logger
   /**
-   * Returns the total size of the responses that clients have not received yet. The larger this size is, the smaller
-   * the broker makes new Fetch responses. If this option is omitted, the size counts as 0.
+   * Returns how many response bytes are still waiting to be sent to clients (default: 0). As this backlog grows, the
+   * broker makes its Fetch responses smaller.
    */
   unsentBytes?: () => number
   /**
@@ -83,8 +83,8 @@ export interface ReplicaManagerOptions {
   /** Connections to other brokers. Default: none, which supports only a replication factor of 1. */
   replication?: ReplicationPorts
   /**
-   * The interface through which this broker asks transaction coordinators to verify that a partition belongs to a
-   * transaction. Without it, only appends that need no such verification succeed.
+   * Used to ask a transaction coordinator whether a partition is part of a transaction. If it is not set, appends that
+   * need this check fail.
    */
   transactionCoordinators?: TransactionPartitions
   /**
@@ -120,7 +120,9 @@ export class ReplicaManager {
    */
   readonly transactionalAppends = new OrderedTasks<number>()
   readonly verifier: TransactionVerifier
-  /** Proposes ISR changes. Like `fetchers`, it is undefined if there are no connections to other brokers. */
+  /**
+   * Proposes ISR changes to the controller. Undefined if this broker is set up without connections to other brokers.
+   */
   readonly isr: IsrUpdates | undefined
   readonly clientTraffic = new ClientTraffic()
   /** Counts the bytes replicated to and from other brokers, and holds the replication quotas. */
@@ -130,10 +132,7 @@ export class ReplicaManager {
   readonly onAppend: AppendListener | undefined
   readonly #logs: LogManager
   readonly #brokerId: number
-  /**
-   * Returns this broker's current broker epoch. The value comes from the option `replication`, and is undefined if that
-   * option was omitted.
-   */
+  /** Returns this broker's current epoch, or undefined if replication is not set up. */
   readonly #ownEpoch: () => number | undefined
   readonly #hosted: HostedPartitions
   #image: MetadataImage = EMPTY_IMAGE
@@ -233,8 +232,8 @@ export class ReplicaManager {
   applyChanges(changes: LocalChanges, configs: ReadonlySet<string>, image: MetadataImage): void {
     this.#image = image
     const restarted = this.#hosted.apply(changes, configs, image)
-    // Resume moving replicas between log directories before any log is truncated, so that a truncation also applies to
-    // the log's copy in the target directory.
+    // Resume any moves between log directories before the code below truncates logs. A paused move would miss the
+    // truncation, and its copy would keep the removed records.
     this.#resumeMoves(changes)
     const epoch = image.cluster.brokers.get(this.#brokerId)?.epoch
     if (epoch !== undefined && epoch === this.#ownEpoch()) restarted.push(...this.#hosted.removeHoles(image))
@@ -244,7 +243,7 @@ export class ReplicaManager {
     this.fetchers?.resize(this.#hosted.all())
   }
 
-  /** Resumes the moves of replicas between log directories that a restart or a failure has interrupted. */
+  /** Resumes moving replicas between log directories after a restart or a failure. */
   #resumeMoves({ leaders, followers }: LocalChanges): void {
     for (const { topic, partition } of [...leaders, ...followers]) {
       const future = this.#logs.future(topic, partition.index)
@@ -260,8 +259,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Called when controlled shutdown begins. From then on, this broker stops fetching each partition whose ISR it
-   * leaves. Further fetches would bring the broker back into the ISR.
+   * Called when controlled shutdown begins. From then on, this broker stops replicating a partition as soon as it is
+   * removed from the ISR. If it kept fetching, the leader would add it back.
    */
   beginControlledShutdown(): void {
     this.#isLeaving = true
@@ -313,8 +312,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Returns the id of the log directory that holds a replica. If the replica is moving, and its target directory has
-   * already been reported to the controller, returns the id of the target directory instead.
+   * Returns the id of a replica's log directory. For a replica that is moving, this is the old directory until the
+   * controller has been told of the move, and the new directory from then on.
    */
   directoryOf(topic: string, index: number): string | undefined {
     const partition = this.#hosted.get(topic, index)
@@ -339,8 +338,8 @@ export class ReplicaManager {
     let { topic } = name
     if (name.topicId !== ZERO_UUID) {
       const known = this.#image.topics.byId.get(name.topicId)
-      // An unknown topic id gets UNKNOWN_TOPIC_ID only if the caller gave no topic name. If the caller gave a name too,
-      // the lookup continues by name. That happens with a fetch session, which still knows the name of a deleted topic.
+      // An unknown topic id is not an error yet if the caller also gave the topic's name. The lookup then continues by
+      // name. This happens when a fetch session still refers to a deleted topic.
       if (known === undefined && topic === '') return ErrorCode.UNKNOWN_TOPIC_ID
       topic = known?.name ?? topic
     }
@@ -391,8 +390,7 @@ export class ReplicaManager {
   #written(partition: Partition, highWatermarkMoved: boolean): void {
     partition.future?.wake()
     if (highWatermarkMoved) this.produces.check(partition)
-    // Waiting fetches are checked even if the high watermark did not move, because followers may read beyond the high
-    // watermark, up to the last record written to the log's file.
+    // Check the waiting fetches even if the high watermark has not moved, because followers can read past it.
     this.fetches.check(partition)
   }
 

@@ -33,9 +33,8 @@ export class MoveQuota {
 type Side = 'leader' | 'follower'
 
 /**
- * Limits the replication rate of the replicas that are listed as throttled in their topic's config (KIP-73). These
- * replicas pause while the rate is above the limit. The limit does not restrict the size of a batch, so even a very low
- * limit allows progress.
+ * Throttles replication (KIP-73). While the byte rate is above the limit, throttled replicas pause. Each topic's config
+ * says which replicas those are. The size of a single batch is not limited, so even a very low rate allows progress.
  */
 class ReplicationQuota {
   readonly #side: Side
@@ -54,10 +53,7 @@ class ReplicationQuota {
     this.#rate = new WindowedRate(windowMs, config['replication.quota.window.num'])
   }
 
-  /**
-   * The replication rate, in bytes per second, of the replicas that the topic config lists as throttled (Kafka's metric
-   * byte-rate).
-   */
+  /** The replication traffic of the throttled replicas, in bytes per second. This is Kafka's `byte-rate` metric. */
   get byteRate(): number {
     return this.#rate.measure(this.#clock.monotonicMs())
   }
@@ -78,8 +74,8 @@ class ReplicationQuota {
   }
 
   /**
-   * Adds replicated bytes to the measured rate. They are counted even if no limit is set, so that a new limit applies
-   * at once.
+   * Counts replicated bytes toward the throttle. The rate is tracked even without a limit, so that it is already known
+   * when someone sets one.
    */
   record(partition: Partition, bytes: number): void {
     if (bytes > 0 && this.isListed(partition)) this.#rate.record(bytes, this.#clock.monotonicMs())

@@ -16,7 +16,7 @@ export class ReplicationTraffic {
    * ReassignmentBytesInPerSec).
    */
   reassignmentBytesIn = 0
-  /** Bytes sent to replicas that a reassignment adds (Kafka's metric ReassignmentBytesOutPerSec). */
+  /** Bytes sent to new replicas during reassignments (Kafka's metric ReassignmentBytesOutPerSec). */
   reassignmentBytesOut = 0
   readonly leaderQuota: LeaderQuota
   readonly followerQuota: FollowerQuota

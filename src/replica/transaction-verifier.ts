@@ -58,8 +58,9 @@ export class TransactionVerifier {
   }
 
   /**
-   * Asks the transaction coordinator to verify or add the partitions of a write, and returns a result for each
-   * partition. Partitions in which the transaction is already open need no request.
+   * Asks the transaction coordinator to confirm that a write's partitions are in the transaction, or to add them to it.
+   * Returns a result for each partition. The coordinator is not asked about partitions in which the transaction is
+   * already open.
    */
   async verify(write: TransactionalWrite): Promise<readonly VerifiedPartition[]> {
     const { operation, partitions } = write
@@ -81,8 +82,8 @@ export class TransactionVerifier {
   }
 
   /**
-   * Returns whether a transaction marker cancelled `verification` while the broker waited for the coordinator. This can
-   * happen if the marker of the producer's previous transaction arrives late.
+   * Returns whether a transaction marker cancelled `verification` while the broker was waiting for the coordinator.
+   * This can happen when the marker of the producer's previous transaction arrives late.
    */
   #hasEnded(verification: Verification, name: PartitionName): boolean {
     const partition = this.#options.find(name)
@@ -93,8 +94,8 @@ export class TransactionVerifier {
   }
 
   /**
-   * Starts the verification for one partition. The field `verification` of the result is null if the coordinator does
-   * not need to be asked.
+   * Starts verifying that a partition is part of the producer's transaction. The result has `verification: null` if
+   * there is no need to ask the coordinator.
    */
   #start({ producerId, producerEpoch, operation }: TransactionalWrite, name: WrittenPartition): VerifiedPartition {
     const partition = this.#options.find(name)

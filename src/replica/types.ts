@@ -35,8 +35,8 @@ export interface AppendRequest {
    */
   origin: 'client' | 'coordinator'
   /**
-   * The version of the Produce request. If `origin` is 'coordinator', the version decides only whether an error result
-   * includes the current leader.
+   * The version of the Produce request. When a coordinator appends its own records, the version has only one effect: it
+   * decides whether an error names the partition's current leader.
    */
   apiVersion: number
   /** The producer's transactional id. It is set if a client sends batches of a transaction. */
@@ -45,8 +45,8 @@ export interface AppendRequest {
   transactionVersion?: number | undefined
   entries: readonly ProduceEntry[]
   /**
-   * The broker may defer decompressing this request's batches to later turns of the event loop. This function is then
-   * called with the time that the deferred work took.
+   * Called with the duration of any work that the broker defers to a later turn of the event loop, such as
+   * decompressing this request's batches.
    */
   onLaterWork?: ((durationMs: number) => void) | undefined
 }
@@ -57,9 +57,12 @@ export interface ProduceEntry extends PartitionName {
    * message set. The log keeps the buffer and modifies it.
    */
   records: Buffer
-  /** If set, the records are refused with OFFSET_OUT_OF_RANGE unless the log ends at this offset. */
+  /** Makes the append conditional: if the log end offset differs from this, it fails with OFFSET_OUT_OF_RANGE. */
   expectedOffset?: number
-  /** Result of `TransactionVerifier.verify`, for batches of a transaction. */
+  /**
+   * For a transactional batch: proof that the transaction coordinator has confirmed that this partition is part of the
+   * transaction (KIP-890).
+   */
   verification?: Verification | null | undefined
 }
 
@@ -112,8 +115,8 @@ export interface FetchRequest {
   /** Rack of the consumer; '' if not sent (KIP-392). */
   rackId?: string
   /**
-   * Returns whether records of the given size may be returned as a range of their segment file, to be sent with
-   * sendfile. If this function is not set, all records are returned in buffers.
+   * Given the size of the fetched records, returns whether to send them with sendfile. The fetch then returns a range
+   * of the segment file instead of a buffer. Without this callback, it always returns buffers.
    */
   acceptsRange?: AcceptsRange | undefined
 }
@@ -143,8 +146,8 @@ export interface FetchPartitionResult extends PartitionName {
   lastStableOffset: number
   logStartOffset: number
   /**
-   * The aborted transactions among the returned records. It is null unless a consumer reads with read_committed. It is
-   * also null after an error, or if the first batch exceeds the size limit and is therefore left out.
+   * The aborted transactions among the returned records, for read_committed consumers. Null for all other fetches,
+   * after an error, and when the first batch was too large to return.
    */
   abortedTransactions: readonly AbortedTransaction[] | null
   /** The replica that the consumer should read from instead, or -1 for none. */

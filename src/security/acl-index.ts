@@ -49,8 +49,8 @@ class TypeIndex {
   readonly prefixed = new Map<string, ByPrincipal>()
   readonly byPrincipal = new Map<string, Set<Rule>>()
   /**
-   * Counts the prefixed ACLs by the length of their prefix. To authorize a resource, its name is cut to each of these
-   * lengths and looked up.
+   * The number of prefixed ACLs for each prefix length. It tells the authorizer which prefixes of a resource name are
+   * worth looking up.
    */
   readonly #prefixLengths = new Map<number, number>()
 
@@ -66,8 +66,8 @@ class TypeIndex {
   }
 
   /**
-   * Removes an ACL. If that was the last ACL of a resource, the resource's entry is removed too. An empty entry would
-   * make the resource seem to have ACLs, and `allow.everyone.if.no.acl.found` would then not apply to the resource.
+   * Removes an ACL. A resource that loses its last ACL is dropped from the index, so that
+   * `allow.everyone.if.no.acl.found` applies to it again.
    */
   remove(acl: Acl): void {
     const { resourceName: name, principal } = acl
@@ -145,7 +145,10 @@ export class AclIndex implements MapIndex<Acl> {
     return decision
   }
 
-  /** Returns true unless a wildcard ACL (resource name `*`) covers every resource of this type. */
+  /**
+   * Returns whether a resource of this type could have no ACLs at all. That is impossible once there is a wildcard
+   * (`*`) ACL.
+   */
   allowsUnlistedResource(resourceType: number): boolean {
     return this.#types.get(resourceType)?.literal.has(WILDCARD) !== true
   }

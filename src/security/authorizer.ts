@@ -61,8 +61,8 @@ export class Authorizer {
   }
 
   /**
-   * Returns whether the operation is allowed on at least one resource of the type, whether or not that resource exists
-   * (KIP-679).
+   * Returns whether the operation is allowed on any resource of this type, such as WRITE on some topic (KIP-679). The
+   * resource need not exist.
    */
   isAllowedSomewhere(requester: Requester, operation: Operation, resourceType: ResourceType): boolean {
     const index = this.#currentIndex()
@@ -78,8 +78,9 @@ export class Authorizer {
   }
 
   /**
-   * Updates the ACL index and returns it. This method is called even for super users, who need no ACLs. Otherwise a
-   * super user could create many ACLs, and another user's request would have to index them all at once.
+   * Brings the ACL index up to date and returns it. This also runs for super users, although they bypass ACLs.
+   * Otherwise the ACLs that a super user creates would pile up, and the next ordinary request would have to index them
+   * all.
    */
   #currentIndex(): AclIndex | undefined {
     const acls = this.#options.acls()

@@ -20,10 +20,7 @@ export interface Login {
 export const moduleOf = (mechanism: string): string =>
   isScram(mechanism) ? SCRAM_MODULE : mechanism === OAUTHBEARER ? OAUTHBEARER_MODULE : PLAIN_MODULE
 
-/**
- * Returns the names of the JAAS file sections that can apply to a listener, in order of precedence. If the file has
- * both sections, only the section with the first name is used.
- */
+/** Returns the JAAS section names to look up for a listener, most specific first. Only the first one found is used. */
 export const serverSections = (listener: string): string[] => [`${listener.toLowerCase()}.KafkaServer`, 'KafkaServer']
 
 /**

@@ -27,8 +27,8 @@ const MAX_ITERATIONS = 1_000_000
 export interface SaslClient {
   readonly mechanism: string
   /**
-   * Starts an exchange. `answer` returns the token for a challenge, or undefined when the exchange is complete. The
-   * first call of `answer` passes no challenge.
+   * Starts a login. Call `answer(undefined)` to get the first token to send, and then call it with each challenge from
+   * the server. It returns undefined when the exchange is complete.
    */
   begin(): { answer(challenge: Buffer | undefined): Buffer | undefined }
 }

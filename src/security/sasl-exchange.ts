@@ -9,8 +9,8 @@ export interface Authenticated {
 /** The server's result after it has processed one SASL token from a client. */
 export type SaslStep =
   /**
-   * The server sends a challenge to the client. If `refusal` is set, that challenge reports a failed login, and
-   * `refusal` holds the reason, which the broker logs.
+   * The server sends `token` to the client as the next challenge. A mechanism may also use a challenge to report a
+   * failed login. In that case, `refusal` holds the reason for the broker to log.
    */
   | { readonly kind: 'challenge'; readonly token: Buffer; readonly refusal?: string }
   | ({ readonly kind: 'done'; readonly token: Buffer } & Authenticated)

@@ -14,7 +14,7 @@ const SALT_SECRET_BYTES = 32
 
 export interface SaslServerOptions {
   readonly system: Pick<System, 'clock' | 'timers' | 'random'>
-  /** Settings of the listeners with SASL, by name. */
+  /** The settings of each SASL listener, by listener name. */
   readonly listeners: ReadonlyMap<string, SaslSettings>
   /** Returns a user's SCRAM credential from the current cluster metadata. */
   credential(mechanism: ScramMechanism, user: string): ScramCredential | undefined

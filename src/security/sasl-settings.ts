@@ -61,10 +61,7 @@ export interface SaslSource {
   readonly values: SecurityConfig
   /** The unparsed values of the configuration keys that have the prefix `listener.name.<listener>.`. */
   readonly given: ReadonlyMap<string, string>
-  /**
-   * The JAAS file that is named in the environment variable KAFKA_OPTS. The file is used for each SASL mechanism for
-   * which sasl.jaas.config is not set.
-   */
+  /** The JAAS file named in KAFKA_OPTS. It is the fallback for SASL mechanisms that have no sasl.jaas.config. */
   readonly jaasFile?: JaasFile | undefined
   /** If set, this function validates the tokens of OAUTHBEARER, and the configured validator is not used. */
   readonly validateToken?: TokenValidator | undefined
@@ -170,8 +167,8 @@ export const settingKey = (key: string, listener: string, mechanism?: string): s
   )
 
 /**
- * Returns the JAAS login module for one SASL mechanism of a listener. It looks first at the sasl.jaas.config with the
- * prefix of that listener and mechanism, then at the sasl.jaas.config without a prefix, and then at the JAAS file.
+ * Finds the JAAS login module for a listener's SASL mechanism. It tries
+ * `listener.name.<listener>.<mechanism>.sasl.jaas.config`, then plain `sasl.jaas.config`, and then the JAAS file.
  */
 function jaasOf({ values, given, jaasFile }: SaslSource, listener: string, mechanism: string): Login {
   const [own, general] = [settingKey(JAAS_CONFIG, listener, mechanism), values[JAAS_CONFIG]]
@@ -188,8 +185,8 @@ function passwordsOf(options: JaasEntry['options']): ReadonlyMap<string, string>
 }
 
 /**
- * Returns the value that a configuration key has for a listener, or for one SASL mechanism of that listener. The key
- * with the most specific prefix takes precedence.
+ * Returns a listener's value for a setting. `listener.name.<listener>.<mechanism>.<key>` overrides
+ * `listener.name.<listener>.<key>`, which overrides the plain key.
  */
 function settingOf<Key extends keyof SecurityConfig>(
   { values, given }: SaslSource,

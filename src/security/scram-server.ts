@@ -9,7 +9,10 @@ import {
 import { digestBytes, nameOf, printable, xor } from './scram.ts'
 import { isSameSecret } from './secrets.ts'
 
-/** The iteration count that is sent for an unknown user. It equals the default that Kafka's tools give real users. */
+/**
+ * The SCRAM iteration count to send for an unknown user. It matches the default of Kafka's tools, so that it does not
+ * reveal that the user is unknown.
+ */
 const UNKNOWN_ITERATIONS = SCRAM_ITERATIONS.min
 
 // These patterns match the subset of SCRAM messages (RFC 5802) that Apache Kafka accepts, except that names may also
@@ -25,9 +28,7 @@ const CLIENT_FINAL = new RegExp(`^(c=${BASE64},r=(${PRINTABLE})${EXTENSIONS}),p=
 
 export interface ScramServerOptions {
   readonly mechanism: ScramMechanism
-  /**
-   * A random secret that this process generates. The server derives from it the salts that it sends for unknown users.
-   */
+  /** A random per-process secret, used to derive fake salts for unknown users. */
   readonly saltSecret: Buffer
   /** Returns the server's part of the nonce. */
   nonce(): string
@@ -102,10 +103,9 @@ export class ScramServer implements SaslExchange {
     const { mechanism } = this.#options
     const { as, credential, nonce, messages } = this.#started!
     const [, withoutProof, echoed, proof] = CLIENT_FINAL.exec(message) ?? []
-    // The nonce is a client part followed by a server part, and the client must send the nonce back. Extra text before
-    // the nonce is accepted, because librdkafka before 2.6.1 sends the client part twice. Accepting the extra text is
-    // safe, since the server part is what prevents replays. Apache Kafka 4 is stricter, and rejects a repeated client
-    // part.
+    // The client must echo the nonce: client part + server part. librdkafka before 2.6.1 repeats the client part, so
+    // this broker accepts extra text at the front (Apache Kafka 4 does not). This is safe, because the protection
+    // against replays comes from the server part.
     if (withoutProof === undefined || !echoed!.endsWith(nonce)) return failed()
     const bytes = Buffer.from(proof!, 'base64')
     if (bytes.length !== digestBytes(mechanism)) return failed()
@@ -123,8 +123,8 @@ export class ScramServer implements SaslExchange {
   }
 
   /**
-   * Returns a fake credential for an unknown user. Its salt is always the same for that name, as the salt of a real
-   * user is.
+   * Makes up a credential for an unknown user. The same name always gets the same salt, because a changing salt would
+   * reveal that the user does not exist.
    */
   #fakeCredential(user: string): ScramCredential {
     const { mechanism, saltSecret } = this.#options

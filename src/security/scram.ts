@@ -7,7 +7,7 @@ import { SCRAM_HASH, type ScramMechanism } from '../metadata/scram.ts'
  * `metadata/scram.ts`.
  */
 
-/** The number of bytes that are needed for the 130 bits of a nonce or salt. */
+/** As in Apache Kafka, a nonce or salt has 130 random bits, which take 17 bytes. */
 const TEXT_BYTES = 17
 
 export const digestBytes = (mechanism: ScramMechanism): number => (mechanism === 'SCRAM-SHA-256' ? 32 : 64)
@@ -35,7 +35,7 @@ export function nameOf(saslName: string): string | undefined {
   return saslName.replaceAll('=2C', ',').replaceAll('=3D', '=')
 }
 
-/** Encodes 130 bits of `bytes` as printable text. Nonces and salts in Apache Kafka have that many bits. */
+/** Turns random bytes into a printable nonce or salt. It uses 130 bits, as Apache Kafka does. */
 export const printable = (bytes: Uint8Array): string =>
   (BigInt(`0x${Buffer.from(bytes.subarray(0, TEXT_BYTES)).toString('hex')}`) >> 6n).toString(36)
 

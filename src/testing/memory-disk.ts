@@ -31,12 +31,12 @@ type Below = (limit: number) => number
 
 /** An entry of the simulated file system journal: the names of all files at one moment. */
 interface JournalEntry {
-  /** The value of the counter `MemoryDisk.changes` when this snapshot was taken. */
+  /** How many changes the simulated disk had undergone when this journal entry was recorded. */
   readonly change: number
   readonly entries: Map<string, Node>
   /**
-   * True if the disk operation that followed this snapshot was a file truncation. A truncation changes no paths, so the
-   * next snapshot can reuse `entries`.
+   * True if the next journal entry can reuse this entry's list of files, because the only change in between is a file
+   * truncation.
    */
   readonly keepsNames?: boolean
 }
@@ -63,16 +63,13 @@ export class MemoryDisk implements Disk {
    * Called before every operation that changes the disk. The hook can make the operation fail by returning an error.
    */
   hook: DiskHook | undefined
-  /**
-   * Called before every operation that changes the disk, and before `hook` is called. Unlike `hook`, the observer
-   * cannot make the operation fail.
-   */
+  /** Called first, before every operation that changes the disk. It can only watch; use `hook` to inject errors. */
   observer: ((operation: DiskOperation) => void) | undefined
   /** The current files and directories by path, including those that have not been synced yet. */
   #entries = new Map<string, Node>()
   /**
-   * The files and directories that would survive a power failure. A file that is both in this map and in `#entries` has
-   * the same `Node` object in both maps.
+   * The files and directories that would survive a power failure, by path. The `Node` objects are shared with the
+   * current directory tree, not copied.
    */
   #durable = new Map<string, Node>()
   /** Maps the new path of a renamed directory to its old path, until the parent directory is synced. */
@@ -86,11 +83,13 @@ export class MemoryDisk implements Disk {
    * the whole journal durable, and so empties this list.
    */
   readonly #journal: JournalEntry[] | undefined
-  /** Counts the creations, renames, removals, truncations and syncs, but only if the option `hasJournal` is set. */
+  /**
+   * The number of journaled operations so far: creations, renames, removals, truncations and syncs. Stays 0 on a disk
+   * without a journal.
+   */
   #changes = 0
   /**
-   * The number of simulated crashes so far. Each crash begins a new life of the disk, and file handles from an earlier
-   * life are invalid.
+   * The number of simulated crashes so far. It is used to reject file handles that were opened before the last crash.
    */
   life = 0
   /** If true, paths that differ only in case refer to the same file, as on macOS and Windows. */
@@ -293,8 +292,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Makes the names in the directory `path` survive a power failure. This does not sync the content of the files in the
-   * directory; each file must be synced separately.
+   * Syncs a directory, so that its list of files survives a power failure. The files' contents must be synced
+   * separately.
    */
   syncDir(path: string): void {
     const name = this.#name(path)
@@ -314,10 +313,7 @@ export class MemoryDisk implements Disk {
     for (let dir = name; dir !== ''; dir = parentOf(dir)) this.#durable.set(dir, DIRECTORY)
   }
 
-  /**
-   * Makes the renames of directories inside `parent` durable, so that their synced files are found under the new paths
-   * after a power failure.
-   */
+  /** Commits the directory renames inside `parent`, so that a simulated power failure no longer undoes them. */
   #moveDurable(parent: string): void {
     for (const [to, from] of this.#renamed) {
       if (parentOf(to) !== parent) continue
@@ -367,8 +363,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * The number of creations, renames, removals, truncations and syncs so far. It serves as a logical clock for
-   * simulated power failures. Without the option `hasJournal`, it stays 0.
+   * A counter that goes up with each create, rename, remove, truncate and sync. A simulated power failure uses it to
+   * tell which operations came first. It stays 0 unless the disk simulates a journal (`hasJournal`).
    */
   get changes(): number {
     return this.#changes
@@ -379,8 +375,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * Returns the normalized path under which a file is stored. If `ignoresCase` is true, the returned path may differ
-   * from `path` in upper and lower case.
+   * Normalizes a path. On a case-insensitive disk, existing names keep their stored spelling: `/data/Foo` resolves to
+   * an existing `/data/foo`.
    */
   #name(path: string): string {
     const name = normal(path)
@@ -418,12 +414,9 @@ function takeBelow(entries: Map<string, Node>, prefix: string): Map<string, Node
   return taken
 }
 
-/**
- * The information that is needed to undo an unsynced truncation of a file. `cutAt` and `journaledSize` hold the values
- * from before the truncation.
- */
+/** A file's state from before an unsynced truncation, saved so that the truncation can be undone. */
 interface Cut {
-  /** The value of the counter `MemoryDisk.changes` just after the truncation. */
+  /** When the truncation happened, as a position in the sequence of all changes to the disk. */
   readonly change: number
   readonly cutAt: number
   readonly journaledSize: number
@@ -444,7 +437,10 @@ class FileNode {
   #journaledSize = 0
   /** The lowest size to which the file has been truncated since its last sync. */
   #cutAt = Number.POSITIVE_INFINITY
-  /** The truncations since the last sync, oldest first. A disk without a journal does not record them. */
+  /**
+   * The file's truncations since its last sync, oldest first. They are tracked only when a journaling file system is
+   * simulated.
+   */
   #cuts: readonly Cut[] = []
   /** The bytes from `#dirtyFrom` up to `#dirtyTo` have changed since the last sync. */
   #dirtyFrom = 0
@@ -524,13 +520,14 @@ class FileNode {
   }
 
   /**
-   * Simulates a power failure for this file. Unsynced overwrites are lost. Of the unsynced bytes that were appended, a
-   * prefix of random length may survive.
+   * Simulates a power failure for this file. Unsynced overwrites are lost, and unsynced appends are cut off at a random
+   * point.
    *
-   * @param lastChange The number of the last disk operation that survives, as counted by `MemoryDisk.changes`.
+   * @param lastChange the sequence number of the last disk operation that survives. Later truncations are undone.
    */
   losePower(lastChange: number, below: Below): void {
-    // The power failure undoes each unsynced truncation that came after the disk operation number `lastChange`.
+    // The power failure loses every disk operation after number `lastChange`. If some of them truncated this file, go
+    // back to the state before the first of those truncations.
     const undone = this.#cuts.find(({ change }) => change > lastChange)
     if (undone !== undefined) {
       this.#cutAt = undone.cutAt
@@ -538,7 +535,8 @@ class FileNode {
     }
     const written = this.content()
     this.revert('journaled')
-    // If a truncation was undone, keep no appended bytes, because they may have been written after that truncation.
+    // `lost` counts the unsynced appended bytes. A random prefix of them survives the power failure. But if a
+    // truncation was rolled back, none survive, because they may have been appended after it.
     const lost = undone === undefined ? written.length - this.size : 0
     if (lost > 0) this.write(this.size, written.subarray(this.size, this.size + below(lost + 1)))
     this.sync()
@@ -603,8 +601,8 @@ export class MemoryFile implements DiskFile {
   }
 
   /**
-   * Returns a view of the file's bytes without copying them, so a later write to the file changes the returned bytes.
-   * On a real system, a write likewise changes the cached pages that sendfile has queued on a socket.
+   * Returns a live view of the file's bytes, not a copy. This imitates sendfile, where writing to a file also changes
+   * data that is still queued on a socket.
    */
   pages(position: number, length: number): Buffer {
     this.#check()

@@ -51,7 +51,7 @@ export class MemoryNetwork {
    * The hosts on which `loseHost` has simulated a power failure. No traffic flows to or from them until `restoreHost`.
    */
   readonly #down = new Set<string>()
-  /** Callbacks that retry the connection attempts which are blocked because their network link is cut. */
+  /** Connection attempts that are stuck on a cut network link. Calling an entry retries the attempt. */
   #stalled: (() => void)[] = []
   readonly #connections = new Set<MemoryConnection>()
   #nextPort = FIRST_FREE_PORT
@@ -160,8 +160,8 @@ export class MemoryNetwork {
   }
 
   /**
-   * A port of a host can have only one listener, whichever address of the host the listener uses. The exception is ::1:
-   * as in a real system, one listener on ::1 and another on 127.0.0.1 may use the same port.
+   * Listens on a port of a simulated host. This takes the port on all of the host's addresses. Only ::1 is separate, so
+   * that ::1 and 127.0.0.1 can use the same port, as on a real system.
    */
   async #listen(host: string, address: HostPort, onSocket: (socket: Socket) => void): Promise<Listening> {
     const port = address.port === 0 ? this.#freePort(host) : address.port
@@ -366,8 +366,8 @@ class Pipe {
     const hadQueued = this.queuedBytes > 0
     while (this.#queued.length > 0 && this.#unreadBytes < WINDOW_BYTES) {
       const first = this.#queued[0]!
-      // A queued write that uses sendfile(2) cannot finish after the socket has closed, because the sender may have
-      // closed the file too. Discard that write and all later ones, since a byte stream cannot have a gap.
+      // This queued write reads from a file, as sendfile(2) does. The sender has closed its socket and may have closed
+      // the file too, so drop the write. Drop all later writes as well, since a byte stream cannot have a gap.
       if (first.hasRanges && this.#source.isClosed) {
         this.abandon()
         return
@@ -529,8 +529,7 @@ class MemorySocket implements Socket {
     if (space === undefined) {
       const copy = Buffer.from(chunk)
       this.#handlers.onData(copy)
-      // A receiver may use the buffer `copy` only during its `onData` call. The buffer is overwritten afterwards, so
-      // that tests fail if a receiver reads the buffer later.
+      // The buffer is valid only during `onData`. Overwrite it now, so that tests catch code that keeps using it.
       copy.fill(STALE)
     } else {
       chunk.copy(space)

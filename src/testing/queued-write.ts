@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts'
 import { buffersOf, bytesOf, type Chunk, type FileRange, isFileRange } from '../base/chunks.ts'
 import { MemoryFile } from './memory-disk.ts'
 
-/** Holds the bytes of one `write` call on a simulated socket that have not been sent yet. */
+/** The unsent remainder of one `write` call on a simulated socket. */
 export class QueuedWrite {
   readonly onTaken: (() => void) | undefined
   readonly hasRanges: boolean
@@ -17,9 +17,8 @@ export class QueuedWrite {
   }
 
   /**
-   * Removes and returns up to `limit` of the unsent bytes. A write consists of buffers and ranges of files. Bytes from
-   * a buffer are returned as a copy. Bytes from a file are returned as a view of the file. So, as with sendfile(2),
-   * overwriting the file changes bytes that are still on their way to the receiver.
+   * Removes and returns up to `limit` unsent bytes. Bytes that come from a file are deliberately not copied, to imitate
+   * sendfile(2): if the file is overwritten while they are in transit, the receiver sees the new content.
    */
   take(limit: number): Buffer {
     const [first] = this.#chunks

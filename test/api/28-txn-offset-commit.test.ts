@@ -9,8 +9,8 @@ const { NONE, UNSTABLE_OFFSET_COMMIT } = ErrorCode
 const OFFSETS = '__consumer_offsets'
 
 t.test('TxnOffsetCommit', async (t) => {
-  // In TxnOffsetCommit v0 to v4, the broker contacts the transaction coordinator only to verify the transaction.
-  // Verification is turned off here, so that v0 to v4 can be tested without a transaction coordinator.
+  // Turn off transaction verification, so that TxnOffsetCommit v0 to v4 can be tested without a transaction
+  // coordinator. These versions need the coordinator for nothing else.
   const config = { 'transaction.partition.verification.enable': 'false', 'offsets.topic.num.partitions': '1' }
   const broker = await TestBroker.start(t, { topics: { t: { partitions: 2 } }, config })
   await coordinator(broker, 'g')

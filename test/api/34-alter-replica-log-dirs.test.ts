@@ -6,10 +6,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { temporaryDir } from '../temporary-dir.ts'
 import { batchOf, TestBroker, valuesOf, versionsOf } from './harness.ts'
 
-/**
- * tap removes a test's directory when that test ends. The broker runs in a subtest and needs this directory until it
- * has stopped, so the root test creates the directory.
- */
+/** Created outside the test, so that the directory is not deleted before the test's broker has stopped. */
 const home = join(temporaryDir(), 'moved')
 
 t.test('AlterReplicaLogDirs', async (t) => {

@@ -7,8 +7,8 @@ import { temporaryDir } from '../temporary-dir.ts'
 import { batchOf, TestBroker, versionsOf } from './harness.ts'
 
 /**
- * tap removes a test directory when the test that owns the directory ends. The root test of this file owns this
- * directory, not a subtest, so the directory is removed only after the broker has stopped.
+ * This directory must outlive the broker, so it is created outside the subtest. Otherwise tap could remove it at the
+ * end of the subtest, before the broker has stopped.
  */
 const home = join(temporaryDir(), 'described')
 

@@ -279,10 +279,7 @@ t.test('IncrementalAlterConfigs', async (t) => {
   })
 })
 
-/**
- * This directory must exist until the brokers below have stopped. The test runner deletes a `testdir()` when the test
- * that created it ends, so the directory is created on the file's root test, which ends last.
- */
+/** Created outside the test, so that the directory is not deleted before the test's brokers have stopped. */
 const dataDir = join(temporaryDir(), 'configs')
 
 // This test covers scenario F39 of the list in test/scenarios/README.md.

@@ -448,8 +448,8 @@ export const CASES: readonly Case[] = [
     of(API_KEY.RENEW_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), renewPeriodMs: -1 }, { on }),
     of(API_KEY.EXPIRE_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), expiryTimePeriodMs: -1 }, { on }),
   ]),
-  // The OffsetDelete case needs the group to exist, because the broker checks no topic ACLs for a missing group. So the
-  // OffsetDelete case must come before the DeleteGroups case, which deletes the group.
+  // OffsetDelete must come before DeleteGroups. Once the group is deleted, the broker would no longer check the topic
+  // ACLs.
   of(
     API_KEY.OFFSET_DELETE,
     0,

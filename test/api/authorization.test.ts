@@ -45,18 +45,18 @@ t.test('every API refuses clients that lack the needed permissions, and serves c
     await node.allowNothing()
     const refused = await node.ask(key, version, body as never, on)
     t.same(refusalsIn(refused), refusal === undefined ? [] : [refusal], nameOf(one))
-    // An authorization error must not have an empty message, because the Java client shows its default text only if the
-    // message is null. FindCoordinator is exempt, since Apache Kafka leaves its message empty too.
+    // An error message must not be the empty string, which the Java client would show in place of its default text.
+    // FindCoordinator is exempt, since Apache Kafka sends an empty string there too.
     if (key !== API_KEY.FIND_COORDINATOR)
       t.notMatch(inspect(refused, { depth: null }), /errorCode: [1-9]\d*,\s+errorMessage: ''/, nameOf(one))
-    // Each list in `grants` is enough to allow the request. So withhold one permission from each list, grant everything
-    // else, and expect a refusal.
+    // Each entry of `grants` is a set of permissions that is enough to allow the request. Take one permission away from
+    // every set, and check that the request is then refused.
     for (const needed of oneOfEach(grants)) {
       await node.allowNothing()
       await node.allowAllBut(...needed)
       t.not((await ask()).length, 0, `${nameOf(one)} without ${needed.join(' and ')}`)
     }
-    // The allowed requests come last, because they may change the cluster.
+    // Test the allowed requests after the denied ones, because an allowed request may change the cluster.
     for (const enough of grants) {
       await node.allowNothing()
       await node.allow(...enough)

@@ -111,8 +111,8 @@ export class GuardedNode {
   }
 
   /**
-   * Allows all operations except those in `denied`. A DENY ACL, unlike an ALLOW ACL, does not extend to implied
-   * operations. For example, DESCRIBE stays allowed when READ is denied.
+   * Allows every operation except those in `denied`. A denial does not extend to implied operations: denying READ still
+   * allows DESCRIBE.
    */
   async allowAllBut(...denied: readonly Grant[]): Promise<void> {
     const everything = TYPES.map((type) => aclOf(['ALL', type, type === 'CLUSTER' ? CLUSTER_NAME : WILDCARD]))

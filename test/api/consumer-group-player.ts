@@ -30,8 +30,8 @@ export type Commands = Readonly<
 const RACK = 'north'
 const OFFSETS_TOPIC = '__consumer_offsets'
 /**
- * Matches the names of fields whose values depend on the time or on the metadata log, and so cannot be compared with
- * Apache Kafka's values. The transcript shows a positive value of such a field as `set`.
+ * Matches the fields that hold timestamps or metadata log offsets. Their values would never equal Apache Kafka's, so
+ * the transcript prints any positive value as `set`.
  */
 const VARYING = /timestamp$|^version$/i
 
@@ -65,15 +65,17 @@ export async function compareTranscripts(t: Test, name: string, commands: Comman
 }
 
 /**
- * Plays a test script against a broker whose offsets topic has one partition, and returns a transcript. The transcript
- * shows each command as `> command member epoch key=value`. The response follows, marked `<`. Then come the records
- * that the command added to the offsets topic, marked `+`. A list of partitions has the form `orders:0,1;payments:0`.
- * Ids that the broker chose are replaced by names.
+ * Runs a test script against a broker and produces a transcript with these lines:
+ * - `> command member epoch key=value` for each command
+ * - `< ...` for its response
+ * - `+ ...` for each record that it wrote to the offsets topic, which must have a single partition
+ *
+ * Partitions are written as `orders:0,1;payments:0`. Generated ids are replaced by names.
  */
 class ConsumerGroupPlayer {
   readonly #wire: Wire
   readonly #topics = new Map<string, { topicId: string; partitions: number }>()
-  /** The member ids that the broker gave to classic members, by the members' names in the transcript. */
+  /** Maps the name of each classic member in the test script to the member id that the broker gave it. */
   readonly #memberIds = new Map<string, string>()
   readonly #aliases = new Map<string, string>()
   readonly #afterTopicChange: () => Promise<unknown>
@@ -306,8 +308,8 @@ class ConsumerGroupPlayer {
   }
 
   /**
-   * Finds the set of topics that has the given group metadata hash, and returns their names for printing in place of
-   * the hash.
+   * Turns a group's metadata hash into readable text: `of(a,b)` is the hash of the topics a and b. The topics are found
+   * by trying every combination.
    */
   #hashedTopics(hash: bigint): string {
     const hashOf = (name: string) => {

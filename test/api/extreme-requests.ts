@@ -19,9 +19,7 @@ const EXTREMES: Partial<Record<Type['kind'], readonly unknown[]>> = {
   int64: [-(2n ** 63n), -1n, 0n, 2n ** 63n - 1n],
   float64: [Number.NaN, Number.NEGATIVE_INFINITY, 0, Number.MAX_VALUE],
 }
-/**
- * Matches the fields that set a waiting time. An extreme value in such a field would make the request wait that long.
- */
+/** Matches the names of timeout fields. They get no extreme values, because the broker would really wait that long. */
 const WAITS = /(timeout|wait)Ms$/i
 
 export interface Shape {
@@ -36,8 +34,8 @@ export interface Shape {
   /** If this is set, every int64 field of the request gets this value. */
   readonly int64?: bigint
   /**
-   * A source of randomness: it returns a whole number below `count`. If this function is given, half of the request's
-   * numeric fields get extreme values.
+   * If this is set, a random half of the request's numeric fields get extreme values. The function must return a random
+   * integer below `count`.
    */
   readonly choose?: (count: number) => number
 }

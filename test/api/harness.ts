@@ -123,8 +123,8 @@ export class Wire {
         else this.#arrived.push(frame)
       }
     })
-    // Socket errors are ignored, because a closed connection raises an error only on some operating systems. The tests
-    // treat a close with an error like a close without an error.
+    // On some operating systems, the socket emits an error when the connection is closed. The tests only care about the
+    // close.
     socket.on('error', () => {})
     this.closed = new Promise((resolve) => {
       socket.on('close', () => {

@@ -95,7 +95,7 @@ export const APIS = `
 94 UnregisterController 0-0 0-0
 `
 
-/** The lowest and the highest supported level of each feature, and its level in a new cluster with a dynamic quorum. */
+/** The levels of each feature: [lowest supported, highest supported, level in a new cluster with a dynamic quorum]. */
 export const FEATURES = {
   'eligible.leader.replicas.version': [0, 1, 1],
   'group.version': [0, 1, 1],

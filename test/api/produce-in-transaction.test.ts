@@ -6,10 +6,10 @@ import { TestProducer } from './test-producer.ts'
 
 /**
  * The Produce versions under test:
- * - OLD (v10) is like v11, but lacks the error TRANSACTION_ABORTABLE.
- * - VERIFIED (v11): the leader only verifies that the client has added the partition to the transaction.
- * - ADDED (v12): the leader adds the partition itself.
- * - BY_ID (v13) is like v12, but identifies topics by id.
+ * - OLD (v10) predates the error TRANSACTION_ABORTABLE.
+ * - VERIFIED (v11): the client adds the partition to the transaction, and the leader only verifies this.
+ * - ADDED (v12): the leader adds the partition to the transaction.
+ * - BY_ID (v13) identifies topics by id.
  */
 const [OLD, VERIFIED, ADDED, BY_ID] = [10, 11, 12, 13]
 

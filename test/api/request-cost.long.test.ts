@@ -14,14 +14,14 @@ const LONG = 600
  */
 const MAX_GROWTH = 25
 /**
- * The number of function calls that a measurement may count beyond the limit set by MAX_GROWTH. The allowance is needed
- * because the count includes the calls of the broker's background work.
+ * Extra function calls allowed per measurement, because the broker's background work gets counted along with the
+ * request.
  */
 const NOISE_CALLS = 30_000
 
 /**
- * The limits for the heap that a request allocates. A request with ten times the elements may allocate at most `growth`
- * times as much. `noiseBytes` is the allowance for what background work allocates during a measurement.
+ * Limits how a request's heap allocation scales: a request with ten times as many array elements may allocate at most
+ * `growth` times as much. `noiseBytes` is a margin for allocations by background work.
  */
 const HEAP = { growth: 15, noiseBytes: 1_500_000 }
 
@@ -81,8 +81,8 @@ t.test('work, heap use and response size grow linearly with the length of each a
   await session.post('Profiler.enable')
   await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false })
 
-  // The total length of all arrays on which `includes`, `indexOf` or `lastIndexOf` was called. The profiler's call
-  // count misses the cost of these searches, because a search counts as one call however long the array is.
+  // The total length of all arrays searched with `indexOf` and similar methods. Counting function calls would miss this
+  // cost, because a search is one call however long the array is.
   let searched = 0
   for (const name of ['includes', 'indexOf', 'lastIndexOf'] as const) {
     const search = Array.prototype[name] as (...args: unknown[]) => unknown

@@ -17,10 +17,7 @@ t.test('configs, quotas, credentials and features in a cluster of three nodes', 
   })
   const at = (id: number) => wires.get(id)!
 
-  /**
-   * Repeats the request `ask` to node `id` until the answer equals `wanted`. The repetition is needed because a change
-   * made through one node reaches the other nodes later.
-   */
+  /** Polls node `id` with `ask` until the answer equals `wanted`, since a change takes a moment to reach all nodes. */
   const sees = async <T>(id: number, ask: (wire: Wire) => Promise<T>, wanted: T, message: string) => {
     let answer = await ask(at(id))
     while (JSON.stringify(answer) !== JSON.stringify(wanted)) answer = await ask(at(id))

@@ -136,8 +136,8 @@ export function shareCommands(): Commands {
         forgottenTopicsData: forget ? [{ topicId: topic.topicId, partitions: numbers(forget) }] : [],
       })
       await pause()
-      // A ShareFetch response may or may not list a partition that has neither records nor an error. To keep the test's
-      // output stable, drop such partitions, unless the request carried acknowledgements.
+      // A broker is free to omit partitions that have no records and no error, so filter them out to keep the test's
+      // output stable. If the request had acknowledgements, keep all partitions to show their results.
       const hasNews = (one: { errorCode: number; records: Buffer }) =>
         one.errorCode || one.records.length > 0 || command.options.ack
       const partitions = response.responses
@@ -182,9 +182,8 @@ export function shareCommands(): Commands {
       wire.send(API_KEY.DELETE_SHARE_GROUP_OFFSETS, 0, { groupId, topics: [{ topicName: options.of ?? topic.name }] }),
 
     /**
-     * Returns the records that were written to `__share_group_state` for the group since the last call. Each record is
-     * labelled with the partition that it describes and a counter that starts at 1 in each call. For example, `0.2` is
-     * the second record about partition 0.
+     * Returns the group's records in `__share_group_state` that are new since the last call. They are numbered per
+     * share partition: the label `0.2` means the second new record about partition 0.
      */
     async state(wire, { groupId, options }) {
       const counts = new Map<number, number>()

@@ -90,7 +90,7 @@ t.test('a file lock on the in-memory disk cannot be taken twice, and a simulated
   disk.lock('/d/.lock', 'a')
 })
 
-/** Returns a disk with a journal and the synced file `/d/f`. */
+/** Returns a simulated disk with a journaling file system, on which `content` has been written to `/d/f` and synced. */
 function journaledDiskWith(content: string): MemoryDisk {
   const disk = new MemoryDisk({ hasJournal: true })
   disk.makeDir('/d')

@@ -62,12 +62,15 @@ interface SceneOptions extends Omit<RecorderOptions, 'expect'> {
 }
 
 let nextTimestamp = Date.now()
-/** An option of `Scene.send` that gives records a fixed timestamp. The timestamp is earlier than all default ones. */
+/**
+ * Pass this when sending records to give them all the same timestamp. It is earlier than any automatically assigned
+ * timestamp.
+ */
 export const SAME_TIME = { timestamp: nextTimestamp - 1000 }
 
 /**
- * The fixture for tests of chaos reports. It has a cluster, its topics, the recorder that watches and judges the client
- * traffic, and a client that sends only the requests that the test asks for.
+ * The fixture for testing chaos reports. A test stands in for the user's application, and sends individual requests to
+ * a cluster. A recorder analyzes those requests and produces the report.
  */
 export class Scene {
   readonly topic = 'orders'

@@ -3,8 +3,8 @@ import { FAILURES } from '../../src/chaos/failures.ts'
 import { drawSchedule } from '../../src/chaos/schedule.ts'
 
 /**
- * Generates the random schedule of a chaos run from `seed`, and returns the failures that begin within `durationMs`.
- * Each returned failure includes its target, which the schedule picks from ten dummy targets.
+ * Returns the failures that a chaos run with this seed would inject in its first `durationMs`. There is no cluster
+ * here, so each failure picks its target from ten dummy names.
  */
 function failuresOf(seed: number, durationMs: number, killsApplication = false) {
   const failures = []

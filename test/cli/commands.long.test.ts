@@ -152,7 +152,8 @@ t.test('commands for a single broker', async (t) => {
     const consumer = new Program({ args: ['consume', 'piped', '--from-beginning', ...server] })
     await consumer.waitFor('some records', ({ stdout }) => stdout.startsWith('line 0'))
     consumer.child.stdout!.destroy()
-    // Keep producing, because the consumer notices the closed pipe only when it prints, and may have to print twice.
+    // The consumer notices the closed pipe only when a write to it fails, and the first write may not be enough. So
+    // keep giving it records to print until it exits.
     while (consumer.exit === undefined) await broker.produce('piped', 0, batchOf(['one more']))
     t.strictSame(await consumer.exited, { code: 0, signal: null })
     t.equal(consumer.stderr, '')

@@ -7,8 +7,8 @@ import { withoutSignals } from '../platform.ts'
 const SHOW =
   "process.exit = () => {}; console.error(require('./bin/load-program.js').loadProgram().script.cachedDataRejected)"
 /**
- * The name of the compile cache file that the build has written. The folder may hold further cache files, because each
- * set of V8 flags gets its own. Those files are written after the build, so the build's file is the oldest.
+ * The name of the compile cache file that the build wrote. Later runs with other V8 flags add cache files of their own,
+ * so take the oldest.
  */
 const [CACHE = ''] = readdirSync('dist/program')
   .filter((name) => name.startsWith(`main-${process.version}-`) && name.endsWith('.cache'))
@@ -25,8 +25,8 @@ t.test('at startup the program uses the V8 compile cache that the build has gene
  */
 function copyOfProgram(t: Test) {
   const cwd = t.testdir()
-  // Only the build's own cache file is copied. Other tests may be writing cache files for other V8 flags at the same
-  // time.
+  // Copy only the compile cache that the build produced. The other cache files belong to concurrent tests, which may
+  // still be writing them.
   const filter = (file: string) => !file.includes('.cache') || file.endsWith(CACHE)
   for (const folder of ['bin', 'dist/program'])
     cpSync(join(ROOT, folder), join(cwd, folder), { recursive: true, filter })

@@ -19,9 +19,8 @@ t.teardown(() => rmSync(home, { recursive: true, force: true }))
 const TEXTS = ['k=v', '7', file, '3.9', '1s']
 
 /**
- * Matches the lines of `flags.txt` that the test skips. That file lists the flags that each command had in earlier
- * releases, and was extracted from `--help` output. A help text sometimes mentions a flag of another command, so a few
- * lines name a flag that the command never had.
+ * The lines of `flags.txt` to skip, because the command never had that flag. The file was scraped from the `--help`
+ * output of earlier releases, so it also picked up flags that a help text merely mentions.
  */
 const ONLY_MENTIONED = /^(?:control.*: --controls|reassign plan: --file)$/
 
@@ -100,8 +99,8 @@ async function problemOf(line: string): Promise<string | undefined> {
   if (option?.flags.includes('--help') || option?.flags.includes('--version')) return undefined
   const required = options.filter((other) => other.isRequired && other !== option)
   const start = [...command.split(' '), ...words, ...required.flatMap(({ flags, values }) => [flags[0]!, values[0]!])]
-  // An option that `--help` does not list is tried with every sample value, and also without a value. The help leaves
-  // out hidden options, the `--no-` forms of options, and options that are another name for a positional argument.
+  // If `--help` does not list the flag, the test cannot tell what value it takes. Try it with each sample value and
+  // without one. This applies to hidden options, `--no-` forms and aliases of positional arguments.
   const values = option === undefined ? [...TEXTS, undefined] : option.values.length === 0 ? [undefined] : option.values
   let problem = ''
   for (const value of values) {

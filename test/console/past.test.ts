@@ -8,8 +8,8 @@ import { ManualTime } from '../../src/testing/manual-time.ts'
 const ORDERS = { topic: 'orders', partition: 0 }
 
 /**
- * Creates an `OffsetTrends`, which samples offsets periodically, for each of `count` brokers. The returned `sample`
- * function sets each broker's offsets and advances the clock to the next sample.
+ * Sets up offset sampling for `count` fake brokers. Call the returned `sample` with each broker's offsets to record one
+ * sample.
  */
 function samplers(count: number) {
   const time = new ManualTime()

@@ -75,8 +75,8 @@ t.test(
 )
 
 /**
- * Returns a controller, its metadata log, and a function `settle`. `settle` takes the promise of a controller
- * operation, commits the pending records of the log, and returns the operation's result.
+ * Creates a controller whose metadata log commits only on demand. The returned `settle(operation)` commits the log and
+ * awaits the operation.
  */
 async function node(image?: MetadataImage) {
   const log = new ManualLog()
@@ -89,7 +89,10 @@ async function node(image?: MetadataImage) {
   return { log, controller, settle }
 }
 
-/** Returns the types and changed fields of records, without ids and epochs. */
+/**
+ * Reduces metadata records to their type and the fields that they change, for easy comparison. Topic ids, broker ids
+ * and broker epochs are left out.
+ */
 const summaryOf = (records: readonly MetadataRecord[]) =>
   records
     .filter(({ type }) => type !== 'ProducerIdsRecord')

@@ -23,9 +23,9 @@ export interface Events {
 }
 
 /**
- * Checks every partition of a cluster after each decision of the controller, and throws if an invariant is broken. The
- * checker cannot see the partitions' logs, so it assumes the worst case. Whenever an ISR is large enough to commit
- * records, the checker assumes that new records were committed, and that only the members of that ISR have them.
+ * Checks the invariants of every partition after each controller operation. The test has no real logs, so the checker
+ * assumes the worst case. Whenever an ISR is large enough to commit records, it assumes that new records were committed
+ * and that only the ISR members have them.
  */
 export class PartitionChecker {
   readonly #minIsr: number
@@ -47,8 +47,8 @@ export class PartitionChecker {
   /** Checks all partitions. It must be called after each decision of the controller. */
   check(image: MetadataImage, events: Events = {}): void {
     const { uncleanRestart, proposed } = events
-    // A broker that has restarted uncleanly may have lost committed records. The checker takes that into account only
-    // if eligible leader replicas (ELR) are enabled, since without ELR Kafka assumes that a restart loses nothing.
+    // A broker can lose committed records in an unclean restart. The checker models this only with eligible leader
+    // replicas (ELR) enabled, because without ELR Kafka assumes that a restart loses nothing.
     if (uncleanRestart !== undefined && this.#elr)
       for (const complete of this.#complete.values()) complete.delete(uncleanRestart)
     for (const topic of image.topics.byId.values()) {

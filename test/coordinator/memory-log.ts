@@ -29,8 +29,8 @@ export class MemoryLog implements CoordinatorLog {
   readonly verified: (TransactionalWrite & { partition: number })[] = []
   verdict: ErrorCode = ErrorCode.NONE
   /**
-   * The `proof` arguments that were passed to `append`. A proof is the data with which a real log validates a
-   * transactional batch, such as a token which shows that the partition is part of the transaction.
+   * The `proof` passed with each transactional append. A real log uses it to check that the partition belongs to the
+   * transaction; this fake only records it.
    */
   readonly proofs: TransactionProof[] = []
   #waiting: Waiting[] = []
@@ -75,8 +75,8 @@ export class MemoryLog implements CoordinatorLog {
   }
 
   /**
-   * Rejects the append of the oldest uncommitted batch, and all later appends to the same partition, with the given
-   * error code. If `isGone` is true, the rejected batches are also removed from the log.
+   * Fails the oldest pending append with `code`, along with all other pending appends to its partition. If `isGone` is
+   * true, their batches are also removed from the log.
    */
   rejectNext(code: ErrorCode, isGone = true): void {
     const { partition, index } = this.#waiting[0]!

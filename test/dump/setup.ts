@@ -28,7 +28,7 @@ export function batchAt(
 export interface MadeTopic {
   readonly name: string
   readonly configs?: Readonly<Record<string, string>>
-  /** The batches of each partition. For an empty partition, the entry is the log start offset of that partition. */
+  /** One entry per partition: either its batches, or a number for an empty partition that starts at that offset. */
   readonly partitions: readonly (readonly BatchView[] | number)[]
 }
 

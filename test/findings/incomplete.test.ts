@@ -1,5 +1,5 @@
-// These tests cover health checks that cannot be completed. Two causes must be told apart: either an error has stopped
-// the check, or the cluster is healthy but does not support that check.
+// Tests for health checks that cannot finish. The report must distinguish a check that ran into an error from a check
+// that the cluster simply does not support.
 import t, { type Test } from 'tap'
 import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
 import { Client, Connection } from '../../src/client/client.ts'
@@ -27,8 +27,8 @@ function intercept(t: Test, replace: (key: ApiKey, body: object) => Promise<unkn
 }
 
 /**
- * Imitates Apache Kafka's answer to a DescribeConfigs request for `odradek.observations.*`, the keys through which this
- * broker exposes what it has observed. Apache Kafka does not know these keys, so it returns no entries.
+ * Imitates an Apache Kafka broker, which returns nothing for the config keys `odradek.observations.*`. Odradek uses
+ * those keys to serve its diagnostic data.
  */
 const withoutHistory = (key: ApiKey, body: object) =>
   key === API_KEY.DESCRIBE_CONFIGS && JSON.stringify(body).includes('odradek.observations.')

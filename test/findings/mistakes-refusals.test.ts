@@ -6,8 +6,8 @@ import { start } from '../instruments/setup.ts'
 import { impatient, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send } from './setup.ts'
 
 /**
- * Calls `attempt` five times, and expects each call to fail. Returns the single problem that the broker's health checks
- * report 15 minutes later.
+ * Runs `attempt` five times, expecting it to fail each time. Then advances the clock by 15 minutes, and returns the one
+ * problem that the broker's health checks report.
  */
 async function afterFailures(t: Test, broker: TestControls, attempt: () => Promise<unknown>) {
   for (let times = 0; times < 5; times++) await t.rejects(attempt())

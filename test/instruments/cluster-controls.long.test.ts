@@ -24,8 +24,8 @@ t.test('the test control API of a cluster', async (t) => {
       const fault = cluster.faults.error('Produce', 'NOT_LEADER_OR_FOLLOWER', { times: 3 })
       const producer = kafka.producer()
       await producer.connect()
-      // Each record is sent in its own request to avoid a problem of kafkajs: if a request covers several partitions,
-      // kafkajs loses the record for a partition whose leader has moved.
+      // Send one record per request to work around a kafkajs bug. When a request spans several partitions and one of
+      // them has changed leader, kafkajs loses that partition's record.
       for (const message of seed) await producer.send({ topic: 'orders', messages: [message] })
       await Promise.all([producer.disconnect(), ofFollower.hit()])
       t.same([fault.hits, forClients.hits], [3, 0])

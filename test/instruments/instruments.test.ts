@@ -7,8 +7,8 @@ t.test(
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 1, other: 1 })
     const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { topic: 'orders', times: 2 })
-    // The producer is idempotent because kafkajs would otherwise write the record for the topic `other` again each time
-    // it retries the write to `orders`.
+    // kafkajs retries the whole request, including the topic that succeeded. Idempotence keeps that topic from getting
+    // duplicates.
     const producer = kafka.producer({ idempotent: true })
     await producer.connect()
     const sent = await producer.sendBatch({

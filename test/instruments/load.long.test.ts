@@ -34,8 +34,8 @@ async function withBroker<T>(
 }
 
 /**
- * Creates a node that will load the topics in `dump` when the caller starts the node. The result includes `warned`, an
- * array that collects the warnings of the node.
+ * Creates a node without starting it. It will load `dump` at startup. Its warnings are collected in the returned
+ * `warned` array.
  */
 function nodeWith(t: Test, dump: Dump, dataDir: string) {
   const warned: string[] = []

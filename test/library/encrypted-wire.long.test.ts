@@ -103,8 +103,8 @@ async function wireOf(t: Test, dir: string, protocol: 'SASL_PLAINTEXT' | 'SSL' |
   t.match(String(await buffer((await once(request, 'response'))[0])), /^kafka_/m)
   server.close()
 
-  // A broker is stopped so that the replica rebalancer opens connections too. When a broker is gone, the rebalancer
-  // asks the remaining brokers for the sizes of their replicas.
+  // The captured traffic should include the replica rebalancer's requests too. Trigger them by stopping a broker: the
+  // rebalancer then asks the other brokers for their replica sizes.
   const { leader } = cluster.nodes[0]!.broker!.components!.quorum
   await cluster.nodes.find(({ id }) => id !== leader.id)!.stop({ handOver: false })
   const isUsed = (link: string) => cluster.controls!.activity.requests().some(({ clientId }) => clientId.includes(link))

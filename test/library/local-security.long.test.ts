@@ -76,8 +76,8 @@ t.test(
     await cluster.reset()
     await cluster.moveLeader('orders', 0, 3)
     await cluster.node(3).kill()
-    // Node 3 led the partition and has been killed, so producing succeeds only if fast failover elects a new leader.
-    // Waiting for the broker session of node 3 to expire would take an hour in this cluster.
+    // This cluster's broker session timeout is an hour. So producing succeeds only if the controller notices at once
+    // that the leader, node 3, is dead, and elects a new one.
     const living = [1, 2].map((id) => cluster.node(id).bootstrapServers).join()
     await produce(living, { ...client, retry: { retries: 100, initialRetryTime: 50, maxRetryTime: 200 } }, 'last')
     t.equal((await values()).at(-1), 'last')

@@ -56,8 +56,8 @@ t.test(
     await wire.closed
     await broker.stop()
     const after = new Set(readdirSync(tmpdir()))
-    // `made` may also contain the temporary directories of other tests that run at the same time. So the test only
-    // checks that at least one directory in `made` was removed.
+    // The broker must remove its temporary directory when it stops. `made` may also list directories of concurrent
+    // tests, so just check that at least one is gone.
     t.ok(made.some((name) => !after.has(name)))
     await t.rejects(Wire.open(broker.port), { code: 'ECONNREFUSED' })
     await using again = await startBroker({ port: broker.port })

@@ -24,8 +24,8 @@ interface Fact {
 /** Matches the keys that Apache Kafka 4.0 has removed. */
 const REMOVED = /^(log\.)?message\.(format\.version|downconversion\.enable|timestamp\.difference\.max\.ms)$/
 /**
- * The config properties that Apache Kafka has changed since the fixture was made, with their new values. The fixture
- * holds the config definitions of Apache Kafka from shortly before 4.0.
+ * The fixture holds Apache Kafka's config definitions from shortly before 4.0. These are the changes that Kafka has
+ * made since then.
  */
 const LATER: Record<string, Partial<{ default: string; min: number; type: string }>> = {
   'message.timestamp.after.max.ms': { default: '3600000' },

@@ -12,8 +12,8 @@ const SMALL = { 'internal.segment.bytes': 1500, 'index.interval.bytes': 200, 'se
 class Killed extends Error {}
 
 /**
- * The progress of `run` at the moment of the simulated kill: the batches that were appended, and the offsets up to
- * which the log was written to its file and flushed to disk.
+ * How far the test's workload had got at the simulated kill: what it had appended, written to the file, and flushed to
+ * disk.
  */
 interface Trace {
   /** The stored batches by base offset. Batches that a truncation has removed are left out. */
@@ -111,8 +111,8 @@ function check(t: Test, { disk, trace }: { disk: MemoryDisk; trace: Trace }, nam
   }
   for (const [offset, bytes] of found) {
     const known = trace.appended.get(offset)
-    // If the kill interrupted a truncation, the log may still have batches that the test no longer lists in
-    // `trace.appended`. Such batches are allowed, and are not compared.
+    // If the process was killed during a truncation, the log may still have batches that the test has dropped from its
+    // expected list. Ignore those batches.
     if (known !== undefined && !known.equals(bytes)) t.fail(`${name}: something else is at ${offset}`)
   }
   if (world.log.logEndOffset < trace.written)

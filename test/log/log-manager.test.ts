@@ -90,7 +90,7 @@ t.test('at startup the logs of all directories are loaded concurrently, and the 
   w.disk.crash('written')
   const said: [string, unknown][] = []
   const logger = { ...silentLogger, info: (message: string, fields: unknown) => void said.push([message, fields]) }
-  // The disk is patched so that each read takes 500 ms, and so that the reads that run at the same time are counted.
+  // Slow each disk read down to 500 ms, and count how many run at once.
   let running = 0
   let most = 0
   const open = w.disk.open.bind(w.disk)
@@ -205,8 +205,8 @@ t.test(
     w.time.advance(60_000)
     await w.time.settle()
     t.equal(w.text('/a/replication-offset-checkpoint'), '0\n1\nt 0 5\n')
-    // The active segment's indexes are not flushed yet, so that segment must be recovered after a crash. The checkpoint
-    // therefore has offset 4, which is inside the segment, instead of the log end offset 5.
+    // The recovery point is 4, although the log ends at 5. This forces recovery of the active segment after a crash,
+    // which is needed because its indexes are not flushed yet.
     t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
     w.disk.crash('written')
     const again = await w.open()

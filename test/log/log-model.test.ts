@@ -69,8 +69,8 @@ const read = (share: number, maxBytes: number, cold: boolean, upToShare: number)
     }
     const limit = Math.max(maxBytes, wanted[0]?.length ?? 0)
     const expected = Buffer.concat(wanted).subarray(0, limit)
-    // `maxBytes` may cut off the last batch inside its 61-byte header. A read from disk is allowed to omit such an
-    // incomplete header.
+    // Tolerate up to 60 missing bytes at the end. When `maxBytes` ends inside a 61-byte batch header, a read from disk
+    // may drop the partial header.
     const isSame =
       got.equals(expected) || (expected.subarray(0, got.length).equals(got) && expected.length - got.length < 61)
     if (!isSame) throw new Error(`read ${offset} up to ${upTo}: ${got.length} bytes, not ${expected.length}`)

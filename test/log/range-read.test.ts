@@ -53,8 +53,8 @@ t.test(
         if (!sent.records.some(isFileRange)) continue
         ranges++
         const copied = await world.log.read({ ...options, upTo: Math.min(options.upTo, highWatermark) })
-        // `sent` was read as a file range, and `copied` was read into buffers. If the limit `maxBytes` falls inside a
-        // 61-byte batch header, only `sent` may include the partial header. So `sent` can be up to 60 bytes longer.
+        // The zero-copy read (`sent`) must return the same bytes as the buffered read (`copied`). One difference is
+        // allowed: `sent` may end with an incomplete batch header, which adds up to 60 bytes.
         const isSame = contentOf(sent.records[0]!).subarray(0, copied.bytes).equals(Buffer.concat(copied.records))
         if (!isSame || sent.bytes - copied.bytes >= 61) return false
         if (sent.firstBatchIncomplete !== copied.firstBatchIncomplete) return false

@@ -38,10 +38,7 @@ export class LogWorld {
     this.log = this.open(options)
   }
 
-  /**
-   * Returns a scheduler for background work. The scheduler runs the time slices of the work without a pause between
-   * them, so that the test does not have to advance the clock.
-   */
+  /** A scheduler that runs background work without pauses, so that the test does not have to advance the clock. */
   get slices(): Slices {
     return new Slices({ clock: this.time, timers: { after: this.time.after.bind(this.time), soon: queueMicrotask } })
   }

@@ -203,11 +203,11 @@ t.test('a metadata image is unchanged after it is written as a snapshot and read
 t.test(
   'loading a snapshot over an older metadata image results in the image that the snapshot was taken from',
   async (t) => {
-    // The test generates an older and a newer image at random. In a real cluster `nextProducerId` never decreases, so
-    // this record gives the newer image the higher value.
+    // In a real cluster, `nextProducerId` never decreases. The test generates its two metadata images at random, so it
+    // adds this record to give the newer image the higher value.
     const later = record('ProducerIdsRecord', 0, { brokerId: 1, brokerEpoch: 1n, nextProducerId: 20_000n })
-    // The newer image uses topic ids of its own. Otherwise a topic might by chance have fewer partitions in the newer
-    // image than in the older one, which cannot happen in a real cluster.
+    // The two random metadata images get different topic ids. With shared ids, a topic could lose partitions from one
+    // image to the next, which cannot happen in a real cluster.
     const otherIds = ['WWWWWWWWWWWWWWWWWWWWWQ', 'XXXXXXXXXXXXXXXXXXXXXQ', 'YYYYYYYYYYYYYYYYYYYYYQ']
     fc.assert(
       fc.property(contentsWith(ids), contentsWith(otherIds), (one, other) => {

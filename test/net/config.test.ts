@@ -8,8 +8,8 @@ import { kafkaFacts } from '../fixtures/kafka/facts.ts'
  */
 const DIFFERENT_DEFAULT = ['listeners']
 /**
- * Config keys whose definition changed in Apache Kafka 4.0 or 4.2. The recorded definitions that this test compares
- * against do not contain these changes.
+ * This test compares against config definitions recorded from an older Apache Kafka. These keys have changed since, in
+ * 4.0 or 4.2.
  */
 const DIFFERENT_SINCE: Record<string, { type?: string; update?: string }> = {
   listeners: { type: 'list' },

@@ -213,8 +213,8 @@ t.test('the memory use of the broker stays bounded', { skip }, async (t) => {
     const request = requestBytes(API_KEY.API_VERSIONS, 3, SOFTWARE)
     const many = Buffer.concat(Array.from({ length: 1000 }, () => request))
     const before = residentBytes()
-    // The responses to 64 MiB of requests would take some 600 MiB. The broker must stop reading requests while the
-    // client does not read its responses.
+    // The client reads no responses, so the broker must stop reading requests. Otherwise these 64 MiB of requests would
+    // pile up some 600 MiB of responses.
     for (let sent = 0; sent < 64 * MIB; sent += many.length) socket!.write(many)
     for (let round = 0; round < 200; round++) await bystander.send(API_KEY.METADATA, 9, { topics: null })
     await isHealthy(t)

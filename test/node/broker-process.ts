@@ -67,9 +67,9 @@ export class Program {
   }
 
   /**
-   * Calls `found` at once, and again each time that the process prints output. Resolves with the first result that is
-   * not undefined, null or false. If the process exits first, rejects with an error that uses `what` to describe the
-   * awaited event.
+   * Waits until `found` returns something other than undefined, null or false, and resolves with it. `found` is tried
+   * now and after each new output. Rejects if the process exits first.
+   * @param what the awaited event, for the error message
    */
   waitFor<T>(what: string, found: (program: Program) => T | undefined | null | false): Promise<T> {
     return new Promise((resolve, reject) => {

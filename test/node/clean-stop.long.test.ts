@@ -27,9 +27,11 @@ t.test('a broker with a record in each of 300 partitions stops cleanly', async (
 })
 
 /**
- * Sends SIGTERM to a process whose shutdown takes `stopMs`, and returns the exit code of the process. The shutdown has
- * a time limit of 200 ms, which is extended while logs are being flushed. `flushedLogs` is a JavaScript expression. It
- * evaluates to the number of logs flushed so far, or to undefined if no flush is in progress.
+ * Sends SIGTERM to a process that takes `stopMs` to shut down, and returns its exit code. The shutdown times out after
+ * 200 ms, unless log flushing is still making progress.
+ *
+ * @param flushedLogs JavaScript code that the process evaluates to check progress. It gives the number of logs flushed
+ *   so far, or undefined if no flush is running.
  */
 async function exitCode(stopMs: number, flushedLogs: string): Promise<number> {
   const module = pathToFileURL(join(ROOT, 'dist/src/process/process-shutdown.js')).href

@@ -6,8 +6,8 @@ const LIMIT = 256
 const API_VERSIONS_REQUEST = Buffer.from('0000000a' + '00120000' + '00000001' + 'ffff', 'hex')
 
 /**
- * A module that makes the broker believe that it runs on macOS. The module also makes the process exit with an error if
- * the broker calls `process.report.getReport`, because that call waits for DNS lookups.
+ * A preloaded module that makes the broker believe it runs on macOS. It also turns any call of
+ * `process.report.getReport` into a crash. The broker must avoid that function, which blocks on DNS lookups.
  */
 const AS_MACOS = `data:text/javascript,Object.defineProperty(process, 'platform', { value: 'darwin' });
   process.report.getReport = () => process.exit(3)`
@@ -33,8 +33,8 @@ for (const [system, command] of Object.entries(COMMANDS))
       for (let i = 0; i < LIMIT; i++) {
         const socket = connect({ port, host: '127.0.0.1' }).on('error', () => {})
         leaked.push(socket)
-        // Waits until the broker has answered or closed this connection before opening the next one, because the
-        // operating system delays or drops connections beyond the listen backlog.
+        // Open the connections one at a time, each after the broker has answered or closed the previous one. A burst
+        // could overflow the listen backlog, and the OS would delay or drop connections.
         await new Promise((resolve) => {
           socket.on('close', () => resolve(refused++))
           socket.on('data', resolve)

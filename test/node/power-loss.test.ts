@@ -9,8 +9,8 @@ import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { batchOf, Wire } from '../api/harness.ts'
 
 /**
- * Watches a disk for unsafe renames. Returns an array that collects each file that is renamed over an existing file
- * before its content has been synced.
+ * Detects unsafe renames, where an unsynced file is renamed over an existing one. The returned array collects the paths
+ * of the unsynced files.
  */
 function watchRenames(disk: MemoryDisk): string[] {
   const unsynced = new Set<string>()

@@ -1,7 +1,6 @@
-// On Windows, tests preload this module into the program under test, because a real signal from another process would
-// kill the program at once. The module receives the name of a signal from the parent process, and emits that signal
-// inside the program, so that the program's signal handlers run. If the program has no handler for the signal, the
-// module sends the name back to the parent process.
+// On Windows, a signal kills a program without running its handlers. So tests preload this module into the program, and
+// send the signal's name over IPC instead. The module then runs the signal's handlers. If there are none, it echoes the
+// name back to the test.
 const send = process.send!.bind(process)
 
 // Hide the test setup from the broker program, into which this module is preloaded:

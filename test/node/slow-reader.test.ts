@@ -44,13 +44,13 @@ async function produce(wire: Wire, letter: string): Promise<void> {
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
     const { responses } = await wire.send(API_KEY.PRODUCE, 9, { acks: 1, timeoutMs: 10_000, topicData })
     if (responses[0]!.partitionResponses[0]!.errorCode !== 0) throw new Error('not appended')
-    // The test needs many batches in the log's in-memory cache. That cache stays small until a consumer asks for a
-    // batch that has already been evicted. This Fetch from offset 0 causes such a miss, so the cache can grow.
+    // The test needs the log's in-memory cache to be large, and the cache grows only after a miss. Cause one by
+    // fetching from offset 0.
     if (i === 1) await wire.send(API_KEY.FETCH, 11, fetchBody(BATCHES))
   }
 }
 
-/** Returns a Fetch request that starts `batches` batches before the end of the initially written data. */
+/** Returns a Fetch request for the last few batches that the test setup wrote. `batches` says how many. */
 const fetchBody = (batches: number) => ({
   maxWaitMs: 0,
   minBytes: 0,
@@ -85,7 +85,8 @@ t.test('the reuse of buffers does not corrupt responses that slow clients have n
   const { slabs, tails } = environment
   const producer = await connect()
   await produce(producer, 'A')
-  // A log keeps only its newest bytes in memory. The last `kept` batches are sure to fit there.
+  // The number of batches that are sure to fit in the log's in-memory cache of recent writes. Each batch is smaller
+  // than 1 MiB.
   const kept = Math.floor(MAX_TAIL_BYTES_PER_LOG / (1 << 20)) - 1
   const slow = await Promise.all(Array.from({ length: 4 }, connect))
   const answers = slow.map((wire) => {

@@ -35,9 +35,8 @@ function listenerWith(settings: Texts) {
 }
 
 /**
- * Sets up a TLS listener. Returns the error message if the setup fails, and otherwise the listener's warnings. One
- * function returns both because the outcome for a SHA-1 certificate depends on OpenSSL: with newer versions the
- * certificate causes a warning, and older versions refuse to load the certificate.
+ * Sets up a TLS listener, and returns its error message or its warnings. The two are treated alike because a SHA-1
+ * certificate causes an error with older OpenSSL versions, but only a warning with newer ones.
  */
 function complaintAtStart(settings: Texts): string {
   try {
@@ -112,7 +111,8 @@ t.test('a client is accepted if it sends the intermediate certificates of its ch
     ...clientTls(system.disk, stores(alice, [ca])).context(),
     chain: withIssuers(alice, upper, lower).cert,
   }
-  // With a non-CA certificate in the trust store, the broker checks the chain itself, in addition to OpenSSL's check.
+  // The broker normally leaves chain validation to OpenSSL. It adds a check of its own when the trust store has a
+  // non-CA certificate, so include one to test both checks.
   const listener = stores(server, [ca, certificate('pinned', { extensions: ['keyCertSign'] })])
   t.equal(await handshake(listener, { context: () => context, checksHostName: false }), 'served')
 })

@@ -69,7 +69,7 @@ t.test(
   { skip: withoutSignals },
   async (t) => {
     const { broker } = await start(t, {}, { load })
-    // A limit on the size of files stands in for a full disk, because only root could set up a disk that is really full.
+    // Simulate a full disk with a file size limit. Setting up a real one would require root.
     const prefix = ['sh', '-c', 'ulimit -f 1000 && exec "$@"', 'sh']
     const result = await run(['dump', '-b', broker.bootstrapServers, '-o', path('full')], { prefix })
     t.match(result, { code: 1, stderr: /^odradek: .*10\.log cannot be written: / })

@@ -144,8 +144,8 @@ t.test('when the broker is started through npm or npx', { skip: !linux }, async 
     async (t) => {
       const { npm, port } = await start(['npm', 'run', 'kafka'], 'odradek --port 0 & echo $! > pid')
       if (npm.exitCode === null) await once(npm, 'exit')
-      // A broker that npm runs in the foreground checks once a second whether npm has exited, and then stops too. Wait
-      // longer than a second, to show that a broker in the background does not stop.
+      // If the broker wrongly stopped along with npm, it would do so within a second. Wait longer than that before
+      // checking that it still runs.
       await new Promise((resolve) => setTimeout(resolve, 1500))
       t.ok(await serves(port))
       const pid = readFileSync(join(home, `${directories - 2}`, 'pid'), 'utf8')

@@ -4,8 +4,8 @@ import { defaultOf, type FieldSpec, isPresent, type StructType, type Type } from
 import { uuidFromBytes } from '../../protocol/wire/uuid.ts'
 
 /**
- * Generates any value that a decoder can return for one version of a message. If that version lacks a field, the field
- * has its default value, as it does in a decoded message.
+ * Generates random messages of one version, in the form that the decoder returns. Fields that do not exist in that
+ * version have their defaults.
  */
 export const arbitraryMessage = ({ struct, version }: Layout): fc.Arbitrary<Record<string, unknown>> =>
   arbitraryStruct(struct, version)

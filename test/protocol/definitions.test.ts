@@ -11,8 +11,8 @@ import { allMessages } from './all-messages.ts'
 // flag.
 
 /**
- * The Apache Kafka releases whose message definitions are compared with ours, from oldest to newest. If several
- * releases define a message, the definition from the newer release replaces that from the older release.
+ * The Apache Kafka releases that Odradek's message definitions are compared with, oldest first. For each message, the
+ * newest definition wins.
  */
 const SOURCES = ['4.0-snapshot', '4.2', '4.3', '4.4'] as const
 
@@ -118,9 +118,8 @@ function ourLayout(fields: readonly NamedField[], version: number): LayoutField[
 }
 
 /**
- * Returns the fields of our definition (`ours`) without the tagged fields that Apache Kafka's definition (`fact`)
- * lacks. This is needed for a comparison with an older Kafka release, because a later release can add tagged fields to
- * an existing message version.
+ * Prepares Odradek's fields for comparison with those of an older Kafka release (`fact`), by dropping the tagged fields
+ * that the release lacks. Kafka can add tagged fields to an existing message version, so extra ones are not a mistake.
  */
 const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField[] =>
   ours.flatMap((field) => {
@@ -135,9 +134,9 @@ const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField
  */
 function factDefault(field: FactField, spec: FieldSpec): unknown {
   const { default: value } = field
-  // Kafka's JSON definitions write a null default in two ways: as the string "null" or as a JSON null. Both mean null
-  // here, with one exception. For a tagged field of a struct type, a JSON null means a struct with default values. The
-  // difference shows on the wire, because a tagged field is omitted when it equals its default.
+  // Kafka's JSON definitions write a null default as either "null" or null. The exception is a tagged struct field,
+  // where an unquoted null means a struct filled with defaults. This matters on the wire, because a tagged field is
+  // omitted when it equals its default.
   if (value === 'null' || (value === null && (spec.tag === undefined || spec.type.kind !== 'struct'))) return null
   switch (spec.type.kind) {
     case 'array':
@@ -179,9 +178,8 @@ function compareFields(t: Test, fields: FactField[], ours: readonly NamedField[]
 }
 
 /**
- * Older Kafka definitions of coordinator record keys use `validVersions` to hold the id of the record type. For
- * example, GroupMetadataKey has `validVersions` 2 because its record type is 2. Returns the record type for such a
- * definition, and undefined for any other definition.
+ * Returns the record type from an old-style definition of a coordinator record key, or undefined for other definitions.
+ * Kafka used to put the type in `validVersions`: for GroupMetadataKey, "2" means record type 2.
  */
 const keyType = (fact: Fact): number | undefined =>
   fact.name.endsWith('Key') && fact.type === 'data' ? range(fact.validVersions)[1] : undefined
@@ -227,8 +225,8 @@ tap.test('every message definition agrees with that of Apache Kafka', async (t) 
     if (keyType(newest) !== undefined) continue
     const stable = range(newest.validVersions)[1] - (newest.latestVersionUnstable ? 1 : 0)
     if (name !== 'InitProducerIdResponse') t.equal(message.newest, stable, `newest version of ${name}`)
-    // Our oldest version of a message must be the lowest version found in the Kafka releases in SOURCES. For the share
-    // group APIs, only the newest release counts, because v0 was only for early access.
+    // Odradek must still support the old message versions that earlier Kafka releases accepted. The share group APIs
+    // are an exception: their v0 was early access, and Kafka has since dropped it.
     const oldest = known.filter(({ name }) => !name.startsWith('Share')).map((fact) => range(fact.validVersions)[0])
     t.equal(message.oldest, Math.min(range(newest.validVersions)[0], ...oldest), `oldest version of ${name}`)
   }

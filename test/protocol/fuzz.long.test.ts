@@ -10,9 +10,8 @@ import { Writer } from '../../protocol/wire/writer.ts'
 import { allMessages, versionsOf } from './all-messages.ts'
 import { arbitraryMessage } from './arbitrary.ts'
 
-// These tests feed arbitrary bytes to the message decoders. A decoder must either return a value of bounded size or
-// throw DecodeError. The decoder that is compiled from a message definition must behave like the one that interprets
-// the definition.
+// Feeds arbitrary bytes to the message decoders, which must either return a value of bounded size or throw DecodeError.
+// Each message has a compiled decoder and an interpreted one, and the two must agree.
 
 const RUNS_PER_VERSION = 25
 
@@ -40,8 +39,8 @@ function weight(value: unknown): number {
 }
 
 /**
- * Generates input for a decoder. The input is either random bytes, or the encoding of a valid message in which up to
- * four bytes are then overwritten and the end may be cut off.
+ * Generates input for fuzzing a decoder: either random bytes or a corrupted message. A corrupted message has up to four
+ * bytes overwritten, and is sometimes truncated.
  */
 function hostileBytes(message: AnyMessage, version: number): fc.Arbitrary<Buffer> {
   const valid = arbitraryMessage(message.layout(version)).map((value) => {
@@ -62,8 +61,8 @@ function hostileBytes(message: AnyMessage, version: number): fc.Arbitrary<Buffer
 function checkVersion(message: AnyMessage, version: number) {
   const compiled = compileDecoder(message.layout(version))
   const interpreted = interpretDecoder(message.layout(version))
-  // The size of a decoded value must be bounded by the size of its input. The bound leaves room for fields that are
-  // absent from the input and get a default value.
+  // A small input must not decode to a huge value. The limit is generous because fields that are absent from the input
+  // still get default values.
   const property = fc.property(hostileBytes(message, version), (bytes) => {
     const outcome = attempt(compiled, bytes)
     deepStrictEqual(outcome, attempt(interpreted, bytes))

@@ -324,8 +324,8 @@ t.test('pending calls settle when the quorum is closed or fails', async (t) => {
     const quorum = open(system, { onFailure: () => {} })
     const asked: Promise<unknown>[] = []
     quorum.onCommit(() => {
-      // This listener runs while the Raft state machine is handling a commit. The two calls below therefore stay
-      // pending until the state machine has finished handling the commit.
+      // The test needs calls that are still pending. These two are: this listener runs while Raft is processing a
+      // commit, so they have to wait until it has finished.
       asked.push(quorum.resign(), quorum.upgradeKRaftVersion(1, { validateOnly: false }))
       if (ending === 'failed') throw new Error('the listener failed')
       void quorum.close()

@@ -290,7 +290,8 @@ t.test(
     for (const node of cluster.nodes) {
       t.equal(node.quorum.kraftVersion, 1)
       t.strictSame(node.quorum.voters, [1, 2, 3].map(voterOf))
-      // Node 4 wrote its quorum-state file before it knew the voters, so the file has version 0.
+      // Node 4 is an observer. It wrote its quorum-state file before learning that the quorum uses kraft.version 1, so
+      // its file still has the old format, version 0.
       t.match(JSON.parse(node.state), { leaderId: leader.id, data_version: node.id === 4 ? 0 : 1 })
     }
     const voted = JSON.parse(leader.state)

@@ -179,7 +179,7 @@ export class TestNode {
     this.#input(() => this.raft.receive({ ...request, token, listener: LISTENER } as RaftRequest))
   }
 
-  /** Gives this node the response `body` to the first unanswered request that the node has sent with `apiKey`. */
+  /** Delivers `body` as the response to this node's oldest pending request with this API key. */
   answer(apiKey: number, body: object): void {
     this.#settle(apiKey, body as Answer)
   }

@@ -65,7 +65,7 @@ function quorumDuringRefetch() {
   const leader = sim.leader!
   const [lost, behind] = sim.nodes.filter((node) => node !== leader) as [TestNode, TestNode]
   sim.until('the first records', () => behind.highWatermark === leader.log.endOffset)
-  // The voter `behind` misses the next records, so the leader commits them with the voter `lost` alone.
+  // Crash one follower, so that the next records reach only the leader and the follower that will lose its disk.
   behind.crash()
   for (let i = 0; i < 50; i++) sim.append()
   leader.append('kept')

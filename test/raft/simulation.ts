@@ -265,7 +265,7 @@ export class Simulation implements Network {
     })
   }
 
-  /** Lets all nodes lose power at the same time, and restarts them. */
+  /** Simulates a power failure on all running nodes at once, and then restarts them. */
   #restartAll(): void {
     const running = this.nodes.filter((node) => node.isUp)
     for (const node of running) node.crash()

@@ -15,7 +15,7 @@ import {
 } from './cluster.ts'
 import type { Entry } from './memory-log.ts'
 
-/** The time that a message between two nodes takes during the `run` command. */
+/** The simulated network delay between nodes during a test script's `run` command. */
 const STEP_MS = 5
 
 /**
@@ -261,7 +261,7 @@ function fieldText(name: string, field: unknown): string | undefined {
 
 const errorNameOf = (code: number): string => Object.entries(ErrorCode).find(([, value]) => value === code)![0]
 
-/** Formats a value for the transcript, and abbreviates the directory ids that the tests generate from numbers. */
+/** Formats a value for the transcript. The tests' directory ids are shortened to names such as `d1`. */
 function shortened(value: unknown): string {
   const shown = String(value)
   if (!/^AAAAAAAAAAAAAAAA.{6}$/.test(shown)) return shown

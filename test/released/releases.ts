@@ -4,7 +4,10 @@ import { gunzipSync } from 'node:zlib'
 
 const FIXTURES = resolve('test/fixtures/released')
 
-/** The folder with the saved flags and data directories of each release, keyed by the release's commit. */
+/**
+ * Maps the commit of each Odradek release to a folder of fixtures saved from that release: its command-line flags and
+ * data directories.
+ */
 export const RELEASES: ReadonlyMap<string, string> = new Map(
   readdirSync(FIXTURES).map((commit) => [commit, join(FIXTURES, commit)]),
 )
@@ -16,8 +19,8 @@ export function readReleaseFile(folder: string, name: string): string {
 }
 
 /**
- * Reads the text file `name` from the folder of each release, and returns all lines without duplicates. A folder that
- * lacks the file, as that of an older release may, is skipped.
+ * Returns the distinct lines of the file `name` across all release folders. Older releases may lack the file, and are
+ * then skipped.
  */
 export function releasedLines(name: string, folders: Iterable<string> = RELEASES.values()): string[] {
   const having = [...folders].filter((folder) => existsSync(join(folder, name)))

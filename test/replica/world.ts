@@ -287,10 +287,7 @@ export function batch(values: readonly (string | number)[] | number, options: Ba
   })
 }
 
-/**
- * Returns a one-record batch of exactly `bytes` bytes. It pads the record's value, and also the key if no value length
- * gives that exact size.
- */
+/** Returns a batch with one record, padded so that the batch's size is exactly `bytes`. */
 export function batchOf(bytes: number, options: BatchOptions = {}): Buffer {
   for (const key of ['k', 'kk', 'kkk']) {
     let value = Math.max(0, bytes - 90)

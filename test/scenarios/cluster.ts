@@ -232,9 +232,9 @@ export class ScenarioCluster {
   }
 
   /**
-   * Sends a request to a broker and runs the simulation until the response arrives. Rejects with a PeerError if no
-   * response arrives. Sends the request once more if the connection turns out to be closed, for example because the
-   * broker has lost power since the connection was opened.
+   * Sends a request to a broker and runs the simulation until the response arrives. Rejects with a PeerError if there
+   * is no response. The broker may have lost power since the connection was opened, so the request is retried once if
+   * the connection is closed.
    */
   ask<Key extends ApiKey>(
     id: number,

@@ -13,7 +13,7 @@ type Key = readonly [id: number, directoryId: string]
 /** Returns the key of a node in the quorum: its id and the id of its metadata directory. */
 const keyOf = ({ id, directoryId }: SimNode): Key => [id, directoryId!]
 
-/** Returns the voters that a node knows. */
+/** Returns the voters of the metadata quorum, as this node sees them. */
 const votersOf = ({ components }: SimNode): Key[] =>
   components!.quorum.voters.map(({ id, directoryId }) => [id, directoryId])
 

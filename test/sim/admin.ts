@@ -84,8 +84,8 @@ export class Admin {
   }
 
   /**
-   * Returns the topics that a broker's metadata lists although their deletion was acknowledged, or omits although their
-   * creation was acknowledged.
+   * Compares a broker's metadata with the acknowledged creations and deletions. Returns the created topics that are
+   * missing, and the deleted topics that are still there.
    */
   async #findMismatches(): Promise<string[]> {
     let isFresh = false

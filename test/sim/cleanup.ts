@@ -16,16 +16,16 @@ const CLOCK_ERROR_MS = 4000
 /** Number of keys that each producer writes again and again. */
 const KEYS = 5
 /**
- * The number of records after which a producer switches to a new short-lived key. The producer writes a short-lived key
- * a few times, and then deletes the key with a tombstone. Half of the records have a short-lived key.
+ * A producer starts a new short-lived key after this many records. Each such key is written a few times and then
+ * deleted with a tombstone. Half of all records use these keys.
  */
 const LIFE_OF_KEY = 12
-/** One in this many records has a key that is never written again, so that the compacted log keeps several segments. */
-const UNIQUE_KEY_EVERY = 4
 /**
- * The number of record keys that each transactional producer uses. All records of one transaction have the same key.
- * The next transaction takes the next key, and after the last key the producer starts again with the first.
+ * One in this many records gets a unique key. These records survive compaction, which keeps the log several segments
+ * long.
  */
+const UNIQUE_KEY_EVERY = 4
+/** Each transactional producer cycles through this many record keys, using one key per transaction. */
 const TRANSACTION_KEYS = 8
 
 export const COMPACTED_TOPIC = 'newest'
@@ -82,8 +82,8 @@ export function checkExpired(history: PartitionHistory, from: number, to: number
 }
 
 /**
- * Checks that compaction has kept the newest record of each key that is never deleted. `found` holds the records that
- * were read from the partition. For each such key, `found` must include the last acknowledged record or a later one.
+ * Checks that compaction has kept the newest record of each key. `found` maps offsets to the values that were read
+ * back. The check skips keys that the simulation may delete with a tombstone.
  */
 export function checkNewest(history: PartitionHistory, found: ReadonlyMap<number, string>): void {
   const newest = new Map<string, number>()

@@ -21,8 +21,8 @@ export interface ClusterPlan {
    */
   readonly losesDisk: boolean
   /**
-   * The racks whose consumers read from the replica in their own rack (KIP-392). If the list is empty, all consumers
-   * read from the leader.
+   * Consumers in these racks fetch from a replica in the same rack (KIP-392). With an empty list, all consumers fetch
+   * from the leader.
    */
   readonly racks: readonly string[]
   readonly hasTransactions: boolean

@@ -38,17 +38,19 @@ export interface ConsumerOptions {
   readonly rackId?: string
   /** First offset to read. Default: 0. */
   readonly position?: number
-  /** The leader epoch of the record before `position` (KIP-320). Leaders of an earlier epoch may lack that record. */
+  /**
+   * The leader epoch of the record just before `position` (KIP-320). A stale leader with a lower epoch may not have
+   * that record.
+   */
   readonly epoch?: number
   /**
-   * A callback for each record that is not part of an aborted transaction. If it is given, the consumer uses
-   * read_committed.
+   * Setting this callback makes the consumer use read_committed. It is called for each record, except those of aborted
+   * transactions.
    */
   readonly onCommitted?: (offset: number, value: string) => void
   /**
-   * Called when the consumer finds that the records from offset `from` up to the new log start offset `to` have been
-   * deleted. If this callback is given, the consumer also tolerates the offset gaps that retention and compaction
-   * cause.
+   * Called when the consumer skips deleted records, jumping from offset `from` to the log start offset `to`. Setting
+   * this callback also makes the consumer accept offset gaps left by retention and compaction.
    */
   readonly onReset?: (history: PartitionHistory, from: number, to: number) => void
 }
@@ -112,8 +114,8 @@ export class Consumer {
   async poll(): Promise<void> {
     const leader = await this.#client.findLeader(this.topic, this.partition, () => !this.#stopped)
     if (leader === undefined) return
-    // If the leader's epoch is older than one that the consumer has already seen, the metadata came from a broker that
-    // is cut off from the others.
+    // The consumer has already seen a newer leader epoch, so this metadata is stale. That happens when it comes from a
+    // broker that is cut off from the cluster.
     if (leader.epoch < this.epoch) return this.#client.refresh()
     if (leader.topicId !== this.#topicId) this.#begin(leader.topicId)
     const code = await this.step(leader)
@@ -204,9 +206,9 @@ export class Consumer {
     const endBefore = Math.max(this.#knownEnd, this.position)
     const [errorCode, offset] = await this.#listOffset(leader, LATEST)
     if (errorCode !== ErrorCode.NONE) return errorCode
-    // `onReset` is set for topics with retention. Retention can advance the last stable offset by deleting an open
-    // transaction's records. A new leader may still have those records, so the read_committed end offset can decrease,
-    // as in Apache Kafka.
+    // On a topic with retention (`onReset` is set), the last stable offset (LSO) can decrease, as in Apache Kafka. If
+    // retention deletes the records of an open transaction, the leader's LSO jumps past them. A new leader that still
+    // has those records then reports a lower LSO.
     const mayDecrease = this.#isolationLevel === READ_COMMITTED && this.#options.onReset !== undefined
     must(
       offset >= endBefore || mayDecrease,

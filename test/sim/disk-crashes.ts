@@ -47,15 +47,15 @@ export interface Aim {
    */
   readonly begins: RegExp
   /**
-   * The number of consecutive disk operations from which the simulator picks one for a crash. The first of them is the
-   * operation that matches `begins`.
+   * The length of the crash window, in disk operations. For example, to crash during a segment roll, the simulator
+   * waits for a roll to begin, and picks one of the next `span` operations at random.
    */
   readonly span: number
 }
 
 /**
- * The activities during which the simulator tries to crash a node. A crash at a random moment would seldom interrupt a
- * change to several files, because most disk operations only append records.
+ * The disk activities at which the simulator aims its crashes. Randomly timed crashes would mostly hit plain appends,
+ * and rarely a change that spans several files.
  */
 export const AIMS = {
   any: { begins: /./, span: 60 },
@@ -74,8 +74,8 @@ export const RECOVERY: Aim = { begins: /^lock /, span: 80 }
 const POWER_FAILURES = ['synced', 'journaled', 'partial'] as const
 
 /**
- * Returns whether the simulator may kill this node. Returns false while another node lacks records after a power loss,
- * because a second fault could then lose acknowledged records.
+ * Returns whether the simulator may kill this node. It must wait while another node is recovering from data loss,
+ * because a second fault could lose acknowledged records.
  */
 const mayKill = ({ nodes }: World, node: SimNode): boolean => nodes.every((other) => other === node || !other.unclean)
 
@@ -97,8 +97,8 @@ export function crashAtDiskOperation(
     if (!hasBegun || left-- > 0) return undefined
     node.crashBefore = undefined
     if (node.hasBrokenDir || !mayKill(world, node)) return undefined
-    // A power failure loses unsynced data, so it is allowed only if the other nodes have all records. If they do not,
-    // only kill the process.
+    // A power failure loses unsynced data, so simulate one only when the other nodes have all records. Otherwise just
+    // kill the process (crash type 'written'), which loses no written data.
     const crash = powerFailure !== undefined && areOthersFullyReplicated(world, node) ? powerFailure : 'written'
     const event = crash === 'written' ? 'kills at disk operations' : 'power failures at disk operations'
     world.count(event)
@@ -110,8 +110,8 @@ export function crashAtDiskOperation(
 }
 
 /**
- * Chooses when to crash a node, such as during a segment roll or a log truncation. Some of the activities in `AIMS` are
- * rare, so this function picks two of them at random. The node crashes during whichever happens first.
+ * Picks the disk activity during which a node will crash, such as a segment roll or a log truncation. A rare activity
+ * might never occur, so two are picked and the first to occur triggers the crash.
  */
 export function pickAim(random: SeededRandom): Aim {
   const aims = Object.values(AIMS)

@@ -18,8 +18,8 @@ const WAIT_LIMIT_MS = 20_000
 const MAX_PAUSE_MS = 15_000
 
 /**
- * Runs a fault script from time to time. Before a script starts, the random faults are paused and all replicas must be
- * in sync. After every simulated step, the runner checks the condition that the script is waiting for.
+ * Runs a scripted sequence of faults from time to time. It first pauses the random faults and waits until all replicas
+ * are in sync. The script yields conditions to wait for, which are checked after every simulation step.
  */
 export class FaultScriptRunner implements Checker {
   readonly #world: World
@@ -37,8 +37,7 @@ export class FaultScriptRunner implements Checker {
     this.#random = world.random.fork()
     // These scripts need a compacted topic.
     const spare = hasCleanup ? [longAbsence, longAbsence, interruptedCopy] : []
-    // Pick at random the one fault script that this simulation run will use. Some runs get no script, because the
-    // random index can be past the end of the list of scripts.
+    // Pick this run's fault script. The range is deliberately larger than the list, so that some runs get no script.
     const drawn = this.#random.below(2 * SCRIPTS.length)
     if (hasDiskCrashes) this.#script = drawn < SCRIPTS.length ? interruptedCopy : undefined
     else this.#script = [...SCRIPTS, ...spare][drawn]

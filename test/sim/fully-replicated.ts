@@ -2,8 +2,8 @@ import type { SimNode } from './sim-node.ts'
 import type { World } from './world.ts'
 
 /**
- * Returns whether every node is up, has all its log directories, and is in the ISR of all its partitions. If so, it
- * also clears each node's `unclean` flag, which marks a node that may lack committed data after a power loss.
+ * Returns whether every node is up, has all its log directories, and is in the ISR of all its partitions. In that case,
+ * any data lost in a power failure has been refetched, so this also clears each node's `unclean` flag.
  */
 export function isFullyReplicated({ nodes }: World): boolean {
   if (!areInSync(nodes, nodes)) return false
@@ -11,7 +11,7 @@ export function isFullyReplicated({ nodes }: World): boolean {
   return true
 }
 
-/** Like `isFullyReplicated`, but ignores `node`. If the result is true, `node` can lose power without data loss. */
+/** Returns whether all other nodes are healthy and in sync, so that `node` can lose power without data loss. */
 export function areOthersFullyReplicated({ nodes }: World, node: SimNode): boolean {
   const others = nodes.filter((other) => other !== node)
   return others.every(({ unclean }) => !unclean) && areInSync(nodes, others)

@@ -76,8 +76,8 @@ async function findMutation({ name, needs }: Mutation, worker: string, options: 
 }
 
 /**
- * Decides whether the simulator has detected a deliberately inserted bug. A worker process that crashed or hung does
- * not count as a detection, since the modified program may not even load.
+ * Decides whether the simulator has detected a deliberately inserted bug. A crashed or hung worker process proves
+ * nothing: the inserted code may simply have failed to load.
  */
 export function verdictOf(failed: readonly Pick<SeedReport, 'seed' | 'violation'>[], seeds: number) {
   const finding = failed.find(({ violation }) => violation?.kind !== 'crash')

@@ -38,8 +38,8 @@ export const MUTATIONS: readonly Mutation[] = [
         find: 'return isNamed && !hasSource ? ABSENT.LOST : undefined',
         replace: 'return isNamed && hasSource ? undefined : undefined',
       },
-      // The controller has its own check against a replica that has lost its log directory. This second patch disables
-      // the controller's check, which would otherwise hide the bug.
+      // This second patch disables the controller's own check for lost log directories. That check would hide the bug
+      // that the first patch inserts.
       {
         file: 'src/controller/assign-replicas.ts',
         find: 'return isOldLog(partition, broker, directory) ?',
@@ -509,8 +509,8 @@ export const MUTATIONS: readonly Mutation[] = [
         find: 'const newestFirst = segments.toReversed()',
         replace: 'const newestFirst = [...segments]',
       },
-      // The first patch lets a crash leave an offset gap in the log, but log recovery would detect that gap. So this
-      // second patch makes recovery check only the offsets above the recovery point.
+      // The patch above plants the bug: a crash can leave an offset gap in the log. Log recovery would detect the gap
+      // and hide the bug from the simulator. So this patch makes recovery overlook gaps below the recovery point.
       {
         file: 'src/log/loader.ts',
         find: 'else gaps.found(',

@@ -12,9 +12,9 @@ import type { World } from './world.ts'
  * to reveal a bug.
  */
 const CRITICAL_MOMENT = /^(ISR change proposed|the metadata quorum|is the active controller)/
-/** A voter may lose its disk only if the quorum has at least this many voters. */
+/** The simulation wipes a voter's disk only in quorums of at least this size. */
 const MIN_VOTERS = 3
-/** The mean time between two faults in a simulation run that crashes nodes at disk operations. */
+/** The mean time between faults, for the simulation mode in which nodes crash during disk I/O. */
 const DISK_CRASH_PAUSE_MS = 700
 
 interface Fault {
@@ -52,8 +52,8 @@ export class Nemesis {
   readonly #active = new Set<() => void>()
   #isPaused = true
   /**
-   * At each critical moment, such as an election or an ISR change, a fault is injected with a chance of one in this
-   * number. If the number is 0, no faults are injected at such moments.
+   * The odds of injecting a fault at a critical moment, such as an election or an ISR change. 10 means one time in ten,
+   * and 0 means never.
    */
   readonly #criticalMomentOdds: number
 
@@ -95,8 +95,8 @@ export class Nemesis {
   }
 
   /**
-   * If fault injection is paused, starts every node that is down, such as a node that has halted by itself. While
-   * faults are being injected, this method does nothing, because a node may be down on purpose.
+   * Restarts the nodes that are down, such as one that halted by itself. Does nothing while faults are being injected,
+   * because a node may then be down on purpose.
    */
   bootStoppedNodes(): void {
     for (const node of this.#world.nodes) if (this.#isPaused) node.boot()
@@ -158,9 +158,9 @@ export class Nemesis {
 
   #plan(): Fault[] {
     const random = this.#random
-    // Each simulation run gives the kinds of faults different weights, and most runs disable some kinds entirely. The
-    // reason is that some faults have a precondition, which holds more often when fewer other kinds of faults disturb
-    // the cluster. A power loss, for instance, is injected only while all replicas are in sync.
+    // Some faults are injected only into a healthy cluster: a power loss, for instance, needs all replicas in sync.
+    // With every kind of fault enabled, the cluster is seldom healthy. So two runs out of three disable some kinds at
+    // random.
     const skipsFaults = random.below(3) > 0
     const weight = () => (skipsFaults && random.below(2) === 0 ? 0 : 1 + random.below(random.below(3) === 0 ? 10 : 3))
     return [
@@ -184,8 +184,8 @@ export class Nemesis {
   }
 
   /**
-   * Returns the faults for a simulation run that crashes nodes at disk operations. The list includes clean stops, so
-   * that a crash can hit the files that a shutdown writes. It also includes network faults, which make logs diverge.
+   * Returns the faults for a run that focuses on crashing nodes in the middle of disk operations. Occasional clean
+   * stops let a crash happen during a shutdown. Occasional network faults make the replicas' logs diverge.
    */
   #planDiskCrashes(): Fault[] {
     return [
@@ -283,10 +283,9 @@ export class Nemesis {
   }
 
   /**
-   * Makes a node lose the disk that holds its metadata log, at most once per run. A voter with an empty disk cannot
-   * vote. In a dynamic quorum it votes again once it has been added back to the voter set (KIP-853). In a static quorum
-   * it votes again once it has caught up with the leader. So a voter loses its disk only if the quorum can keep a
-   * majority without that voter.
+   * Wipes the disk that holds a node's metadata log, at most once per run. A wiped voter cannot vote until it has
+   * caught up with the leader or, in a dynamic quorum (KIP-853), has been added again. So a voter is wiped only if the
+   * other voters form a majority.
    */
   #loseDisk(node: SimNode): (() => void) | undefined {
     const { nodes } = this.#world

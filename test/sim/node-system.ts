@@ -28,8 +28,8 @@ export interface NodeSystemOptions {
 }
 
 /**
- * A tiny delay that is added to each timer, so that rounding between the machine's clock and simulated time never makes
- * the timer fire early. Code that compares the clock with its deadline would otherwise set new timers endlessly.
+ * Added to every timer, so that a rounding error never makes it fire early. Code that wakes just before its deadline
+ * would set the timer again, and could do so forever.
  */
 const ROUNDING_MS = 1e-6
 

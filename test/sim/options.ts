@@ -18,10 +18,7 @@ export interface SimOptions {
   readonly names: readonly string[]
 }
 
-/**
- * The default of --minutes if --groups is given. The option --groups selects simulation runs that test consumer,
- * streams and share groups.
- */
+/** Default length, in simulated minutes, of a run that tests consumer, streams and share groups (--groups). */
 export const GROUP_MINUTES = 0.33
 export const DISK_CRASH_MINUTES = 0.25
 

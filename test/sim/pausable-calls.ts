@@ -33,16 +33,16 @@ export class PausableCalls {
   }
 
   /**
-   * Whether the process has crashed in the middle of a call, so that anything it still sends must be dropped. It is
-   * true from `halt` until `discard`.
+   * True if the simulated process crashed in the middle of a call. The simulator cannot interrupt that call, so
+   * whatever it still sends must be dropped.
    */
   get isHalted(): boolean {
     return this.#isHalted
   }
 
   /**
-   * Marks the process as crashed in the middle of a call, and holds back all further callbacks. The simulator cannot
-   * interrupt the running call, so that call runs to its end, but must have no effect.
+   * Crashes the simulated process while one of its callbacks is running. No further callbacks will run. JavaScript
+   * cannot abort the running callback, so the simulator must ignore its remaining effects.
    */
   halt(): void {
     this.#isHalted = true

@@ -17,10 +17,7 @@ export interface SeedReport {
   readonly hash: number
   readonly simulatedMs: number
   readonly acknowledged: number
-  /**
-   * The number of disk states from which a crash-recovery run has tried to recover. It is 0 for a run that simulates a
-   * whole cluster.
-   */
+  /** How many simulated crashes a crash-recovery run has tested. It is 0 for a simulation of a whole cluster. */
   readonly crashPoints: number
   readonly counts: Readonly<Record<string, number>>
   readonly violation?: { readonly kind: string; readonly message: string }

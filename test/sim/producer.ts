@@ -179,9 +179,9 @@ export class Producer {
   }
 
   /**
-   * Returns true if the batch may be in the log although its retry got OUT_OF_ORDER_SEQUENCE_NUMBER. A broker that has
-   * loaded a producer snapshot knows only each producer's last batch, so it cannot recognize an earlier batch as a
-   * duplicate.
+   * Returns true if a batch may be in the log even though its retry was rejected. After loading a producer snapshot, a
+   * broker can recognize a duplicate only of the producer's last batch. A duplicate of an older batch gets
+   * OUT_OF_ORDER_SEQUENCE_NUMBER.
    */
   #isOutcomeUnknown({ tries }: Batch, code: ErrorCode | undefined): boolean {
     return code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && tries > 1 && this.options.window > 1

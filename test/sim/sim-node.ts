@@ -17,7 +17,10 @@ import { Violation } from './violation.ts'
 import type { World } from './world.ts'
 
 const META_FILE = 'meta.properties'
-/** How long `repairDir` waits before it tries again, if restoring a broken log directory now could lose records. */
+/**
+ * The delay between attempts to restore a broken log directory. The node may have created a new directory at the same
+ * path. Restoring would overwrite it, so other nodes first need time to replicate its records.
+ */
 const COPYING_MS = 500
 /** The time limit for a controlled shutdown. A node that takes longer is killed. */
 export const STOP_LIMIT_MS = 20_000
@@ -34,8 +37,8 @@ export const CLUSTER_ID = 'c2ltdWxhdG9yLWNsdXN0ZQ'
 type State = 'down' | 'starting' | 'up' | 'stopping'
 
 /**
- * The ways in which a node can crash. 'partial' is a power failure. If the node has the option `hasJournal`, this
- * failure loses a random part of the unsynced data. Otherwise it loses all unsynced file content.
+ * The ways in which a node can crash. 'partial' is a power failure: a journaling disk keeps a random part of its
+ * unsynced data, and any other disk loses all unsynced file content.
  */
 export type Crash = CrashKind | 'partial'
 
@@ -54,8 +57,8 @@ export interface SimNodeOptions {
   /** The host name. The default is `n` followed by the node id, such as `n1`. */
   readonly host?: string
   /**
-   * Whether the disk records its changes, so that it can simulate a 'partial' power failure. Recording slows the
-   * simulation down, so the default is false.
+   * Whether the disk keeps a journal, so that a simulated power failure can lose some unsynced changes and keep others.
+   * The default is false, because the journal slows the simulation down.
    */
   readonly hasJournal?: boolean
 }
@@ -78,7 +81,9 @@ export class SimNode {
   powerLosses = 0
   /** The directory id of the node's previous disk, or undefined if the node has never lost a disk. */
   lostDirectoryId: string | undefined
-  /** If the node has lost a disk, the end offset of the metadata log that was on the lost disk. */
+  /**
+   * The end offset that the metadata log had when this node lost its disk. It is 0 if the node has never lost a disk.
+   */
   lostMetadataEnd = 0
   /** Synced end offset of the metadata log when the node last went down. */
   #syncedMetadataEnd = 0
@@ -183,12 +188,13 @@ export class SimNode {
   repairDir(): void {
     if (this.#broken === undefined) return
     const { dir, id, repair } = this.#broken
-    // The node may have replaced the broken log directory with a new one, which has a different id. The node cannot
-    // have done so if `disk.hook` is injecting I/O errors.
+    // The node may have recreated the broken directory with a new id, so read the id again. Skip that while `disk.hook`
+    // injects I/O errors, since they prevent the node from recreating the directory.
     const newId = this.disk.hook === undefined ? this.idOf(dir) : id
     const needsNew = newId !== id && this.#isNeeded(newId)
-    // Repairing a broken log directory overwrites any replacement that the node has created. If each of the two
-    // directories may hold the only copy of some records, wait for other nodes to replicate the replacement's records.
+    // The node has replaced the broken log directory with a new one, and each of the two may hold records that exist
+    // nowhere else. Restoring the old directory now would overwrite the new one. Try again later, when other nodes have
+    // had time to replicate the new records.
     if (needsNew && this.#isNeeded(id)) {
       this.#world.time.after(COPYING_MS, () => {
         this.repairDir()
@@ -197,8 +203,8 @@ export class SimNode {
       return
     }
     this.#broken = undefined
-    // Do not restore the broken log directory if the node has created a replacement that may hold the only copy of some
-    // records. Restoring would overwrite those records.
+    // The node has already replaced the broken log directory, and the new one may hold the only copy of some records.
+    // Restoring the old directory would overwrite them.
     if (needsNew) {
       this.#note(`keeps the new ${dir}`)
       return
@@ -322,9 +328,8 @@ export class SimNode {
   }
 
   /**
-   * Kills the node. If `kind` is 'written', only the process dies, and all data that the process has handed to the
-   * operating system survives, synced or not. Any other `kind` is a power loss, after which the node's peers get no
-   * connection reset.
+   * Kills the node. `kill('written')` simulates a process crash, which even unsynced data survives. The other kinds
+   * simulate a power loss, so the node's peers do not even get a connection reset.
    */
   kill(kind: CrashKind): void {
     if (this.state === 'down') return
@@ -341,9 +346,9 @@ export class SimNode {
   }
 
   /**
-   * Simulates a crash during a call into the node's code. The simulator cannot interrupt that call, so it copies the
-   * disk at this moment, and the node later restarts from the copy. The running call finishes on the original disk, and
-   * the messages that the call sends are dropped. The crashed process gets no further calls.
+   * Simulates a crash in the middle of a call into the node's code. JavaScript cannot be interrupted, so the call runs
+   * to its end, and its effects are discarded. The messages that it sends are dropped, and the node will restart from a
+   * copy of the disk that is made now.
    */
   #crashWithinCall(kind: Crash): void {
     const killable = this.#killable!

@@ -36,14 +36,11 @@ export interface SimulationOptions {
   readonly minutes: number
   /** The number of brokers. By default the seed chooses 3 to 5. */
   readonly brokers?: number | undefined
-  /**
-   * Adds transactional producers and read_committed consumers. Without this option, the seed decides, and half of the
-   * runs have them.
-   */
+  /** Adds transactional producers and read_committed consumers. By default, half of the seeds include them. */
   readonly transactions?: boolean
   /**
-   * Adds topics with retention and compaction. Without this option, the seed decides, and half of the runs have such
-   * topics.
+   * If true, the simulation includes topics with retention and compaction. Otherwise this is chosen at random from the
+   * seed, with a 50% chance.
    */
   readonly cleanup?: boolean
   /**
@@ -53,9 +50,9 @@ export interface SimulationOptions {
    */
   readonly groups?: boolean
   /**
-   * Selects a small simulation in which nodes crash just before they change something on disk. That simulation has
-   * three nodes and uses transactions, retention and compaction. Follower replicas in it often have to fetch a whole
-   * log again. Without this option, such crashes are just one of many kinds of faults.
+   * Concentrates the simulation on one kind of fault: a node crashes just before it changes something on disk. The run
+   * is small, with three nodes. It uses transactions, retention and compaction, and often makes followers fetch a whole
+   * log again.
    */
   readonly diskCrashes?: boolean
   readonly keepAll?: boolean

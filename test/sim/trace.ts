@@ -1,6 +1,4 @@
-/**
- * The minimum number of recent lines of the event log that are kept in memory. If `keepAll` is set, all lines are kept.
- */
+/** At least this many of the trace's newest lines are kept in memory. */
 const KEPT = 4000
 
 interface Line {

@@ -29,8 +29,8 @@ export class Voters {
   readonly #world: World
   readonly #client: ClusterClient
   /**
-   * True if this run destroys a voter's disk and has not yet removed that voter from the quorum. Other voter changes
-   * must wait, because they could leave the quorum without a working majority.
+   * True if this run plans to destroy a voter's disk, and stays true until that voter is removed. Random voter changes
+   * are suspended meanwhile: combined with the lost disk, they could cost the quorum its majority.
    */
   #awaitsLoss: boolean
 
@@ -66,10 +66,9 @@ export class Voters {
   }
 
   /**
-   * Returns whether this replica of the metadata log was on a disk that has been lost. Such a replica can never vote,
-   * so the simulator must not add it as a voter. The quorum's leader does not prevent that mistake: it lists the
-   * replica as an observer for an hour after the replica's last fetch, and would accept the replica as a voter
-   * (KIP-853).
+   * Returns whether this replica's disk has been lost, which means that it can never vote. The simulator must check
+   * this itself before adding a voter (KIP-853). The leader would accept the dead replica, because it remembers
+   * observers for an hour after their last fetch.
    */
   #isLost({ replicaDirectoryId }: Replica): boolean {
     return this.#world.nodes.some(({ lostDirectoryId }) => lostDirectoryId === replicaDirectoryId)

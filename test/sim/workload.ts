@@ -220,13 +220,14 @@ export class Workload {
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
-    // The index in `kinds` of the partition's second producer, or `kinds.length` if there is none. Simulations with
-    // transactions have no second producer, because duplicates from a non-idempotent producer would fail the test.
+    // Pick a kind for the partition's second producer. An index past the end of `kinds` means that there is no second
+    // producer. Simulations with transactions never have one, because a non-idempotent producer's duplicates would fail
+    // their checks.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     // The first producer of a partition is always idempotent.
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]
-    // Some producers write slowly, because a light load reveals different bugs than a heavy load. With few writes the
-    // logs rarely change, so a node with outdated state often still appears to be up to date.
+    // Some producers write slowly, because some bugs show only under light load. When a log rarely changes, a stale
+    // node can pass for an up-to-date one.
     const isSlow = hasDiskCrashes ? !isCompacted(topic) : random.below(3) === 0 || isLight
     const pauseMs = isSlow ? 1000 + random.below(4000) : 150 + random.below(hasDiskCrashes ? 200 : 600)
     for (const [index, kind] of chosen.entries()) {

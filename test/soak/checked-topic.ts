@@ -12,7 +12,7 @@ import { expect, mix } from './content.ts'
  */
 const VALUE_BYTES = 50_000
 const NOISE = randomBytes(2 * VALUE_BYTES)
-/** Offsets that are this far apart have the same key, so that compaction has records to remove. */
+/** The number of distinct record keys. The keys repeat in a cycle, so that compaction has records to remove. */
 export const KEYS = 400
 /**
  * The position of the magic byte in a record batch. Batches are compared only from here on, because the broker rewrites

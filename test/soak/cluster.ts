@@ -79,10 +79,7 @@ interface Kill {
   readonly atMs: number
   readonly node: number
   readonly wasController: boolean
-  /**
-   * The partitions of the probe topic that the killed node was leading. The probe topic is the topic to which the test
-   * writes in order to measure availability.
-   */
+  /** The partitions that the killed node was leading, in the topic that the test uses to measure availability. */
   readonly led: readonly number[]
   readonly followed: readonly number[]
 }

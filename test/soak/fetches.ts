@@ -21,16 +21,14 @@ const CONFIG = {
 }
 const SEGMENTS = { 'segment.bytes': '8000000' }
 /**
- * The id of the broker that is never made to fail. It hosts the topics whose segments are deleted during the test,
- * while the other two brokers take turns to fail.
+ * The broker that stays up while the other two take turns to fail. It hosts the topics whose segments the test deletes.
  */
 const STEADY_BROKER = 3
 /** Enough batches to exceed both a log's in-memory cache and a socket's buffers. */
 const MANY_BATCHES = 250
 /**
- * The number of additional sockets that a broker may have open at the end of the test without failing the check for
- * leaked sockets. This allowance is for connections that the brokers and controllers open to each other during the
- * test.
+ * The socket leak check tolerates this many extra sockets per broker, because the nodes also connect to each other
+ * during the test.
  */
 const NODE_CONNECTIONS = 6
 const WITHIN_MS = 90_000
@@ -55,8 +53,8 @@ class FetchesSoak {
   #checkedBytes = 0
   #truncations = 0
   /**
-   * A slow consumer can make the broker keep a deleted segment file open. This set holds the kinds of topic, such as
-   * `compacted`, in which that has happened.
+   * A slow consumer can force the broker to keep a deleted segment file open. This records for which kinds of topic,
+   * such as `compacted`, the test has seen that happen.
    */
   readonly #heldOpen = new Set<string>()
 
@@ -177,9 +175,8 @@ class FetchesSoak {
   }
 
   /**
-   * Makes the broker `first` truncate committed records while Fetch responses with those records are still waiting to
-   * be sent. To cause the truncation, the test makes the broker `second` the leader through an unclean election, and
-   * then produces different records at the same offsets.
+   * Tests truncating records that are still queued in unsent Fetch responses. To force broker `first` to truncate, the
+   * test makes `second` the leader in an unclean election, and writes different records at the same offsets.
    */
   async #truncateLog(first: SoakNode, second: SoakNode): Promise<void> {
     const topic = await this.#create('truncated', [first.id, second.id])
@@ -239,9 +236,8 @@ async function checkWholeLog(wire: Wire, topic: CheckedTopic, saltAt: (offset: n
 }
 
 /**
- * Returns the files and sockets that a node's process has open, as listed in Linux's /proc. The test uses this list to
- * find descriptors that leak when the broker sends records with sendfile. Where sendfile is not available, that check
- * is skipped and the list is empty.
+ * Lists a node's open files and sockets from /proc, to detect descriptors leaked by the sendfile code. Returns an empty
+ * list where sendfile is not available.
  */
 function descriptorsOf({ pid }: SoakNode): string[] {
   return (hasSendfile() ? readdirSync(`/proc/${pid}/fd`) : []).flatMap((fd) => {

@@ -16,7 +16,7 @@ export class SoakGroup {
   readonly id: string
   readonly #topic: string
   readonly #random: SeededRandom
-  /** For each partition, the offsets in two OffsetCommit requests: the last one acknowledged and the last one sent. */
+  /** For each partition, the last offset whose commit was acknowledged, and the last offset whose commit was sent. */
   readonly #committed = new Map<number, { acknowledged: number; sent: number }>()
   readonly #withMember: boolean
   #member: { memberId: string; generationId: number } | undefined
@@ -43,9 +43,8 @@ export class SoakGroup {
   }
 
   /**
-   * Fetches the group's committed offsets from the broker. Each partition's offset must come from the last commit that
-   * was acknowledged, or from the last commit that was sent. If this client has joined the group, also checks that the
-   * client is still a member.
+   * Checks that the broker still has the group's offsets and this client's membership. Each offset must match either
+   * the last commit acknowledged or the last commit sent, whose response may have been lost.
    */
   async verify(peer: Peer): Promise<void> {
     await this.#find(peer)

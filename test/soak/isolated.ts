@@ -11,8 +11,8 @@ import { Probe } from './probe.ts'
 import { sleep, spread } from './waiting.ts'
 
 /**
- * The environment variable that passes the name prefix of the network namespaces to the child process that runs inside
- * the clients' namespace.
+ * The test's network namespaces share a name prefix. This environment variable passes it to the child process that runs
+ * the clients.
  */
 const PREFIX_VARIABLE = 'ODRADEK_SOAK_NAMESPACE'
 const PARTITIONS = 3
@@ -90,9 +90,8 @@ function ip(...args: string[]): void {
 }
 
 /**
- * Cuts a partition leader off from the partition's followers and from the controller, while clients keep writing to
- * that leader. No record that the leader acknowledges with acks=all may be lost. The test first restarts itself as a
- * child process in a network namespace from which all nodes are reachable.
+ * Cuts a leader off from its followers and the controller, while clients keep writing to it. No record acknowledged
+ * with acks=all may be lost. The test runs in a child process, inside a network namespace that can reach all nodes.
  */
 export async function isolatedSoak(run: SoakRun): Promise<Outcome> {
   const prefix = process.env[PREFIX_VARIABLE]

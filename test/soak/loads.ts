@@ -36,8 +36,8 @@ export class KafkaJsLoad implements Load {
   #ending = false
 
   constructor(brokers: string[], ledger: Ledger, random: SeededRandom, { pauseMs = 30, patient = false } = {}) {
-    // The retry settings are passed to the kafkajs client rather than to the producer. Producer options do not apply to
-    // reconnecting, and a failed reconnect also makes `send` fail.
+    // Configure retries on the `Kafka` object, not on the producer. In kafkajs, the producer's retry option does not
+    // apply to reconnecting, so a failed reconnect would still make `send` fail.
     const retry = patient ? { retry: PATIENT } : {}
     const kafka = new Kafka({ clientId: ledger.topic, brokers, logLevel: logLevel.NOTHING, ...retry })
     this.#producer = kafka.producer({ idempotent: ledger.exact })
@@ -170,8 +170,8 @@ export class KcatLoad implements Load {
   }
 
   /**
-   * Parses a line of kcat's log, and records the acknowledgement that it reports. The line gives only an offset. That
-   * identifies the message, because the partition has a single producer, so message n is at offset n.
+   * Records the acknowledgement that a line of kcat's log reports. The line gives only an offset, not which message was
+   * acknowledged. But kcat is the partition's only producer, so offset n must be message n.
    */
   #onLogLine(partition: number, line: string): void {
     const [, offset] = /Message delivered to partition \d+ \(offset (\d+)\)/.exec(line) ?? []

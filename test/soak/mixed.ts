@@ -14,7 +14,7 @@ const CONFIG = {
   'offsets.topic.num.partitions': '6',
   'group.initial.rebalance.delay.ms': '0',
 }
-/** Each entry describes one cluster to test, and lists the ids of the nodes that run Apache Kafka in that cluster. */
+/** The clusters to test, each given as the ids of its Apache Kafka nodes. The other nodes run Odradek. */
 const MIXES: readonly (readonly number[])[] = [[2], [1, 3]]
 
 /**

@@ -17,14 +17,13 @@ const MONTHS = 6
 const DAYS_OF_MONTH = 30
 const DAY_MS = 86_400_000
 /**
- * The simulated month by whose end the broker's resource usage must have stopped growing. Old data has had enough time
- * to expire by then, because the longest default retention or expiry period is 7 days.
+ * The broker's resource usage must level off by the end of this simulated month. That leaves ample time for old data to
+ * expire, which takes at most 7 days with the default settings.
  */
 const SETTLED_MONTH = 2
 /**
- * The test simulates several months, and records the peak usage of each resource in each month. The peak of the final
- * month may be at most this factor times the highest peak of the early months (0 to `SETTLED_MONTH`). Peaks normally
- * vary a little, because segment rolls, compactions and snapshots occur in cycles.
+ * The test reports a leak if a resource's peak usage in the last month exceeds its peak in the early months by this
+ * factor. The margin allows for the normal cycles of segment rolls, compactions and snapshots.
  */
 const TOLERANCE = 1.15
 
@@ -32,9 +31,8 @@ const RESOURCES = ['disk kB', 'files', 'memory kB', 'descriptors', 'timers'] as 
 type Usage = Record<(typeof RESOURCES)[number], number>
 
 /**
- * Runs a broker in this process through half a year, by setting its clock forward after each day's work. Retention,
- * compaction and all expiries have their default periods. The broker's use of disk, memory, descriptors and timers must
- * stop growing.
+ * Simulates half a year of broker operation by moving the clock forward a day at a time. Retention, compaction and
+ * expiry keep their default settings. Checks that the use of disk, memory, file descriptors and timers levels off.
  */
 export async function monthsSoak({ random }: SoakRun): Promise<Outcome> {
   const system = createSystem()

@@ -47,7 +47,7 @@ export interface NodesOptions {
    * cluster with a single node.
    */
   readonly listener?: string | undefined
-  /** Returns further configuration for one node, given the value of its `listeners`. */
+  /** Returns extra configs for a node. The argument is the node's `listeners` setting. */
   readonly configOf?: ((listeners: string) => Readonly<Record<string, string>>) | undefined
   /** Address on which a node listens. Default 127.0.0.1. */
   readonly host?: (id: number) => string

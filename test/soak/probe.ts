@@ -35,8 +35,8 @@ export class Probe {
   }
 
   /**
-   * Returns how long after `sinceMs` the partition first acknowledged a request. Only requests that were sent after
-   * `sinceMs` count. Returns undefined if none of them was acknowledged.
+   * Returns how long the partition was unavailable: the time from `sinceMs` until it first acknowledged a newly sent
+   * request. Returns undefined if it never did.
    */
   unavailableMs(partition: number, sinceMs: number): number | undefined {
     const next = this.#answers[partition]!.find(({ answeredMs, sentMs }) => answeredMs > sinceMs && sentMs >= sinceMs)

@@ -42,24 +42,26 @@ export class SoakPartition {
   next = 0
   /** Sequence number of the next record, for idempotent producers. */
   sequence = 0
-  /** Maps the serial number of each sent batch's first record to the number of records in that batch. */
+  /**
+   * The batches sent so far, as a map from first record number to record count. The producer numbers its records 0, 1,
+   * 2 and so on.
+   */
   readonly sent = new Map<number, number>()
-  /** Maps the serial number of each acknowledged batch's first record to the batch's base offset. */
+  /** The base offset of each acknowledged batch, keyed by the serial number of its first record. */
   readonly acknowledged = new Map<number, number>()
   /** One past the largest acknowledged offset. */
   acknowledgedEnd = 0
   /** All records below this offset were verified. */
   verifiedEnd = 0
   /**
-   * The offsets at which the broker has taken snapshots of its producer state. The broker takes a snapshot when it
-   * starts a new segment and when it stops cleanly. The test needs these offsets to know which duplicates the broker
-   * may miss. A snapshot in Kafka's format has only the last batch of each producer, so a broker that restarts from a
-   * snapshot does not detect duplicates of earlier batches.
+   * The offsets at which the broker took a producer snapshot: at each segment roll and clean shutdown. A snapshot keeps
+   * only each producer's last batch, so a restarted broker cannot recognize retries of earlier batches. The test must
+   * tolerate those duplicates.
    */
   snapshotOffsets: readonly number[] = []
   /**
-   * The producer labels its records 0, 1, 2 and so on. This field holds the label of the last record that the test has
-   * read back and checked. Without idempotence, labels can differ from offsets.
+   * The number of the last record that the test has read back and checked. The producer numbers its records from 0.
+   * Without idempotence, these numbers can differ from the offsets.
    */
   verifiedNumber = -1
 
@@ -83,8 +85,8 @@ export class SoakPartition {
   }
 
   acknowledge({ first, count }: Batch, baseOffset: number): void {
-    // If the producer is idempotent, a record's offset must equal its serial number, because the partition has no other
-    // producer and no record may be lost or duplicated.
+    // An idempotent producer's record number N must land at offset N: no record may be lost or duplicated, and no other
+    // producer writes to the partition.
     const wanted = this.idempotent ? first : undefined
     expect(
       wanted === undefined || wanted === baseOffset,
@@ -110,7 +112,10 @@ export class SoakProducer {
   #unanswered: Request[] = []
   #producerId = -1
   readonly producerIds: number[] = []
-  /** The number of resent batches that the broker did not detect as duplicates; see `SoakPartition.snapshotOffsets`. */
+  /**
+   * The number of resent batches that the broker did not detect as duplicates. That can happen after a restart, because
+   * a producer snapshot holds only each producer's last batch.
+   */
   undetected = 0
 
   constructor(

@@ -185,10 +185,10 @@ async function failUnderLoad(nodes: Nodes, registries: Registries, faults: numbe
 }
 
 /**
- * Checks that a former leader of `_schemas` does not report recently registered schemas as missing. The former leader's
- * process is paused when this function is called. The function sends it requests that look up those schemas by id. Then
- * it resumes the process, which finds the requests waiting while its state is still out of date.
+ * Checks that a former leader of `_schemas` does not answer "not found" for recently registered schemas. The lookups
+ * are sent while its process is paused, so they are waiting when it wakes up with stale state.
  *
+ * @param leader the former leader, which the caller must already have paused
  * @param unreachable nodes to pause during the check, so that the former leader cannot learn of its successor
  */
 async function askFormerLeader(
@@ -208,8 +208,8 @@ async function askFormerLeader(
 /** Resolves when compaction has removed the records of deleted schemas from all replicas. */
 async function compact(nodes: Nodes, registries: Registries): Promise<void> {
   const remains = async () => {
-    // This request appends a record to `_schemas`. An append starts a new segment once the active segment is older than
-    // `log.roll.ms`, which is one second in this test. The cleaner can then compact the previous segment.
+    // The cleaner skips the active segment of `_schemas`, so make it roll. Any append does that once the segment is
+    // older than `log.roll.ms`, which is one second here. This request appends a record.
     await registries.ask('PUT', '/config/other', { compatibility: 'FULL' })
     return nodes.all.filter(({ id }) => {
       const folder = join(nodes.dir, `node-${id}`, '_schemas-0')

@@ -22,10 +22,10 @@ export async function offsetAt(peer: Peer, { topic, index, name }: SoakPartition
 }
 
 /**
- * Reads a partition from the offset `from` to the end of the log. `from` must be the base offset of a batch. Checks
- * that each acknowledged batch appears exactly once, at its acknowledged offset, in order and unchanged. The only other
- * batches allowed in the log are those that the producer has sent and for which it got no acknowledgement. Returns the
- * log's end offset, and the serial number that the producer gave to the log's last record.
+ * Checks a partition's log against what the producer sent, starting at the batch with the base offset `from`. Each
+ * acknowledged batch must be there exactly once, unchanged, in order and at its acknowledged offset. Unacknowledged
+ * batches may or may not be there. Nothing else is allowed.
+ * Returns the log end offset and the serial number of the last record.
  */
 export async function verifyFrom(
   peer: Peer,

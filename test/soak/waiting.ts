@@ -15,8 +15,8 @@ export async function within<T>(limitMs: number, what: string, promise: Promise<
 }
 
 /**
- * Calls `ask` until `isWanted` accepts its result, and returns that result. If `ask` throws, it is called again, unless
- * the error is a Violation.
+ * Polls `ask` until `isWanted` accepts its result, and returns that result. Ordinary errors are retried. A failed check
+ * of the test (a Violation) is rethrown.
  */
 export async function until<T>(
   limitMs: number,

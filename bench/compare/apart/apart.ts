@@ -90,9 +90,8 @@ async function measureRow(both: readonly Contender[], clients: Clients, { rounds
 }
 
 /**
- * Makes each client repeat its operation for `seconds`. `steps` has one function for each client, and each call of that
- * function performs one operation. A client's last operation may end after `seconds` have passed, so the client's rate
- * is computed from the time that the client really ran.
+ * Runs the clients in parallel for `seconds`. `steps` has one function per client, which is called in a loop. A
+ * client's last call may finish after the deadline, so its rate is computed from the time it actually ran.
  */
 async function runFor(seconds: number, cluster: Cluster, steps: readonly Step[]): Promise<Figures> {
   cluster.failures = 0

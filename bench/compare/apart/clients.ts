@@ -1,5 +1,5 @@
-// Defines the clients that are measured on a cluster with a network delay between its brokers. Each client has its own
-// connections and one request in flight.
+// The clients for the benchmarks that add network latency between brokers. Each client has its own connections and one
+// request in flight.
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { until } from '../../../test/soak/waiting.ts'
@@ -74,8 +74,8 @@ export const committers =
   }
 
 /**
- * The request versions for Kafka's two transaction protocols. Partitions are added to a transaction by clients in the
- * older protocol, and by brokers in the newer protocol (KIP-890).
+ * The request versions for Kafka's two transaction protocols. In the old protocol, the client adds partitions to a
+ * transaction. In the new one (KIP-890), the broker does.
  */
 const VERSIONS = {
   'by clients': { produce: 9, commit: 3, end: 3 },

@@ -15,9 +15,9 @@ const NODE_IDS = [1, 2, 3]
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const
 
 /**
- * The node id of each coordinator and of the partition leader. This benchmark delays the traffic between brokers. For a
- * fair comparison, components that talk to each other run on different nodes: within one node, Odradek would avoid the
- * delay, but Apache Kafka would not.
+ * The node id of each coordinator and of the partition leader. Components that talk to each other run on different
+ * nodes, to keep the comparison fair. If they shared a node, Odradek would bypass the simulated network delay, but
+ * Apache Kafka would not.
  */
 const NODE_OF = { group: 1, transaction: 2, share: 2, leader: 3 } as const
 
@@ -69,11 +69,11 @@ export class Cluster {
   }
 
   /**
-   * Returns `count` new group ids or transactional ids that all have their coordinator on the same node. It tries out
-   * candidate ids with FindCoordinator.
+   * Generates `count` group ids or transactional ids that share a coordinator node. It asks FindCoordinator about
+   * candidate ids until enough of them match.
    *
    * @param role the type of coordinator
-   * @param suffix appended to each candidate in FindCoordinator. A share coordinator needs `:topicId:partition`.
+   * @param suffix appended to an id to form its FindCoordinator key. For share groups, this is `:topicId:partition`.
    */
   async namesAt(role: keyof typeof KEY_TYPE, count: number, suffix = ''): Promise<string[]> {
     const connection = await this.connect(role)

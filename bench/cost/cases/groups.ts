@@ -93,8 +93,8 @@ async function membersWithManyTopics(connection: Connection): Promise<string> {
 }
 
 /**
- * Lets one member of a streams group get the tasks of 1,000 subtopologies. Then makes nine more members join, each of
- * which causes a new assignment to be computed.
+ * Starts a streams group with 1,000 subtopologies and one member, and then adds nine more members. Each join causes a
+ * new assignment.
  */
 async function streamsGroup(connection: Connection): Promise<string> {
   const topology = namesOf(1000, (index) => `${index}:wide`).join(';')

@@ -32,8 +32,8 @@ const toConsole = (record: string): Post => ['console', '/api/topics/t/records',
 const toControls = (records: string): Post => ['controls', '/topics/t/messages', `{"records":${records}}`]
 
 /**
- * Returns a case that writes one gzip batch. The case then asks the web console to search the batch's records, to
- * download them and to replay them, all at the same time.
+ * Returns a benchmark case that produces `records` as one gzip batch, and then sends the web console concurrent
+ * requests to search, download and replay them.
  */
 const shownInConsole = (records: () => Partial<RecordInput>[]): CostCase => ({
   flags,

@@ -5,7 +5,7 @@ import { Connection } from '../../connection.ts'
 import { SHARE_TOPIC, ShareMember } from '../../share-member.ts'
 import { type CostCase, type Load, tally } from '../case.ts'
 
-/** Cases that fill a broker with share sessions, with the state of share partitions, and with fetch sessions. */
+/** Benchmark cases that fill a broker's memory with share sessions, share partition state or fetch sessions. */
 
 const flags = ['--topic', SHARE_TOPIC]
 

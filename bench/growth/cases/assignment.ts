@@ -20,7 +20,7 @@ export const cases: Record<string, GrowthCase> = {
 }
 
 const ROUNDS = 9
-/** The number of members that join the group in each round. The CPU time of a single join is too short to measure. */
+/** How many members join per round. Several are needed, because a single join is too fast to measure. */
 const JOINS = 5
 
 async function joinMs(members: number, subscription: Subscription): Promise<number> {

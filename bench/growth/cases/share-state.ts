@@ -11,9 +11,8 @@ export const cases: Record<string, GrowthCase> = {
 }
 
 /**
- * Returns the CPU time, of client and broker together, that it takes to acknowledge `count` records that a share
- * consumer has acquired. The consumer acknowledges five records per request, starting with the newest five. Within a
- * request it alternately accepts and rejects records.
+ * Measures the CPU time (client plus broker) for a share consumer to acknowledge `count` records, newest first. Each
+ * request holds five records, which are alternately accepted and rejected.
  */
 async function acknowledgeBackwardsMs(count: number): Promise<number> {
   const broker = await startBroker({ host: '127.0.0.1', topics: [SHARE_TOPIC] })

@@ -103,7 +103,10 @@ export function errorIn(response: unknown): number {
   return errorAfter(0, response)
 }
 
-/** Continues the search for a response's error code in `value`. `found` is the result of the search so far. */
+/**
+ * Searches `value`, a part of a response, recursively for an error code. `found` is the code from the parts already
+ * searched, or 0.
+ */
 function errorAfter(found: number, value: unknown): number {
   const isFinal = found !== 0 && found !== ErrorCode.OPERATION_NOT_ATTEMPTED
   if (isFinal || typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return found

@@ -27,14 +27,14 @@ interface Waiting {
 export const MODULUS = 2_147_483_647
 
 /**
- * Waits for the promise `hit`, which resolves once an injected fault has affected as many requests as the test expects.
- * Rejects if the optional `options.timeoutMs` passes first.
+ * A function that awaits `hit`, with an optional timeout. `hit` resolves once an injected fault has affected as many
+ * requests as the test expects.
  */
 export type Wait = (
   hit: Promise<void>,
   /**
-   * Supplies the error text for a test that waits in vain for a fault to affect requests. `state` says how many
-   * requests were affected so far. `cause` is a likely reason why there were no more.
+   * Called to build the error message if the wait times out. `state` says how many requests the fault has affected.
+   * `cause` suggests why that is fewer than expected.
    */
   progress: () => readonly [state: string, cause: string | undefined],
   options: HitOptions,
@@ -92,9 +92,8 @@ export class ActiveFault implements Fault {
   partsOf(handler: Handler, request: unknown, nameOf: NameOf): Parts | undefined {
     if (!this.isForPartitions(handler)) return { meant: request, rest: undefined }
     const split = (part: unknown) => splitRequest(part, this.#isFor, nameOf)
-    // `splitRequest` looks for topics only at the top level of a request. From v8 on, OffsetFetch lists its topics
-    // inside groups, so each group is searched. If the fault matches a topic in any group, it affects the whole
-    // request.
+    // From v8 on, OffsetFetch nests its topics inside groups, so search each group. If any topic matches, the fault
+    // applies to the whole request instead of just that topic.
     const { groups = [] } = handler.key === OffsetFetchRequest.key ? (request as OffsetFetchRequest) : {}
     return groups.some(split) ? { meant: request, rest: undefined } : split(request)
   }
@@ -112,8 +111,9 @@ export class ActiveFault implements Fault {
   }
 
   /**
-   * Returns whether the fault applies to a request. Requests from other nodes are exempt, and so are all requests from
-   * the web console except Produce. These exemptions do not apply if the fault names the sender's client id.
+   * Returns whether this injected fault applies to a request. Requests from other nodes or from the web console are
+   * affected only if the fault names their client id. The console's Produce requests, however, are treated like any
+   * client's.
    */
   concerns({ key }: Handler, { clientId, connection }: RequestContext): boolean {
     if (key !== this.#apiKey || this.#hasEnded) return false
@@ -126,8 +126,8 @@ export class ActiveFault implements Fault {
   }
 
   /**
-   * Returns whether the broker still executes an affected request before it returns the injected error or closes the
-   * connection.
+   * Returns whether the request should really be executed, even though the client will see an injected error or a
+   * closed connection.
    */
   isHandled(handler: Handler): boolean {
     return this.#options.handled ?? (this.effect.kind === 'error' && isAfterAppend(handler, this.effect.code))
@@ -137,12 +137,12 @@ export class ActiveFault implements Fault {
     (this.#options.topic ?? topic) === topic && (this.#options.partition ?? partition) === partition
 
   /**
-   * Decides whether the fault affects a request that matches its filters. If so, counts the request as affected and
-   * returns true.
+   * Called for each request that matches the fault's filters. Decides at random, with the configured probability,
+   * whether to inject the fault. If so, counts a hit and returns true.
    */
   strike(): boolean {
     const { probability = 1, times = Number.POSITIVE_INFINITY } = this.#options
-    // The fault may have ended while the request was waiting for a delay or for its handler.
+    // The fault may have ended since the request matched it, for example during an injected delay.
     if (this.#hasEnded || this.#nextRandom() >= probability) return false
     this.hits++
     for (const waiting of this.#waiting) if (this.hits >= waiting.times) waiting.resolve()
@@ -152,7 +152,7 @@ export class ActiveFault implements Fault {
 
   /** Returns a random number from 0 to 1, using the minimal standard generator of Park and Miller. */
   #nextRandom(): number {
-    // Users' tests depend on which requests a seed hits, so this sequence of numbers must not change.
+    // Do not change this formula. Users' tests rely on the same seed always injecting the fault into the same requests.
     this.#random = (this.#random * 48_271) % MODULUS
     return this.#random / MODULUS
   }

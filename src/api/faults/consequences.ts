@@ -31,10 +31,11 @@ export function errorInVersion({ key }: Handler, code: ErrorCode, context: Reque
 }
 
 /**
- * Changes the broker's state to match an injected error. For UNKNOWN_MEMBER_ID, the requesting member is removed from
- * its group, because the group would otherwise wait for the old member id after the client has rejoined under a new id.
- * For an error that makes a producer give up its transaction, the transaction is aborted, because read_committed
- * consumers would otherwise wait for that transaction to end.
+ * Gives an injected error the side effects that the real error would have:
+ * - UNKNOWN_MEMBER_ID: the member is removed from its group. Otherwise the group would keep waiting for it after the
+ *   client had rejoined under a new id.
+ * - A fatal transaction error: the transaction is aborted. Otherwise it would stay open and block read_committed
+ *   consumers.
  */
 export async function bringAbout({ key }: Handler, request: unknown, code: ErrorCode, call: Call): Promise<void> {
   const { groupId, memberId, transactionalId, v3AndBelowTransactionalId } = request as Partial<Record<string, string>>

@@ -41,10 +41,7 @@ function checkNumbers({ times = 1, probability = 1, partition = 0, seed = 1 }: F
     throw new RangeError(`seed must be from 1 to ${MODULUS - 1}, got ${seed}`)
 }
 
-/**
- * Returns the field names of a topic entry in the request schema of an API, or undefined if the request has no list of
- * topics.
- */
+/** Returns the names of the per-topic fields in an API's request, or undefined if the request has no topic list. */
 function fieldsOfTopics(api: string): string[] | undefined {
   const { fields } = API_TABLE.find(({ name }) => name === api)!.request.struct
   return fields

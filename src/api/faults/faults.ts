@@ -30,8 +30,8 @@ export interface FaultListeners {
   /** Called when `clear` removes a fault that has not affected any request. */
   onUnused(fault: Fault): void
   /**
-   * Waits until a fault has affected as many requests as a test expects. Rejects when the test's timeout expires. If
-   * there is no timeout, a long wait causes a warning.
+   * The function that waits when a test expects a fault to be triggered. It rejects after the test's timeout. Without a
+   * timeout, it keeps waiting and eventually logs a warning.
    */
   readonly wait: Wait
 }
@@ -94,8 +94,8 @@ export class InjectedFaults implements Faults {
 
   /** Returns whether a fault with this error code was added since the last `clear`, even if that fault has ended. */
   hasInjected(code: number): boolean {
-    // Injecting PRODUCER_FENCED or INVALID_PRODUCER_EPOCH can fence a producer, whose later requests may then fail with
-    // either code. So if one of the two codes was injected, return true for both.
+    // Injecting PRODUCER_FENCED or INVALID_PRODUCER_EPOCH can really fence the producer, which may then get either
+    // error. So if one of the two was injected, return true for both.
     return (FENCING.includes(code) ? FENCING : [code]).some((one) => this.#codes.has(one))
   }
 
@@ -135,8 +135,8 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
     return pass(others, fault.marking(run, effect.code, ports.nameOf), request, at)
   if (effect.kind === 'error' && isSharePartitionError(handler, effect.code, fault.isForTopic))
     return pass(others, run, request, { ...at, context: withShareError(fault, handler, context, effect.code) })
-  // A fault for individual partitions needs a request that lists all its partitions, but an incremental Fetch may omit
-  // some. Such a Fetch is told that its session has ended, which makes the client send a full Fetch.
+  // A fault can be injected only into partitions that the request lists, and an incremental Fetch leaves some out. So
+  // tell the client that its fetch session has ended, which makes it send a full Fetch.
   const complete = fault.isForPartitions(handler) ? withoutFetchSession(handler, request) : request
   if (complete === undefined) return FETCH_SESSION_ENDED
   const parts = fault.partsOf(handler, complete, ports.nameOf)

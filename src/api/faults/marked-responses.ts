@@ -27,8 +27,8 @@ const OFFSET_ERRORS: readonly ErrorCode[] = [
 ]
 
 /**
- * Returns whether the response with an injected error also needs real data, such as the broker list in Metadata. If so,
- * the broker handles the request normally instead of refusing it, and then writes the error into the response.
+ * Returns whether the request must be handled normally, with the injected error added to the response afterwards. Some
+ * error responses need real data: for example, Metadata must list the brokers even when a topic has an error.
  */
 export function isMarked({ key }: Handler, code: ErrorCode, isForTopic: boolean): boolean {
   if (key === MetadataRequest.key) return code !== REBOOTSTRAP_REQUIRED
@@ -37,8 +37,8 @@ export function isMarked({ key }: Handler, code: ErrorCode, isForTopic: boolean)
 }
 
 /**
- * Writes the error into each topic, partition or log directory that the fault matches. Returns undefined if none
- * matches.
+ * Returns the response with an injected error set on each topic, partition or log directory that the fault targets.
+ * Returns undefined if the response has none of them.
  */
 export function markResponse({ key }: Handler, response: unknown, marking: Marking): unknown {
   if (key === MetadataRequest.key) return markMetadata(response as Metadata, marking)
@@ -59,8 +59,8 @@ function markMetadata(response: Metadata, { request, isMeant, nameOf, code }: Ma
     const meant = topic.partitions.filter(({ partitionIndex }) => isMeant(name, partitionIndex))
     if (meant.length === 0 && !isMeant(name, undefined)) return topic
     found = true
-    // LEADER_NOT_AVAILABLE and LISTENER_NOT_FOUND are set on the matching partitions, not on the topic, because the
-    // topic itself is still known.
+    // These two injected errors mean that a partition's leader is unavailable, so they go on the affected partitions.
+    // Any other error goes on the topic as a whole.
     if (code === LEADER_NOT_AVAILABLE || code === LISTENER_NOT_FOUND) {
       const withoutLeader = { errorCode: code, leaderId: -1 }
       const partitions = topic.partitions.map((one) => (meant.includes(one) ? { ...one, ...withoutLeader } : one))

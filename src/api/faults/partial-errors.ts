@@ -14,15 +14,14 @@ import { FROM_BROKERS_SINCE } from '../24-add-partitions-to-txn.ts'
 import { type AnyMessage, CloseConnection, type Handler, type RequestContext } from '../handler.ts'
 
 /**
- * Describes which errors an API reports for each partition or member rather than for the whole request, and how to
- * build such a response.
+ * Describes how to inject errors that an API reports per partition or per member, rather than at the top level of its
+ * response.
  */
 interface PartialErrors {
   readonly isPartial: (code: ErrorCode, apiVersion: number) => boolean
   /**
-   * Builds a response in which each partition or member has the error `code`.
-   *
-   * @param refused the response that the API's handler builds for `code`
+   * Builds a response that reports `code` on each partition or group member of the request.
+   * @param refused the API's ordinary error response for `code`, as a starting point
    */
   readonly refuse: (request: unknown, code: ErrorCode, refused: unknown) => unknown
 }
@@ -166,9 +165,8 @@ export const isAllOrNothing = ({ key }: Handler, { apiVersion }: RequestContext)
   key === AddPartitionsToTxnRequest.key && apiVersion < FROM_BROKERS_SINCE
 
 /**
- * Builds the response for an error that a test has injected. As in Apache Kafka, the API and the error code decide
- * whether the error is set at the top level or on each partition or member. If the test has restricted the error to one
- * topic (`isForTopic`), the error is always set on the partitions.
+ * Builds the response for an injected error, and puts the error where Apache Kafka would: at the top level, or on each
+ * partition or member. An error injected for just one topic (`isForTopic`) goes on the partitions.
  */
 export function refuseAsKafka(
   handler: Handler,

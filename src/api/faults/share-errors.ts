@@ -16,15 +16,15 @@ const PARTITION_ERRORS: readonly ErrorCode[] = [
 ]
 
 /**
- * Returns whether an injected error is a partition-level error of ShareFetch or ShareAcknowledge. For such an error the
- * request handler must still run, because only the handler advances the share session and knows all its partitions.
+ * Returns whether an injected error is a per-partition error of ShareFetch or ShareAcknowledge. Injecting such an error
+ * must not bypass the request handler, because only the handler can advance the share session and list its partitions.
  */
 export const isSharePartitionError = ({ key }: Handler, code: ErrorCode, isForTopic: boolean): boolean =>
   (key === API_KEY.SHARE_FETCH || key === API_KEY.SHARE_ACKNOWLEDGE) && (isForTopic || PARTITION_ERRORS.includes(code))
 
 /**
- * Lets a test inject an error into a ShareFetch or ShareAcknowledge response. Returns a copy of the request context
- * with a function `faultOf`. The request handler calls `faultOf` to get the injected error for a partition.
+ * Injects a partition error into ShareFetch or ShareAcknowledge. It adds a `faultOf` function to the request context,
+ * which the handler consults for each partition.
  */
 export function withShareError(
   fault: ActiveFault,
@@ -37,8 +37,7 @@ export function withShareError(
     const isMeant =
       (isAcknowledgement || code !== ErrorCode.INVALID_RECORD_STATE) &&
       fault.partsOf(handler, { topics: [{ topic, partitions: [partition] }] }, () => topic) !== undefined
-    // Each call of `strike` counts one more request as affected by the fault. The result is cached, so that a request
-    // with several matching partitions is counted only once.
+    // Count the request as a hit of the fault only once, even if several of its partitions match.
     if (isMeant) hasStruck ??= fault.strike()
     return isMeant && hasStruck ? code : context.faultOf?.(topic, partition, isAcknowledgement)
   }

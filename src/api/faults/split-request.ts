@@ -91,9 +91,8 @@ export function mergeResponses(refused: unknown, rest: unknown): unknown {
 export const FETCH_SESSION_ENDED = { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] }
 
 /**
- * Returns a copy of a Fetch request that uses no fetch session. Returns undefined for an incremental Fetch, because
- * such a request may omit partitions that only its session remembers (KIP-227). Requests of other APIs are returned
- * unchanged.
+ * Rewrites a Fetch request so that it uses no fetch session (KIP-227). An incremental Fetch cannot be rewritten,
+ * because it does not list all its partitions, so the result is then undefined. Other requests are returned unchanged.
  */
 export function withoutFetchSession({ key }: Handler, request: unknown): unknown {
   if (key !== FetchRequest.key) return request
@@ -101,8 +100,8 @@ export function withoutFetchSession({ key }: Handler, request: unknown): unknown
 }
 
 /**
- * Returns a copy of a Fetch request that does not wait for records, so that injected errors are returned at once.
- * Requests of other APIs are returned unchanged.
+ * Turns off a Fetch request's wait for records, so that an injected error reaches the client at once. Other requests
+ * are returned unchanged.
  */
 export const atOnce = ({ key }: Handler, request: unknown): unknown =>
   key === FetchRequest.key ? { ...(request as FetchRequest), ...NO_WAIT } : request

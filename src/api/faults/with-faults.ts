@@ -16,8 +16,8 @@ export function withFaults(respond: Respond, faults: InjectedFaults, services: S
     if (faults.isEmpty) return respond(decoded)
     const { incoming } = decoded
     const run: Run = (handler, request, context) => {
-      // When the broker forwards a request to the controller, it sends the request's original bytes. If a fault has
-      // removed topics from such a request, those bytes are out of date, so the request is encoded again.
+      // Requests are forwarded to the controller as raw bytes. So if a fault has removed topics from the decoded
+      // request, it must be encoded again.
       const isIntact = request === decoded.request || !handler.forwarded
       const frame = isIntact ? incoming.frame : encodeRequest(handler, incoming.header, request)
       return respond({ handler, request, incoming: { ...incoming, frame }, context })

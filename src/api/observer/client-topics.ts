@@ -7,14 +7,13 @@ import { pushBounded } from './bounded.ts'
 /** The maximum number of topics that are tracked for one client. Written and read topics are counted separately. */
 const MAX_TOPICS = 100
 /**
- * The threshold for diagnosing a client that creates a new producer for each send: `requests` consecutive Produce
- * requests within `withinMs`, each on a new connection.
+ * Detects an application that creates a new producer for every send. The sign is 20 Produce requests in a row within a
+ * minute, each on a new connection.
  */
 const SINGLE_USE = { requests: 20, withinMs: 60_000 }
 /**
- * The lower bound for detecting record timestamps that are mistakenly in seconds instead of milliseconds. A timestamp
- * is suspect if it is at least LEAST_SECONDS and fits in 32 bits. As Unix time in seconds, LEAST_SECONDS is a date in
- * September 2001.
+ * Used to spot producers that send timestamps in seconds instead of milliseconds. A timestamp looks like seconds if it
+ * fits in 32 bits and is at least this value (September 2001).
  */
 const LEAST_SECONDS = 1e9
 
@@ -38,8 +37,8 @@ function use(uses: Map<string, Use>, topic: string, nowMs: number): Use | undefi
     return known
   }
   if (uses.size === MAX_TOPICS) {
-    // No more topics can be tracked for this client. Evict the oldest topic only if it is idle. Otherwise a client that
-    // uses more than MAX_TOPICS topics would keep evicting the ones that it still uses.
+    // The map is full, so evict the oldest topic if it is idle. Evicting topics that are still in use would only cause
+    // thrashing.
     const [oldest, { lastMs }] = uses.entries().next().value!
     if (nowMs - lastMs <= RECENT_MS) return undefined
     uses.delete(oldest)
@@ -53,8 +52,8 @@ export class ClientTopics {
   readonly #reads = new Map<string, Use>()
   readonly #producing = new WeakSet<ClientConnection>()
   /**
-   * For each of the client's recent connections, the arrival time of the first Produce request. The list is emptied as
-   * soon as any connection carries a second Produce request.
+   * Used to detect an application that creates a new producer for every send. Holds the time of the first Produce
+   * request on each recent connection. A second Produce request on any connection clears the list.
    */
   readonly #firstRequests: number[] = []
   #singleUse: ClientEvidence['singleUse']

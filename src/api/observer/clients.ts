@@ -18,9 +18,8 @@ const MAX_CLIENTS = 1000
 const MAX_FAILURES = 20
 const MAX_UNKNOWN_TOPICS = 10
 /**
- * The threshold for suspecting that a client cannot connect to a leader or coordinator: the client looks up a leader or
- * coordinator `requests` times within `withinMs`. Health checks make such look-ups less often, so they do not trigger
- * the suspicion.
+ * A client that keeps looking up a leader or coordinator probably cannot connect to it. The threshold is 4 look-ups in
+ * 5 seconds, which is high enough that periodic health checks do not reach it.
  */
 const SEARCH = { requests: 4, withinMs: 5000 }
 
@@ -177,13 +176,14 @@ const isVisible = ({ topic, groupId, transactionalId }: Failure, may: Rights): b
   (transactionalId === undefined || may.transactionalId(transactionalId))
 
 /**
- * Keeps a history of each connected client, for diagnostics. The histories of the last MAX_CLIENTS clients to connect
- * are also kept after those clients disconnect.
+ * Keeps a history of each client, for diagnostics. A history lasts as long as its client is connected. For the
+ * MAX_CLIENTS newest clients, it is also kept after they disconnect.
  */
 export class ClientHistories {
   readonly #recent = new BoundedMap<string, ClientHistory>(MAX_CLIENTS)
   /**
-   * Maps each connection to its client's history, so that the history stays available after `#recent` has evicted it.
+   * The history of each connection's client. This keeps a connected client's history alive even after it has been
+   * evicted from the cache of recent clients.
    */
   readonly #ofConnection = new WeakMap<ClientConnection, { clientId: string | null; history: ClientHistory }>()
 

@@ -5,10 +5,9 @@ import type { RequestContext } from '../handler.ts'
 import type { Services } from '../services.ts'
 
 /**
- * Answers a tool's request for the diagnostic data that this broker collects about its clients. Kafka has no API for
- * such data, so the tool sends DescribeConfigs with a single special key (see protocol/observations.ts). The data is
- * returned as config entries, without the groups and topics that the tool may not describe. Returns undefined for an
- * ordinary DescribeConfigs request, including a request for all configs.
+ * Serves the diagnostic data that the broker collects about its clients. Kafka has no API for this, so tools send
+ * DescribeConfigs with a single special key (see protocol/observations.ts). The answer is filtered by the caller's
+ * DESCRIBE permissions. Returns undefined for any other DescribeConfigs request.
  */
 export function describeObservations(
   services: Services,

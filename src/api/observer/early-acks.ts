@@ -5,8 +5,8 @@ import { BoundedMap } from './bounded.ts'
 import type { ObserverOptions } from './observer.ts'
 
 /**
- * Describes consecutive records, between the offsets `from` and `to`, that a leader has acknowledged to a producer with
- * acks=1.
+ * A range of consecutive records that the leader has acknowledged with acks=1, that is, without waiting for
+ * replication.
  */
 interface EarlyAck {
   readonly clientId: string
@@ -30,19 +30,21 @@ const MAX_ENTRIES = 32
 function recordsSent(sent: ProduceRequest['topicData'][number] | undefined, at: number, partition: Partition): number {
   const data =
     sent?.name === partition.topic || sent?.topicId === partition.topicId ? sent.partitionData[at] : undefined
-  // The response can list topics in a different order than the request, so `data` may be missing or belong to another
-  // partition. In that case, assume 1 record.
+  // The lookup above assumes that the request and the response list their partitions in the same order. When they do
+  // not, the record count is unknown, so assume 1.
   if (data?.index !== partition.index) return 1
   return Math.max(new BatchView(data.records!, 0, data.records!.length).recordCount, 1)
 }
 
-/** Remembers the records that were acknowledged before they were replicated, until the high watermark passes them. */
+/**
+ * Tracks the records that have been acknowledged (acks=1) but not yet replicated, so that their loss can be reported.
+ */
 export class EarlyAcks {
   readonly #byPartition = new BoundedMap<string, EarlyAck[]>(MAX_PARTITIONS)
 
   /**
-   * Remembers which records a Produce response has acknowledged before they were replicated, so that a later loss of
-   * those records can be reported. This runs for every request with acks=1, so it must be cheap.
+   * Remembers the records that were acknowledged before being replicated, so that the broker can report their loss
+   * later. This runs for every Produce response with acks=1, so it must be cheap.
    */
   answered(
     { topicData }: ProduceRequest,
@@ -71,13 +73,13 @@ export class EarlyAcks {
     const last = acks.at(-1)
     const isSameEpoch = last?.leaderEpoch === leaderEpoch
     if (!isSameEpoch || last.to !== from || last.clientId !== clientId) {
-      // Forget the offset ranges of the current leader epoch that are now replicated. Keep the ranges of earlier
-      // epochs: if this broker truncates its log later, they show which acknowledged records were lost.
+      // Stop tracking this leader epoch's acks=1 writes once they are replicated. Writes from earlier epochs stay in
+      // the list. A truncation could still remove them, and the broker would have to report the loss.
       const first = acks.findIndex((ack) => ack.leaderEpoch === leaderEpoch)
       while (acks[first]?.leaderEpoch === leaderEpoch && acks[first].to <= highWatermark) acks.splice(first, 1)
       if (acks.length === MAX_ENTRIES && acks[0]!.leaderEpoch !== leaderEpoch) acks.shift()
-      // Start a new offset range for the records that this client wrote with acks=1. If the list is full, the newest
-      // range is extended instead, even if it belongs to another client.
+      // Start a new entry in the list of offset ranges written with acks=1. If the list is full, the records are added
+      // to its last entry, and so may be attributed to the wrong client.
       if (acks.length < MAX_ENTRIES) acks.push({ clientId, leaderEpoch, from, to: from, records: 0 })
     }
     const ack = acks.at(-1)!
@@ -90,7 +92,10 @@ export class EarlyAcks {
     return this.#byPartition.get(key)?.at(-1)?.clientId
   }
 
-  /** Returns the ranges of records acknowledged with acks=1 that this replica's log contains at or after `offset`. */
+  /**
+   * Returns the offset ranges that were acknowledged with acks=1 and are in this replica's log. Offsets below `offset`
+   * are left out.
+   */
   inLog({ key, log }: Partition, offset: number): EarlyAck[] {
     return (this.#byPartition.get(key) ?? []).flatMap((ack) => {
       const from = Math.max(ack.from, offset)

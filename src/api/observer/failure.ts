@@ -16,7 +16,10 @@ export interface Failure {
   readonly isInjected?: boolean
 }
 
-/** The error codes with which the protocol tells a healthy client to take its next step, or to wait a moment. */
+/**
+ * Error codes that are part of normal operation, not failures. They just tell the client to take its next step or to
+ * retry shortly.
+ */
 const NORMAL_STEPS: ReadonlySet<number> = new Set([
   ErrorCode.MEMBER_ID_REQUIRED,
   ErrorCode.REBALANCE_IN_PROGRESS,
@@ -74,8 +77,8 @@ export function hasTopic(response: unknown, wanted: string, nameOf: NameOf): boo
 }
 
 /**
- * Searches a response for the first object whose error code is `code`. Returns a list of that object and the objects
- * that contain it, from the innermost to the outermost.
+ * Finds where the error `code` first occurs in a response. Returns the path from there up to the root, such as
+ * `[partition, topic, response]`.
  */
 function pathTo(value: unknown, code: number): Fields[] | undefined {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return undefined

@@ -23,8 +23,8 @@ const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join agai
 interface GroupHistory {
   readonly groupId: string
   /**
-   * The time at which the group became active: its first activity, or its first join after a pause of over a minute.
-   * Diagnostics do not report the group as stalled until STALL_MS after this time.
+   * The time at which the group first became active, or resumed after more than a minute of inactivity. For ten minutes
+   * after this time, the group is not reported as stalled.
    */
   activeSinceMs: number
   /** The last time at which a member of the group sent a heartbeat, joined or left. */
@@ -33,8 +33,8 @@ interface GroupHistory {
   /** The time at which a member last left the group. The next join resets it to undefined. */
   leftMs?: number | undefined
   /**
-   * The number of joins that came within a minute after a member left the group. A high count suggests a consumer that
-   * keeps crashing and restarting.
+   * How often a member's departure was followed by a join within a minute. A high count suggests a consumer in a crash
+   * loop.
    */
   returns: number
   readonly events: ObservedGroupEvent[]
@@ -92,9 +92,9 @@ export class GroupHistories {
   }
 
   /**
-   * Detects a consumer that has dropped out of its group without a restart. A consumer that exceeds
-   * max.poll.interval.ms leaves the group, and joins again at its next poll. The sign of this is a join on the same
-   * connection as the earlier leave.
+   * Called on each join, to detect consumers that dropped out of the group while still running, typically by exceeding
+   * max.poll.interval.ms. Such a consumer leaves and rejoins on the same connection, whereas a restarted consumer has a
+   * new connection.
    */
   joined(groupId: string, connection: ClientConnection, clientId: string, nowMs: number): void {
     const group = this.#left.get(connection)
@@ -153,8 +153,9 @@ export class GroupHistories {
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {
-    // The group was idle for over a minute, so give it a new grace period before reporting it as stalled. A group in a
-    // crash loop gets no new grace period, or its stall might never be reported.
+    // The group was inactive for over a minute, so give it time to make progress before reporting it as stalled. The
+    // exception is a group whose consumers keep crashing and rejoining. If it got more time on every return, its stall
+    // would never be reported.
     if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
     group.returns = 0
   } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++

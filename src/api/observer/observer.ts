@@ -43,10 +43,7 @@ export interface ObserverOptions {
   readonly earlyAcks?: EarlyAcks | undefined
 }
 
-/**
- * The permissions of the client that requests the diagnostic data: the groups, topics and transactional ids that this
- * client may describe.
- */
+/** Which groups, topics and transactional ids a client is allowed to see in the diagnostic data. */
 export interface Rights {
   readonly group: Right
   readonly topic: Right
@@ -106,8 +103,8 @@ export class Observer {
   }
 
   /**
-   * Describes the error of a response, for diagnostics. Returns undefined for an error that is a normal step of the
-   * protocol, such as MEMBER_ID_REQUIRED, unless a test has injected a fault with the same error code.
+   * Describes the error in a response, for diagnostics. Errors that are a normal step of the protocol, such as
+   * MEMBER_ID_REQUIRED, yield undefined. Errors that a test has injected are always described.
    */
   #failure(apiKey: number, request: unknown, response: unknown, code: number): Failure | undefined {
     const isInjected = this.#options.isInjected(code)
@@ -133,8 +130,8 @@ export class Observer {
   }
 
   /**
-   * Records that the broker is closing a connection on which the client has not yet logged in or has not yet sent a
-   * valid request.
+   * Notes that the broker has turned a client away, by closing its connection before the login or the first valid
+   * request.
    */
   refused(clientId: string | null, connection: ClientConnection, reason: string): void {
     if (isFromNode(connection)) return
@@ -245,8 +242,8 @@ export class Observer {
     const { clock, timers } = this.#options
     const dueMs = clock.wallMs() + SAMPLE_MS
     this.#sampler = timers.after(SAMPLE_MS, () => {
-      // This timer samples the partitions' offsets. If a test makes the clock jump forward, the timer fires late. Use
-      // `dueMs` as the timestamp then, because the offsets date from before the jump.
+      // If a test has just moved the clock forward, the offsets sampled here date from before the jump. So stamp them
+      // with the time at which the timer was due, not the current time.
       const atMs = Math.min(dueMs, clock.wallMs())
       const age = (timestampMs: number) => ageMs(clock, timestampMs)
       for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)

@@ -4,13 +4,16 @@ import { BoundedMap } from './bounded.ts'
 
 type Log = Partition['log']
 
-/** The maximum number of client ids in each of the maps `ends` and `gaps` of a `PartitionHistory`. */
+/**
+ * Limits the per-client data kept for a partition. For example, at most this many clients are remembered as having
+ * fetched a deleted offset.
+ */
 const MAX_CLIENTS = 8
 
 class PartitionHistory {
   /**
-   * The end offsets that ListOffsets has returned, by client id. They reveal whether the partition's first consumer
-   * starts at the end, and so skips all existing records.
+   * Used to detect that the partition's first consumer started at the end, and so skipped all existing records. Maps
+   * each client id to the end offset that it got from ListOffsets.
    */
   ends: Map<string, number> | undefined = undefined
   isFetched = false
@@ -20,15 +23,15 @@ class PartitionHistory {
   committedReader: string | undefined = undefined
   committedReadMs = 0
   /**
-   * Samples of the partition's last stable offset, oldest first. They show which records were already readable STALL_MS
-   * ago. A consumer that has still not read those records may be stalled.
+   * Periodic samples of the partition's last stable offset, oldest first. They tell how long a record has been
+   * readable, which is needed to detect stalled consumers.
    */
   readonly samples: { readonly atMs: number; readonly end: number }[] = []
   /**
    * The pending compaction, if any. It became due at the time `sinceMs`, and must cover the log up to the offset `to`.
    */
   due: { readonly to: number; readonly sinceMs: number } | undefined = undefined
-  /** Maps each replica that was out of the ISR at the last check to the time at which it was first seen out of the ISR. */
+  /** For each replica that is out of the ISR, the time when this broker first noticed that. */
   outOfSync: Map<number, number> | undefined = undefined
 }
 
@@ -91,7 +94,8 @@ export class PartitionHistories {
     const history = this.#of(partition)
     const { samples } = history
     if (history.isFetched && samples.at(-1)?.end !== end) samples.push({ atMs, end })
-    // Of the samples that are at least STALL_MS old, only the newest is needed.
+    // Detecting stalled consumers requires the last stable offset of STALL_MS ago. Keep the last sample taken by then,
+    // and drop the ones before it.
     while (samples.length > 1 && atMs - samples[1]!.atMs >= STALL_MS) samples.shift()
     if (!log.config['cleanup.policy'].includes('compact')) history.due = undefined
     else if (history.due === undefined || compactedTo(log) >= history.due.to) {
@@ -150,8 +154,9 @@ const sizeBetween = ({ segments }: Log, from: number, to: number): number =>
 const dirtyBytes = (log: Log): number => sizeBetween(log, compactedTo(log), log.segments.at(-1)!.baseOffset)
 
 /**
- * Returns the offset up to which the log is due for compaction according to the topic's configuration, or undefined if
- * no compaction is due. Obstacles to the compaction, such as an open transaction, are ignored.
+ * Returns the offset up to which the log should have been compacted, judging by min.compaction.lag.ms and
+ * min.cleanable.dirty.ratio. Returns undefined if no compaction is due. Does not check whether compaction is blocked,
+ * for example by an open transaction.
  */
 function dueEnd(log: Log, ageMs: (timestampMs: number) => number): number | undefined {
   const { segments, config } = log

@@ -46,9 +46,8 @@ function led({ broker }: Exchange, topic: string | undefined, index: number): Pa
 function sentTo(addresses: readonly HostPort[], { histories, broker, connection, nowMs }: Exchange): void {
   if (histories.client.hasArrived || addresses.length === 0) return
   const isHere = ({ host, port }: HostPort) => isLoopback(host) && broker.isListeningOn(port)
-  // A client that keeps looking up a leader or coordinator may be unable to connect to the address that it was given.
-  // That problem is ruled out if the client runs on this machine and was given a loopback address of this broker. In
-  // that case nothing is recorded.
+  // The broker tracks leader and coordinator lookups to spot clients that cannot reach the advertised address. A local
+  // client can always reach this broker's loopback address, so there is no need to track that case.
   if (isLoopback(connection.remote.host) && addresses.some(isHere)) return
   const texts = addresses.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
   histories.client.searched(texts.slice(0, MAX_ADDRESSES), nowMs)
@@ -117,9 +116,9 @@ export const READERS = new Map<number, (request: never, response: never, exchang
     for (const { errorCode, name } of topics)
       if (errorCode === UNKNOWN_TOPIC_OR_PARTITION && name)
         exchange.histories.client.askedForUnknown(name, exchange.nowMs)
-    // Record the broker addresses that the client was given. A producer or consumer that only repeats Metadata requests
-    // probably cannot reach those addresses. For an admin client such repetition is normal. Admin clients do not allow
-    // automatic topic creation, so requests without that flag are skipped.
+    // Remember which broker addresses the client was given. If it then sends nothing but Metadata requests, it probably
+    // cannot reach them. Checking `allowAutoTopicCreation` excludes admin clients, which never set that flag and often
+    // need nothing but metadata.
     if (request.allowAutoTopicCreation && exchange.error === NONE) sentTo(brokers, exchange)
   }),
 

@@ -4,9 +4,9 @@ import type { Failure } from './failure.ts'
 
 const MAX_REFUSALS = 20
 /**
- * Matches the names of the fencing errors. Normally a successful request resets a client's count of consecutive
- * failures. Fencing errors are exempt, because two producers that fence each other may share a client id. The successes
- * of one producer would then hide the failures of the other.
+ * Matches the names of fencing errors. Unlike other errors, these are not forgotten when the client's next request
+ * succeeds. The fenced producer may share its client id with the producer that replaced it, whose successes would hide
+ * the problem.
  */
 const FENCING = /FENCED$|^INVALID_PRODUCER_EPOCH$/
 
@@ -27,9 +27,9 @@ export class Refusals {
   }
 
   /**
-   * Forgets the client's earlier failures of `api`, because a request of that API has now succeeded. A failure that
-   * concerned a topic is forgotten only if `isAbout(topic)` says that the successful request was about that topic. A
-   * failure that concerned a group is forgotten only if the successful request had the same `groupId`.
+   * Called when a request succeeds. Forgets the client's earlier failures for the same API, topic and group. Fencing
+   * errors are kept.
+   * @param isAbout tells whether the successful request named a given topic
    */
   succeeded(api: string, isAbout: (topic: string) => boolean, groupId: unknown): void {
     for (const [key, one] of this.#series) {

@@ -85,15 +85,16 @@ export class OffsetTrends {
   }
 
   /**
-   * Adds the current high watermarks and committed offsets to their time series. Samples are numbered consecutively:
-   * `last` is the number of this sample, and `first` that of the oldest sample still charted.
+   * Adds a sample of the current high watermarks and committed offsets to their time series. Samples are numbered
+   * consecutively, and this one is number `last`. Samples before number `first` are too old to keep.
    */
   #note(offsets: ReadonlyMap<string, number>, { first, last }: { first: number; last: number }): void {
     for (const [key, { changes }] of this.#trends) {
       const offset = offsets.get(key) ?? null
       // A time series stores only changes, as pairs of sample number and offset.
       if (changes.at(-1)?.[1] !== offset) changes.push([last, offset])
-      // Drop old changes, but keep the one that gives the offset's value at the start of the chart.
+      // Drop the changes from before the start of the chart, except the newest one, which gives the chart its starting
+      // value.
       while (changes.length > 1 && changes[1]![0] <= first) changes.shift()
       if (changes.length === 1 && offset === null) this.#trends.delete(key)
     }

@@ -26,8 +26,9 @@ export class Truncations {
     const unreplicated = Math.max(offset, highWatermark)
     for (const { from, to, records, clientId } of acks.inLog(follower, unreplicated))
       note('acks=1', from, to, records, clientId)
-    // Outside test clusters, a broker forgets its acks=1 writes when it restarts. So if the truncation removes
-    // unreplicated records from before a restart, the broker cannot tell whether they were acknowledged.
+    // Some of the truncated records may date from before the broker's last restart. The broker no longer knows whether
+    // it acknowledged them with acks=1, so report them as 'unknown'. Only brokers in test clusters remember that across
+    // a restart.
     if (!remembersRestarts) note('unknown', unreplicated, loadedEnd)
   }
 

@@ -21,10 +21,7 @@ import { isWanted, Subscriptions, type Wanted } from './subscriptions.ts'
  * the longest time is evicted.
  */
 const MAX_CLIENTS = 16_384
-/**
- * A client that sends no telemetry requests is forgotten after three of its push intervals, or after this many
- * milliseconds if that is longer.
- */
+/** An inactive client is forgotten after three push intervals, but never sooner than this. */
 const MIN_EXPIRY_MS = 60_000
 /** The memory limit for the stored metrics of all clients together. */
 const MAX_BYTES = 16 * 2 ** 20
@@ -49,9 +46,8 @@ interface Client {
   /** Time of the last request that was not throttled. */
   acceptedMs: number
   /**
-   * The kind of request that the client is expected to send next: `get` for GetTelemetrySubscriptions, or `push` for
-   * PushTelemetry. A request of this kind is accepted at any time. Any other request is throttled if it arrives before
-   * the push interval has passed.
+   * The request that the client should send next: GetTelemetrySubscriptions (`get`) or PushTelemetry (`push`). The
+   * expected request is never throttled. Any other request must wait for the push interval.
    */
   expected: 'get' | 'push' | undefined
   isTerminating: boolean
@@ -158,7 +154,8 @@ export class ClientTelemetry {
 
   #admit(client: Client, request: 'get' | 'push'): void {
     const nowMs = this.#options.clock.monotonicMs()
-    // The elapsed time is rounded up, because clients count the interval in whole milliseconds.
+    // Throttle requests that arrive before the push interval is over. The elapsed time is rounded up, because clients
+    // measure in whole milliseconds and can be a fraction early.
     if (client.expected !== request && Math.ceil(nowMs - client.acceptedMs) < client.wanted.intervalMs)
       throw new ProtocolError(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
     client.acceptedMs = nowMs
@@ -205,8 +202,8 @@ export class ClientTelemetry {
 }
 
 /**
- * Returns whether a client's stored metrics can be dropped: they have expired, or the client has disconnected and will
- * report to another broker. The final metrics of a client that has shut down are kept until they expire.
+ * Returns whether a client's stored metrics can be dropped. A client that disconnects will report to another broker, so
+ * its metrics are dropped at once. A terminating client will never report again, so its metrics stay until they expire.
  */
 const isGone = ({ expiresMs, connection, isTerminating }: Client, nowMs: number): boolean =>
   nowMs >= expiresMs || (connection.isOpen === false && !isTerminating)

@@ -21,7 +21,7 @@ const DEFAULTS = defaultsOf(clientMetricsKeys)
 
 type Values = ReadonlyMap<string, string>
 
-/** An index over the cluster's configs that holds each client metrics subscription in parsed form. */
+/** The client metrics subscriptions, parsed from the cluster's dynamic configs and kept up to date as those change. */
 class SubscriptionIndex implements MapIndex<Values> {
   readonly byKey = new Map<string, Subscription>()
 

@@ -1,8 +1,8 @@
 import { type Json, type JsonNumber, objectOf, SpelledNumber } from './value.ts'
 
 /**
- * The limit both for the length of a JSON number in characters and for the absolute value of its exponent. The limit is
- * needed because the time for exact arithmetic grows quadratically with the length and with the exponent.
+ * A JSON number may have at most this many characters, and its exponent must be within plus or minus this value. Exact
+ * arithmetic takes quadratic time, so larger numbers would be too slow.
  */
 const MAX_NUMBER_SIZE = 1000
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
@@ -16,8 +16,8 @@ const WORDS = [true, false, null]
 
 export interface JsonOptions {
   /**
-   * Creates the error that the parser throws. `problem` is a sentence without a subject, such as "is not JSON: ...", so
-   * this function should put a name for the input in front of it.
+   * Creates the error for the parser to throw. Put the input's name before `problem` to get a full sentence, such as
+   * "The schema" + " is not JSON: ...".
    */
   fail(problem: string): Error
   /** The maximum nesting depth of arrays and objects. */

@@ -1,5 +1,5 @@
-// This file defines JSON values that keep two things that JSON.parse loses: how each number is written, and the
-// position of integer-like keys, such as "404", in an object.
+// A JSON representation that preserves number formatting and key order. JSON.parse does not: it turns `10.0` into `10`,
+// and moves integer-like keys such as "404" to the front.
 
 /**
  * Keeps the original text of a JSON number that would print differently after conversion to a JavaScript number, such

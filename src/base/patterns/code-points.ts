@@ -60,8 +60,8 @@ function allCharacters(): string {
 }
 
 /**
- * Returns a copy of `set` with more characters added: the upper-case and lower-case forms of each character that is in
- * both `set` and `letters`.
+ * Returns a case-insensitive version of `set`: {a, B} becomes {a, A, b, B}. Only the characters in `letters` get their
+ * other case added.
  */
 export function withBothCases(set: CodePoints, letters: CodePoints): CodePoints {
   const added: [number, number][] = []

@@ -20,7 +20,10 @@ const NAMED_CLASS = 8
  * character in the range.
  */
 const FOLDING = { charactersPerUnit: 10, lastCodePoint: 0x1e943 }
-/** The highest repetition count, as in `{1000}`. RE2 refuses higher counts with a message of its own. */
+/**
+ * The largest repetition count that RE2 accepts, as in `a{1000}`. Larger counts need no cost estimate, because RE2 will
+ * reject the pattern.
+ */
 const MAX_COUNT = 1000
 
 const ESCAPE = String.raw`\\(?:[pPx]\{[^{}\\]*\}|[pP].|x[\da-fA-F]{2}|.)`
@@ -31,8 +34,8 @@ const TOKEN = new RegExp(
 const TOKEN_IN_CLASS = new RegExp(String.raw`\[:\^?[a-z]+:\]|\[(?=:)|${ESCAPE}|.`, 'suy')
 
 /**
- * A group in a regular expression, whose `(` has been scanned but whose `)` has not. `cost` is the estimated number of
- * RE2 instructions for its content so far.
+ * A parenthesized regex group that is still being scanned. `cost` is the estimated number of RE2 instructions for its
+ * content so far.
  */
 interface OpenGroup {
   cost: number
@@ -41,7 +44,7 @@ interface OpenGroup {
    * follow and repeat the element.
    */
   last: number
-  /** True as long as no element of the current alternative consumes a character. Anchors, for example, consume none. */
+  /** True while the current `|` branch holds nothing but zero-width elements, such as `^`. */
   isEmpty: boolean
 }
 
@@ -54,7 +57,10 @@ class CostScanner {
   readonly #outer: OpenGroup[] = []
   #group: OpenGroup = { cost: 0, last: 0, isEmpty: true }
   #at = 0
-  /** The cost of parsing the pattern, which does not grow when a subexpression is repeated. */
+  /**
+   * The estimated cost of parsing the pattern. Repeat counts do not multiply it: the `x` in `x{100}` is parsed only
+   * once.
+   */
   #parseCost = 0
   #ignoresCase = false
 
@@ -123,8 +129,8 @@ class CostScanner {
   }
 
   /**
-   * Reads a character class up to its closing bracket. Returns the cost of one compiled copy of the class. A repetition
-   * such as `{3}` creates several copies.
+   * Reads a character class up to its closing bracket, and returns its cost. A repetition after the class, such as
+   * `{3}`, is not included.
    */
   #classCost(): number {
     let cost = 1
@@ -132,10 +138,11 @@ class CostScanner {
     for (let token = this.#next(TOKEN_IN_CLASS); token !== ']' && token !== ''; token = this.#next(TOKEN_IN_CLASS)) {
       cost = Math.max(cost, this.#copyCost(token))
       if (this.#ignoresCase && last === '-' && beforeLast !== '') {
-        // Characters above `lastCodePoint` are not counted, because hardly any of them has an upper or lower case.
+        // Estimate how many characters of a range such as `a-z` need case folding. Very high code points are not
+        // counted, because hardly any of them have upper and lower case forms.
         const span = Math.min(codePointOf(token), FOLDING.lastCodePoint) - codePointOf(beforeLast)
-        // For a case-insensitive range such as `(?i)[a-z]`, RE2 looks up the other case of each character. Add one unit
-        // of cost for every `charactersPerUnit` characters in the range.
+        // A case-insensitive range such as `(?i)[a-z]` costs more the wider it is, because RE2 case-folds every
+        // character in it.
         this.#parseCost += Math.max(0, span) / FOLDING.charactersPerUnit
       }
       this.#parseCost += 0.5

@@ -28,7 +28,7 @@ const POSIX: Readonly<Record<string, string>> = {
   Space: SPACE,
 }
 
-/** Java's names for properties that JavaScript knows by other names. */
+/** Maps Java's names for regex character properties (`\p{...}`) to their JavaScript equivalents. */
 const ALIASES: Readonly<Record<string, readonly string[]>> = {
   javaLowerCase: ['Lowercase'],
   javaUpperCase: ['Uppercase'],

@@ -23,8 +23,8 @@ export interface Translation {
    */
   readonly source: string
   /**
-   * True if RE2 also accepts `source`. RE2 has no lookarounds, back references, atomic groups or possessive
-   * quantifiers. In multiline mode, `^` and `$` are translated to lookarounds, so they also rule out RE2.
+   * True if the translated pattern can run on RE2. That rules out lookarounds, back references, atomic groups and
+   * possessive quantifiers. It also rules out multiline `^` and `$`, which are translated to lookarounds.
    */
   readonly isRegular: boolean
   readonly groupCount: number
@@ -147,9 +147,9 @@ class Translator {
   }
 
   /**
-   * Translates an anchor or `\R`. There is one difference from Java: if the text ends with a line break, Java's `$` and
-   * `\Z` also match just before that line break. The translated `\Z` does not match there, and the translated `$` does
-   * so only with the flag `m`.
+   * Translates a Java regex anchor, or the line break matcher `\R`. In Java, `$` and `\Z` also match before a line
+   * break at the very end of the text. The translated `\Z` does not match there. The translated `$` does so only with
+   * the flag `m`.
    */
   #anchor(token: string): string {
     if (token === '\\R') return `(?:\\r\\n|${classOf(escapedClass('v')!)})`
@@ -183,8 +183,8 @@ class Translator {
     if (all === undefined) return undefined
     let number = digit === undefined ? this.#groupNumbers.get(name) : Number(digit)
     if (number === undefined) throw new SyntaxError(`no group has the name ${name}`)
-    // As in Java, a further digit is appended to the back reference's number only if a group with the resulting number
-    // exists. For example, `\12` means group 1 followed by "2" if there is no group 12 so far.
+    // As in Java, `\12` refers to group 12 if there are already that many groups. Otherwise it means group 1 followed
+    // by a literal "2".
     while (digit !== undefined && 10 * number + Number.parseInt(this.#pattern[this.#at]!, 10) <= this.#groupCount) {
       number = 10 * number + Number(this.#pattern[this.#at++])
     }
@@ -253,7 +253,10 @@ class Translator {
     return this.#folded([[first, last]])
   }
 
-  /** Adds the other case of each letter if the flag `i` is on. Without the flag `u`, Java does so for ASCII only. */
+  /**
+   * With the flag `i`, adds the other case of each letter to the set. As in Java, `i` alone affects only ASCII letters,
+   * while `i` with `u` affects all letters.
+   */
   #folded(set: CodePoints): CodePoints {
     if (!this.#flags.includes('i')) return set
     if (!this.#flags.includes('u')) return withBothCases(set, ASCII_LETTERS)

@@ -5,8 +5,8 @@ import type * as Re2 from 're2js'
 const MAX_BYTES = 32 * 1024 * 1024
 const PROGRAM_BYTES = 4096
 /**
- * The estimated memory use of a compiled pattern, in bytes per unit of the cost that `patternCost` returns. It includes
- * the buffers that RE2 keeps after a match.
+ * Multiply a pattern's complexity score (`patternCost`) by this to estimate its memory use once compiled. The estimate
+ * includes the buffers that RE2 keeps after a match.
  */
 const BYTES_PER_COST = 250
 

@@ -6,17 +6,16 @@ import { type Lock, takeLock } from './lock.ts'
 
 export const TEMPORARY_PREFIX = 'odradek-'
 /**
- * The name of the file that marks a directory as temporary in Odradek 0.2.0. That version may still run on this
- * machine, and it deletes abandoned directories that contain this file. So the file must be removed from a directory
- * that the user wants to keep.
+ * Odradek 0.2.0 marks its temporary directories with this file. Remove it from any directory that the user wants to
+ * keep. Otherwise a 0.2.0 process on the same machine could delete the directory as abandoned.
  */
 const OLD_MARKER = '.odradek-temporary'
 const WRITABLE_BY_OTHERS = 0o022
 
 /**
- * Returns the path of the file that marks a directory as temporary. The process that uses the directory holds a lock on
- * the file. The file's name contains the name of the directory, so a copy of the directory under another name does not
- * count as temporary.
+ * Returns the path of the marker file that flags `dir` as temporary. The file is locked while the directory is in use.
+ * The marker's name includes the directory's name, so that a user's renamed copy of the directory is not treated as
+ * temporary and deleted.
  */
 export const markerOf = (dir: string): string => join(dir, `.${basename(dir)}-temporary`)
 
@@ -35,7 +34,8 @@ async function removeIfAbandoned(dir: string): Promise<void> {
   const marker = markerOf(dir)
   const lock = isPrivate(dir) ? lockIfAbandoned(marker) : undefined
   if (lock === undefined) return
-  // The marker file is removed last, so that another process can complete an interrupted removal.
+  // The marker file is how abandoned directories are recognized, so remove it last. If this cleanup is interrupted,
+  // another process can still find the directory and finish the job.
   try {
     const paths = fs.readdirSync(dir).map((name) => join(dir, name))
     for (const path of paths) if (path !== marker) await fs.promises.rm(path, { recursive: true, force: true })
@@ -47,9 +47,9 @@ async function removeIfAbandoned(dir: string): Promise<void> {
 }
 
 /**
- * Protects a user's data directory from automatic removal. The data directory may be, or lie inside, a temporary
- * directory that a killed process has left behind. In that case, this function deletes the temporary directory's marker
- * file (see `markerOf`), so that the directory no longer counts as temporary.
+ * Makes sure that the user's data directory is never cleaned up automatically. It may be, or lie inside, a temporary
+ * directory that a killed process left behind. In that case, this deletes the file that marks that directory as
+ * temporary.
  */
 export function keepDirectory(dataDir: string): void {
   for (let dir = fs.realpathSync(dataDir); dir !== dirname(dir); dir = dirname(dir)) {
@@ -77,8 +77,8 @@ function isPrivate(dir: string): boolean {
 function lockIfAbandoned(marker: string): Lock | undefined {
   try {
     const stats = fs.lstatSync(marker)
-    // Taking the lock writes this process's pid into the file. Skip symbolic and hard links, so that no other file is
-    // overwritten.
+    // Skip symbolic and hard links. Taking the lock writes this process's pid into the file, which would overwrite the
+    // link's target.
     return stats.isFile() && stats.nlink === 1 ? takeLock(marker) : undefined
   } catch {
     return undefined

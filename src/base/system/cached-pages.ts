@@ -7,8 +7,8 @@ const MUNMAP: Signature = ['munmap', 'int', 'long', 'long']
 const [PROT_READ, MAP_SHARED] = [1, 1]
 
 /**
- * The size of the file range that one call of mincore(2) looks up in the page cache. The size is enough for four Fetch
- * responses of 1 MiB and their batch headers.
+ * mincore(2) tells which parts of a file are in the page cache. One call looks at this many bytes, enough for four 1
+ * MiB Fetch responses plus batch headers.
  */
 const CHECKED_BYTES = 4352 * 1024
 /**
@@ -17,9 +17,9 @@ const CHECKED_BYTES = 4352 * 1024
  */
 const VALID_MS = 50
 /**
- * After a page cache miss, the whole file counts as uncached for this long. A miss probably starts the kernel's
- * read-ahead. During read-ahead, even reading a cached page can block, because the kernel may fetch the next pages from
- * the disk.
+ * After one page cache miss, the whole file is treated as uncached for this long. A miss usually makes the kernel start
+ * reading ahead. Even a read of a cached page can then block, because the kernel uses that read to load the next pages
+ * from disk.
  */
 const COLD_MS = 1000
 
@@ -35,8 +35,8 @@ export class CachedPages {
   #missedMs = Number.NEGATIVE_INFINITY
 
   /**
-   * `fd` must be open for writing, which shows that this process may write to the file. That permission matters because
-   * mincore(2) reports all pages as cached to a process that neither owns the file nor may write to it.
+   * `fd` must be open for writing. For a file that the process neither owns nor may write, mincore(2) pretends that
+   * every page is cached.
    */
   constructor(fd: number) {
     this.#fd = fd

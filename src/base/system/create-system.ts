@@ -9,17 +9,17 @@ import { isTemporary } from './temporary-directory.ts'
 import { systemClock, systemTimers } from './time.ts'
 
 /**
- * Matches the name of a partition directory of the coordinators' internal topics. These partitions usually stay empty
- * in a short test.
+ * Matches partition directories such as `__consumer_offsets-7`. Most of them stay empty in a short test, so it pays to
+ * create them lazily.
  */
 const COORDINATOR_PARTITION = /^__(consumer_offsets|transaction_state|share_group_state)-\d+$/
 
 const mayDefer = (dir: string): boolean => isTemporary(dir) && COORDINATOR_PARTITION.test(basename(dir))
 
 /**
- * Returns a `Disk` for the real file system that delays creating the partition directories of internal topics such as
- * __consumer_offsets (ADR 20). Each one is created when its partition gets records, or after `DEFER_MS` at the latest.
- * The delay applies only if the broker's data is temporary, as in a test.
+ * Returns the real disk, with one optimization for temporary data directories, as in tests (ADR 20). Partitions of
+ * internal topics such as __consumer_offsets do not get their directories right away. Each directory is created when
+ * its first record arrives, or after DEFER_MS at the latest.
  */
 const deferringDisk = (): Disk =>
   new DeferringDisk(createSystemDisk(), { clock: systemClock, timers: systemTimers, mayDefer })

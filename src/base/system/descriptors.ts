@@ -85,9 +85,9 @@ export function keepSpareDescriptors(): void {
 }
 
 /**
- * Recovers from running out of file descriptors (EMFILE, or ENFILE for the whole machine). The process keeps a few
- * spare descriptors open for this case. If `error` has one of these codes and a spare is left, this function closes the
- * spare and returns true. The caller can then retry its operation instead of reporting a disk failure.
+ * If `error` means "out of file descriptors" (EMFILE or ENFILE), closes one of the spare descriptors that the process
+ * holds for this emergency. Returns true if it freed one, so that the caller can retry instead of reporting a disk
+ * failure.
  */
 export function hasFreedDescriptor(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException

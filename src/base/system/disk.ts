@@ -62,9 +62,8 @@ class SystemDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    // On Windows a failed rename is retried for a file, but not for a directory. Renaming a directory may fail because
-    // this process is still reading files in it. Those reads cannot finish while a synchronous retry blocks the event
-    // loop.
+    // On Windows, renaming a file fails while the file is in use, so retry. Do not retry for a directory: this process
+    // may itself be reading files in it, and those reads cannot finish while the retries block the event loop.
     attempt('rename', from, () =>
       retryWhileShared(
         () => fs.renameSync(from, to),

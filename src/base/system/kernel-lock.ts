@@ -16,8 +16,8 @@ export type KernelLockResult = 'locked' | 'refused' | 'unavailable'
 const REFUSED = ['EAGAIN', 'EACCES', 'EBUSY']
 
 /**
- * On Windows other processes cannot read locked bytes, so only one byte far beyond the file's content is locked. This
- * still conflicts with a lock from Java, which covers all possible offsets of a file.
+ * The byte range to lock. On Windows, other processes cannot read locked bytes, so lock a single byte far past the end
+ * of the file. This still keeps out Apache Kafka, whose lock covers every possible byte position.
  */
 const [OFFSET, LENGTH] = process.platform === 'win32' ? [2 ** 30, 1] : [0, 0]
 
@@ -44,9 +44,8 @@ export function tryKernelLock(fd: number): KernelLockResult {
  * is that version 1.6.0 of the package crashes Node 20.
  */
 function loadBinding(): Binding | null {
-  // The native addon needs Node's libuv, so it is skipped on Deno and Bun. On Linux it also needs glibc, so it is
-  // skipped with musl. Without these libraries the addon would still load, but would crash the process at the first
-  // call.
+  // The native addon needs Node's libuv and, on Linux, glibc. On Deno, Bun or musl it would load, but crash the process
+  // on the first call. So do not load it there.
   if ('deno' in process.versions || 'bun' in process.versions) return null
   try {
     if (usesMusl()) return null

@@ -65,16 +65,18 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   if (holder.id === self.id) return 'running'
   const isHere = holder.boot === self.boot && (self.boot !== '' || holder.host === self.host)
   if (isHere && lockIsFree && holder.kernel) return 'gone'
-  // The holder's pid can be checked only from the same machine and the same pid namespace (`pids`). Odradek 0.1.0 does
-  // not write `pids`, so assume that it runs in our namespace.
+  // The lock holder's pid is meaningful only on the same machine and in the same pid namespace (`pids`). Lock files
+  // from Odradek 0.1.0 do not name a namespace, so assume that of this process.
   if (isHere && (holder.pids ?? self.pids) === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
-    // A matching start time proves that the pid still belongs to the lock's holder. Odradek 0.1.0, which writes no
-    // `id`, can be checked only by its pid, so it counts as running even if its start time is unknown.
+    // A process with this pid exists. If the lock file records a start time, it matched above, so the process really is
+    // the lock's holder. Odradek 0.1.0 (which writes no `id`) offers nothing else to check, so there the pid has to be
+    // enough.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
-  // If the result is 'unknown', the caller watches whether the holder keeps touching the lock file. A holder without
-  // `id` is Odradek 0.1.0, which never touches the file, so the result for that holder is 'gone'.
+  // The pid did not show whether the lock's holder is alive. Returning 'unknown' makes the caller watch the lock file,
+  // which a live holder touches regularly. That does not work for Odradek 0.1.0 (it writes no `id` and never touches
+  // the file), so assume that such a holder is gone.
   return holder.id === undefined ? 'gone' : 'unknown'
 }
 

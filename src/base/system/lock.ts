@@ -5,12 +5,13 @@ import { type KernelLockResult, tryKernelLock } from './kernel-lock.ts'
 import { describeHolder, fcntlHolder, parseHolder, stateOf, thisProcess } from './lock-holder.ts'
 
 /**
- * An exclusive lock on a data directory, taken on the same file that Apache Kafka locks. It uses two mechanisms. The
- * first is a kernel lock, which excludes other processes, containers and Apache Kafka on the same machine, and also
- * other machines if the file system shares locks. The second is a fallback for volumes and platforms without kernel
- * locks: the owning process writes its identity into the file, and keeps refreshing the file's modification time.
- * Releasing the lock empties the file but does not remove it. If the file were removed, a process that had already
- * opened it could lock the removed file while another process locks a new file of the same name.
+ * An exclusive lock on a data directory. It uses the same lock file as Apache Kafka, in two ways:
+ * - A kernel lock keeps out other processes and containers, including Apache Kafka. If the file system shares locks, it
+ *   keeps out other machines too.
+ * - As a fallback where kernel locks are unavailable, the owner writes its identity into the file and keeps refreshing
+ *   the modification time.
+ * On release, the file is emptied rather than deleted. Deleting it would allow two owners: one that still has the old
+ * file open, and one that creates a new file.
  */
 export interface Lock {
   release(): void
@@ -19,14 +20,14 @@ export interface Lock {
 const REFRESH_MS = 2000
 
 /**
- * A process on another machine that holds the lock is assumed to have ended if it has not updated the lock file's
- * modification time for this long.
+ * The holder of a lock touches the lock file regularly. After this long without a touch, a holder on another machine is
+ * presumed dead.
  */
 export const HOLDER_GONE_AFTER_MS = 10_000
 
 /**
- * If a lock file from another machine has not been modified for this long, the lock is taken over without waiting. The
- * limit is generous because the machines' clocks may differ.
+ * A lock file from another machine is taken over without waiting if it was last modified more than this long ago. The
+ * limit is generous, because the two machines' clocks may differ.
  */
 const MAX_CLOCK_DIFFERENCE_MS = 5 * 60_000
 
@@ -49,10 +50,9 @@ export function takeLock(file: string, kernelLock = tryKernelLock): Lock {
 }
 
 /**
- * Waits until it is known whether the process that holds the lock is alive. If that process cannot be checked by its
- * pid (on another machine, for example), waits up to HOLDER_GONE_AFTER_MS for it to refresh the lock file.
- *
- * @param onWait is called once if a wait is needed
+ * Waits until it is known whether the lock's holder is alive. Checking its pid usually settles that at once. If the pid
+ * cannot be checked (on another machine, say), waits up to HOLDER_GONE_AFTER_MS for the holder to touch the lock file.
+ * @param onWait called once, when the waiting begins
  */
 export async function awaitLockState(
   file: string,
@@ -65,7 +65,7 @@ export async function awaitLockState(
     try {
       result = tryLock(file, kernelLock)
     } catch {
-      // The error is ignored here, because the later call of `takeLock` runs into it again and reports it.
+      // Safe to ignore: the same error will recur, and be reported, when the lock is actually taken.
       return
     }
     if ('release' in result) return result.release()
@@ -79,8 +79,8 @@ export async function awaitLockState(
 interface Refusal {
   holder: string
   /**
-   * True if it is not yet known whether the lock's holder is alive. A live holder regularly refreshes the lock file's
-   * modification time, so the caller must wait and see whether that time changes.
+   * True if the process that holds the lock may have died. To find out, wait and watch the lock file's modification
+   * time, which a live holder updates regularly.
    */
   isUnsure: boolean
 }
@@ -122,9 +122,9 @@ function refusalOf(file: string, content: string, modifiedMs: number, kernel: Ke
 }
 
 /**
- * The lock files that are being watched, by path. A holder on another machine or in another container cannot be checked
- * by its pid, so its only sign of life is that the file's modification time keeps changing. `modifiedMs` is the latest
- * value seen, and `sinceMs` is when this process first saw that value.
+ * Tracks how long each lock file's modification time has stayed the same. A lock's owner keeps touching the file to
+ * show that it is alive. That is the only way to check an owner on another machine or in another container, since its
+ * pid means nothing here.
  */
 const watched = new Map<string, { modifiedMs: number; sinceMs: number }>()
 
@@ -155,16 +155,16 @@ function writeInPlace(file: string, fd: number, text: string): boolean {
 }
 
 /**
- * Takes the lock where the operating system's file locks are not available, by replacing the lock file with a new file
- * that contains `text`. `seen` is the content that the caller has read earlier. Returns false if the content has
- * changed since then, which means that another process was faster.
+ * Takes the lock on a system without file locks, by doing a compare-and-swap on the lock file: if it still contains
+ * `seen`, it is replaced by one that contains `text`. Returns false if another process took the lock first.
  */
 function replace(file: string, seen: string, text: string): boolean {
   const [mine, aside] = [`${file}.${process.pid}`, `${file}.${process.pid}.stale`]
   fs.writeFileSync(mine, text)
   try {
     unlessMissing(() => fs.renameSync(file, aside))
-    // If the renamed lock file no longer contains `seen`, another process has taken the lock. Put the file back.
+    // Check that the renamed file is really the stale lock file. Different content means that another process took the
+    // lock just before the rename, so put its file back.
     if (fs.existsSync(aside) && fs.readFileSync(aside, 'utf8') !== seen) {
       link(aside, file)
       return false
@@ -188,7 +188,7 @@ function link(from: string, to: string): boolean {
     if (code === 'EEXIST') return false
     if (code !== 'EPERM' && code !== 'ENOTSUP' && code !== 'EOPNOTSUPP' && code !== 'ENOSYS') throw error
   }
-  // The file is copied instead on file systems without hard links, such as FAT and some network volumes.
+  // This file system has no hard links (FAT and some network volumes lack them), so copy the file instead.
   try {
     fs.copyFileSync(from, to, fs.constants.COPYFILE_EXCL)
     return true

@@ -19,8 +19,8 @@ let connections = 0
 /** The last time at which a connection was refused because file descriptors were running out. */
 let refusedMs = Number.NEGATIVE_INFINITY
 /**
- * When connections are refused for lack of file descriptors, only the first refusal of each shortage is reported as an
- * error. A refusal belongs to the same shortage if it follows the previous refusal within this time.
+ * Running out of file descriptors is reported once, not for every refused connection. It is reported again only after
+ * this much time without refusals.
  */
 const SAME_SHORTAGE_MS = 60_000
 
@@ -133,8 +133,8 @@ function refuse(socket: net.Socket, onError: ListenOptions['onError']): void {
 }
 
 /**
- * Whether sockets can read into one shared buffer. On Windows a read starts before data is available, so each socket
- * would need its own buffer.
+ * Whether all sockets can share one read buffer. They cannot on Windows, where a socket occupies its buffer for as long
+ * as it waits for data.
  */
 const READS_IN_PLACE = process.platform !== 'win32'
 class SystemListening implements Listening {

@@ -6,7 +6,8 @@ import { hasSendfile, sendfile, sendfileSync } from './sendfile.ts'
 import { afterRead, isShared } from './steps.ts'
 
 /**
- * If sendfile sends fewer bytes than requested, up to this many bytes are sent next with an ordinary read and write.
+ * When sendfile stops early, up to this many bytes are sent with an ordinary read and write instead. If the socket was
+ * full, that write waits for it to drain. If there was an error, the read or write reports it.
  */
 const COPIED_BYTES = 16 * 1024
 /**
@@ -36,8 +37,8 @@ export async function sendRange(
     position += bytes
     onSent(bytes)
   }
-  // `hasMore` must be checked before each use of the socket's or the file's descriptor. Once the socket is closed, the
-  // file is no longer kept open for this response, so both descriptors may be invalid.
+  // Check this before every read and write. Once the socket has closed, both its descriptor and the file's may be
+  // invalid.
   const hasMore = () => position < end && !socket.destroyed
   if (socket.writableLength > 0) await write(socket, NOTHING)
   try {
@@ -64,12 +65,14 @@ export async function sendRange(
 async function sendDirectly(fd: number | undefined, { file, isUrgent }: FileRange, position: number, length: number) {
   const { underlying } = file
   if (fd === undefined || !(underlying instanceof SystemFile) || !hasSendfile()) return 0
-  // A synchronous sendfile saves CPU time, but blocks the event loop. It is used only if the bytes are in the page
-  // cache, and either the response is urgent (such as one to a follower) or no other client is active.
+  // A synchronous sendfile uses less CPU, but blocks the event loop. Use it only if both of these hold:
+  // - The data is in the page cache, so the call does not wait for the disk.
+  // - No other client is active, or the response is urgent, as a follower's is.
   const isQuick = (isUrgent || !isShared()) && underlying.isCached(position, length)
   const sent = await underlying.whileOpen(async (fileFd) => {
     const quickly = isQuick ? sendfileSync(fd, fileFd, position, length) : -1
-    // Run sendfile on the thread pool if `sendfileSync` was skipped. Also do so if it failed, to get an error code.
+    // Fall back to an asynchronous sendfile if the synchronous one was skipped or has failed. The synchronous call
+    // gives no error code, so a failed call is repeated to learn what went wrong.
     return quickly < 0 ? sendfile(fd, fileFd, position, length) : quickly
   })
   await new Promise<void>((resolve) => (isQuick ? setImmediate(resolve) : afterRead(sent, resolve)))

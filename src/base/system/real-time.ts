@@ -40,7 +40,7 @@ class SubstituteTimer {
       task()
     }
     this.ref()
-    // `scheduler.yield` stands in for setImmediate, because fake timers do not affect it.
+    // Use `scheduler.yield`, because a test's fake timers may have replaced setImmediate.
     if (delayMs === undefined) void scheduler.yield().then(run)
     else arm()
   }
@@ -104,7 +104,10 @@ const isNative = /^function now\(\) \{\s*\[native code\]/.test(Function.prototyp
  */
 const wallMs: () => number = isNative ? now : runInNewContext('Date.now')
 
-/** The real `performance.now`. It is taken from the prototype, since a spy replaces it on the object itself. */
+/**
+ * The real `performance.now`. A test's mock replaces the method on the `performance` object, but leaves the original on
+ * the prototype.
+ */
 const monotonicMs: () => number = (Object.getPrototypeOf(realPerformance).now ?? realPerformance.now).bind(
   realPerformance,
 )

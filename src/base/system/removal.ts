@@ -9,17 +9,20 @@ import { retryWhileShared } from './sharing.ts'
  */
 const LARGE_BYTES = 16 * 1024 * 1024
 /**
- * `removeFile` keeps a large file open while removing it, and closes it later in the background. This is the maximum
- * number of files that may wait for that close. Beyond that number, a file's space is freed synchronously.
+ * How many large files may be waiting to be deleted in the background, each holding a file descriptor. Any further file
+ * is deleted synchronously.
  */
 const maxWaiting = (): number => Math.min(1000, maxSegmentFiles() / 2)
 
-/** The queue of descriptors of removed files that have yet to be closed. The close of the first one is in progress. */
+/**
+ * The descriptors of files that are deleted but still open. They are closed one at a time, and the first entry is the
+ * one being closed now.
+ */
 const waiting: number[] = []
 
 /**
- * Removes a file. Freeing the space of a large file is slow and would block the event loop. So a large file is unlinked
- * while it is open, and then closed in Node's thread pool. The space is freed only at the close.
+ * Removes a file without blocking the event loop for long. The slow part is freeing its space, which the operating
+ * system puts off while the file is open. So a large file is opened, unlinked, and then closed in Node's thread pool.
  */
 export function removeFile(file: string): void {
   const fd = openIfLarge(file)
@@ -59,7 +62,7 @@ function moveAside(file: string): string {
 }
 
 function openIfLarge(file: string): number | undefined {
-  // On Windows, a removed file can stay in its directory for as long as it is open. So do not open the file there.
+  // Do not hold the file open on Windows. There, a deleted file can remain in its directory until it is closed.
   if (process.platform === 'win32' || waiting.length >= maxWaiting()) return undefined
   const size = fs.statSync(file, { throwIfNoEntry: false })?.size ?? 0
   if (size < LARGE_BYTES) return undefined

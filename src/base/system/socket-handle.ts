@@ -1,5 +1,5 @@
 // This file contains all uses of `net.Socket._handle`, which is private to Node (ADR 6). Call `provesHandleAccess`
-// before any other function of this file.
+// first, to check that they work in this runtime.
 import { once } from 'node:events'
 import { fstatSync, writeSync } from 'node:fs'
 import net from 'node:net'
@@ -9,23 +9,23 @@ interface HandleHolder {
 }
 
 /**
- * The timeout of the self-test `provesHandleAccess`, in ticks of an interval timer. Unlike a plain timeout, this
- * tolerates a blocked event loop, because a long block counts as only one tick.
+ * The timeout of the self-test for Node's private socket handles. It is counted in timer ticks instead of milliseconds,
+ * so that a blocked event loop cannot fail the test: even a long stall costs only one tick.
  */
 const PROOF_TICKS = 20
 const TICK_MS = 50
 
 /**
- * Replaces an accepted socket with a paused socket that has the option `onread`, which net.Server does not offer. The
- * handle moves to the new socket, as it does when child_process passes on a socket.
+ * Replaces an accepted socket with one that uses Node's `onread` option, which net.Server cannot set. The connection's
+ * native handle is moved to the new socket, a technique that child_process also uses. The new socket starts paused.
  */
 export function withOnread(accepted: net.Socket, onread: net.OnReadOpts): net.Socket {
   const holder = accepted as HandleHolder
   const options = { handle: holder._handle, pauseOnCreate: true, readable: true, writable: true, onread }
   const socket = new net.Socket(options as unknown as net.SocketConstructorOpts)
   if ((socket as HandleHolder)._handle !== holder._handle) throw new Error('net.Socket ignores the option handle')
-  // Detach the handle from `accepted`, so that destroying `accepted` does not close the connection. Destroying
-  // `accepted` is still needed to update the server's connection count.
+  // The handle now belongs to the new socket. Remove it from the old socket, so that destroying the old one does not
+  // close the connection. The old socket must be destroyed to keep the server's connection count right.
   holder._handle = null
   accepted.destroy()
   return socket
@@ -41,8 +41,8 @@ export function descriptorOf(socket: net.Socket): number | undefined {
 }
 
 /**
- * Tries `withOnread` and `descriptorOf` on a loopback connection, and returns whether both work in this runtime. If
- * they do not, the process never uses sendfile.
+ * Using sendfile requires access to socket internals, such as the file descriptor. This function tests on a loopback
+ * connection whether the runtime allows that. If not, sendfile stays off.
  */
 export async function provesHandleAccess(): Promise<boolean> {
   const server = net.createServer({ pauseOnConnect: true })
@@ -72,8 +72,8 @@ export async function provesHandleAccess(): Promise<boolean> {
 }
 
 /**
- * Tests direct socket access: writes a byte to the socket's file descriptor, and returns whether the peer's echo
- * arrives through the `onread` option of net.Socket.
+ * Returns whether low-level socket access works in this runtime. It writes one byte straight to the file descriptor,
+ * and expects the peer's echo in the socket's `onread` callback.
  */
 function echoes(accepted: net.Socket, watched: (socket: net.Socket) => net.Socket): Promise<boolean> {
   return new Promise((resolve) => {

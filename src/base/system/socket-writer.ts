@@ -38,10 +38,7 @@ export class SocketWriter {
    */
   readonly #backlog: Part[] = []
   #backlogBytes = 0
-  /**
-   * True if `end` was called while `#backlog` held a range of a file to send. The socket is then closed as soon as
-   * `#backlog` is empty.
-   */
+  /** True if closing the socket has been postponed because file data is still queued for sending. */
   #isEnding = false
   /** True if the most recent write was large, which means that it had more than WHOLE_BYTES bytes. */
   isBulk = false
@@ -139,8 +136,8 @@ export class SocketWriter {
     await sendRange(this.#socket, this.#fd, range, (bytes) => {
       this.#backlogBytes -= bytes
     })
-    // Replace the sent range with a no-op callback. Removing the range could leave `#backlog` empty, and `#step` would
-    // then return early, without calling `onDrain` or closing the socket.
+    // The file range has been sent. Leave a no-op in its place, because `#step` does nothing if the backlog is empty.
+    // `#step` must still call `onDrain` or close the socket.
     this.#backlog[0] = () => {}
     this.#step(MIN_STEP_BYTES)
   }
@@ -192,8 +189,8 @@ function writeDirectly(fd: number, chunks: readonly Uint8Array[]): number {
   try {
     return chunks.length === 1 ? writeSync(fd, chunks[0]!) : writevSync(fd, chunks)
   } catch {
-    // After a failure, no bytes count as written. The caller then falls back to Node's stream, which waits until the
-    // socket is writable or reports the error.
+    // Report 0 bytes written. The caller then retries through Node's stream, which waits if the socket is full and
+    // reports any real error.
     return 0
   }
 }

@@ -6,14 +6,17 @@ import { noteReceived, stepBytes, stepBytesAlways } from './steps.ts'
 
 /** Counts the sockets that have begun to read, to give each of them a unique number. */
 let readers = 0
-/** Size of the shared read buffer. It holds the five requests of 16 KiB that a Java producer has in flight. */
+/**
+ * The size of the read buffer that all sockets share. It is large enough to read a Java producer's five in-flight
+ * requests of 16 KiB at once.
+ */
 const SCRATCH_BYTES = 96 * 1024
 let scratch: Buffer | undefined
 
 /**
- * Receives a socket's data through the `onread` option of net.Socket, which avoids allocating 64 KiB for each read. If
- * `handlers.space` returns a buffer, the data is read into that buffer. Otherwise it is read into a buffer that all
- * sockets share, and is valid only during the call of `handlers.onData`.
+ * Supplies the buffers for net.Socket's `onread` option, so that Node does not allocate 64 KiB for each read. The
+ * receiver may offer its own buffer. Otherwise, one buffer is shared by all sockets, and the data is valid only during
+ * the `onData` callback.
  */
 export class ReadTarget {
   handlers: Pick<SocketHandlers, 'onData' | 'space'> | undefined
@@ -26,8 +29,8 @@ export class ReadTarget {
 
   readonly callback = (bytes: number, into: Uint8Array): boolean => {
     this.handlers!.onData((into as Buffer).subarray(0, bytes))
-    // Returning false tells Node to stop reading. Pausing the socket is not always enough: a `resume` call that was
-    // still pending at the time of the pause makes Node start reading again.
+    // Returning false tells Node to stop reading. `socket.pause()` alone is not enough, because an earlier `resume()`
+    // can take effect late and restart the reading.
     return !this.paused
   }
 }

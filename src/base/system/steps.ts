@@ -6,13 +6,12 @@
 
 export const MIN_STEP_BYTES = 64 * 1024
 /**
- * The target rate for a large read or write that is split into pieces. Copying memory is faster than this rate, which
- * leaves time for other work between the pieces.
+ * The target speed of a large read or write that is split into pieces. It is deliberately slower than a memory copy, to
+ * leave time for other work between the pieces.
  */
 const BYTES_PER_MS = 512 * 1024
 /**
- * Once data has arrived from two different connections, the broker assumes for this long that several clients are
- * active.
+ * How long the broker assumes that several clients are active after it has seen traffic on two different connections.
  */
 const SHARED_MS = 50
 /** After a file read of at least this size, the reader pauses for REST_MS if other clients are active. */
@@ -24,28 +23,29 @@ let wasBulk = false
 let sharedMs = Number.NEGATIVE_INFINITY
 
 /**
- * Returns whether several connections have been active recently, so that a large read or write could delay another
- * client.
+ * Returns whether several connections have been active recently. If so, a large read or write for one client could
+ * delay the others.
  */
 export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
 
 /**
- * Notes that data has arrived on a connection. `isShared` uses these calls to tell whether several clients are active.
- *
+ * Call this whenever data arrives on a connection. The calls are used to detect that several clients are active at
+ * once.
  * @param connection a number that identifies the connection
  * @param isBulk true if the last response on this connection was large
  */
 export function noteReceived(connection: number, isBulk: boolean): void {
-  // Data from two different connections means that several clients are active. Make an exception if both connections
-  // get large responses: splitting a large response only helps clients that wait for small ones.
+  // Data from a different connection means that several clients are active. For a while, the broker then sends large
+  // responses in pieces, so that small ones are not held up. If both clients are receiving large responses, there is
+  // nothing to gain from that.
   if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
   lastConnection = connection
   wasBulk = isBulk
 }
 
 /**
- * Returns the size limit for the next piece of a large read or write. The limit grows with `waitedMs`, the time since
- * the previous piece, so that a busy event loop does not reduce throughput.
+ * Returns how many bytes the next step of a large read or write may copy. A busy event loop runs the steps less often,
+ * so they must be larger to keep up the throughput. `waitedMs` is the time since the previous step.
  */
 export const stepBytesAlways = (waitedMs: number): number =>
   Math.max(MIN_STEP_BYTES, Math.floor(waitedMs * BYTES_PER_MS))

@@ -11,8 +11,8 @@ import { type Lock, takeLock } from './lock.ts'
  */
 const REMOVAL_DELAY_MS = 1000
 /**
- * The options for removing a temporary directory. Retries are needed because a file can appear during the removal: the
- * lock on the directory's marker file is released first, and another process may then create the marker file again.
+ * The options for removing a temporary directory. Retries are needed because the directory is already unlocked by then.
+ * Another process may try to lock it, which creates a new lock file in the middle of the removal.
  */
 const REMOVAL = { recursive: true, force: true, maxRetries: 5 }
 

@@ -8,8 +8,8 @@ export interface ThreadOptions {
   /** The name of the thread, which selects its bundled script: `dist/program/NAME-thread.cjs`. */
   readonly name: string
   /**
-   * The path of the thread's unbundled script below `dist/src`. Tests and benchmarks use it, because they run without
-   * bundles.
+   * The path of the thread's script, relative to `dist/src`. It is used when the code is not bundled, as in tests and
+   * benchmarks.
    */
   readonly unbundled: string
   /** The value that the worker thread receives as `workerData`. */
@@ -27,8 +27,8 @@ interface Numbered<T> {
 }
 
 /**
- * The messages that a worker and its parent thread exchange for `askParent`. `asked` is the id of the question. If the
- * parent throws, only the error's message is sent back, in `failure`.
+ * A worker's request to its parent thread, and the parent's reply. `asked` is the id that pairs them. If the parent
+ * throws, the reply carries the error message in `failure`.
  */
 type Question = { readonly asked: number; readonly question: unknown }
 type Answer = { readonly asked: number; readonly answer?: unknown; readonly failure?: string }
@@ -135,10 +135,9 @@ const questions = new Map<number, (answer: Answer) => void>()
 let lastAsked = 0
 
 /**
- * Sends a question from a worker thread to its parent thread, and resolves with the answer. The parent computes the
- * answer with the callback `ThreadOptions.answer`. If that callback throws, the promise rejects with an ExpectedError.
- * The worker must call `answerCalls` first, because that function installs the listener for all messages from the
- * parent.
+ * Calls the parent thread's `ThreadOptions.answer` callback from a worker, and resolves with its result. Rejects with
+ * an ExpectedError if the callback throws. Call `answerCalls` first: it installs the message listener that receives the
+ * reply.
  */
 export async function askParent<T>(question: unknown): Promise<T> {
   const asked = ++lastAsked

@@ -75,9 +75,8 @@ export function loopTurn(): Promise<void> {
 }
 
 /**
- * Waits until all pending promise callbacks have run, without handling any I/O event or timer. Call it only from a
- * promise callback, such as after an `await`. It relies on `process.nextTick`, which would otherwise fire before those
- * callbacks.
+ * Waits until the microtask queue is empty, without letting I/O or timers run. Call it only from a microtask, such as
+ * after an `await`. Anywhere else, the `process.nextTick` that it uses would fire before the microtasks.
  */
 export function reactionsDone(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve))

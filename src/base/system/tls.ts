@@ -29,9 +29,8 @@ const ALERT = { certificateUnknown: 46, internalError: 80 } as const
 const HANDSHAKES_A_TURN = 2
 
 /**
- * The value of the `sigalgs` option when this side's private key is an Ed448 key. Some builds of OpenSSL use an Ed448
- * key only if `sigalgs` lists Ed448. Setting `sigalgs` replaces OpenSSL's defaults, so the value must also list the
- * algorithms with which peers sign.
+ * The `sigalgs` to use with an Ed448 private key. Some OpenSSL builds need Ed448 to be listed explicitly. An explicit
+ * list replaces the defaults, so it also includes the common algorithms that peers may use.
  */
 const SIGNATURES_WITH_ED448 = ['ed448', 'ed25519'].concat(
   [256, 384, 512].flatMap((bits) =>
@@ -74,8 +73,8 @@ export function secureContextOf(context: TlsContext): tls.SecureContext {
 }
 
 /**
- * Returns the cipher list for OpenSSL. To allow weak certificates, it appends `@SECLEVEL=0`. OpenSSL accepts that
- * directive only together with at least one TLS 1.2 suite, so such suites are added if none is configured.
+ * Returns the cipher list for OpenSSL, with `@SECLEVEL=0` appended if weak certificates are allowed. OpenSSL accepts
+ * that suffix only on a list that includes a TLS 1.2 suite, so some are added if necessary.
  */
 function cipherList({ ciphers, allowsWeakCertificates }: TlsContext): string {
   if (!allowsWeakCertificates) return ciphers.join(':')
@@ -151,8 +150,8 @@ function inTurn(begin: () => void): void {
 }
 
 /**
- * The server's side of one handshake. A connection that never sends a byte uses no memory for TLS, and is not reported
- * as a failed handshake.
+ * Performs the server side of one TLS handshake. TLS is set up only when the client sends its first byte. A silent
+ * connection therefore costs no TLS memory, and is not reported as a failed handshake.
  */
 class ServerHandshake {
   readonly #raw: net.Socket
@@ -219,8 +218,8 @@ class ServerHandshake {
   #verify(socket: tls.TLSSocket): void {
     const { clientAuth, checkPeer } = this.#server
     const reason = verificationProblem(socket)
-    // `peerChain` must be called before `sentByClient`. `sentByClient` calls getPeerX509Certificate, and in some
-    // versions of Node that method removes issuers from the chain that `peerChain` reads.
+    // Call `peerChain` first. In some Node versions, the socket's certificate chain loses its issuers once
+    // `sentByClient` has called getPeerX509Certificate.
     const readChain = () => [...peerChain(socket), ...(reason === undefined ? sentByClient(socket) : [])]
     const problem = clientAuth === 'none' ? reason : (checkPeer?.(readChain, reason) ?? reason)
     const certificate = socket.getPeerX509Certificate()
@@ -256,17 +255,21 @@ class ServerHandshake {
 }
 
 /**
- * Returns why OpenSSL refuses the peer's certificate, or undefined if the certificate is valid. This function calls
- * Node's private `ssl.verifyError`. The public `authorized` flag is no alternative: only tls.Server sets the flag for a
- * server's sockets, and the broker does not use tls.Server (ADR 15). If the runtime lacks `ssl.verifyError`, every
- * certificate is refused.
+ * Returns why OpenSSL rejects the peer's certificate, or undefined if it is valid.
+ *
+ * This has to use Node's private `ssl.verifyError`. On the server side, the public `authorized` flag is set only by
+ * tls.Server, which the broker does not use (ADR 15). If the runtime lacks `ssl.verifyError`, every certificate is
+ * rejected.
  */
 function verificationProblem(socket: tls.TLSSocket): string | undefined {
   const { ssl } = socket as { ssl?: { verifyError?(): Error | null } }
   return ssl?.verifyError === undefined ? 'this runtime cannot verify it' : ssl.verifyError()?.message
 }
 
-/** Returns the peer's certificate and its issuers, as far as the peer has sent them or the trust store has them. */
+/**
+ * Returns the peer's certificate chain, starting with its own certificate. The issuers come from the handshake or the
+ * trust store, so the chain may be incomplete.
+ */
 function peerChain(socket: tls.TLSSocket): Buffer[] {
   const links = new Set<tls.DetailedPeerCertificate>()
   // The loop stops at a certificate that it has already seen, because a root certificate is its own issuer.
@@ -275,7 +278,7 @@ function peerChain(socket: tls.TLSSocket): Buffer[] {
   return [...links].map(({ raw }) => raw)
 }
 
-/** Returns the certificates that a client has sent. `peerChain` misses some of them if they are not in order. */
+/** Returns all certificates that a client has sent, even if they are not in chain order. */
 function sentByClient(socket: tls.TLSSocket): Buffer[] {
   const sent: Buffer[] = []
   for (let link = socket.getPeerX509Certificate(); link !== undefined; link = link.issuerCertificate)

@@ -3,11 +3,11 @@ import type { ClientConnection } from '../../base/request.ts'
 /** Represents all connections that the application under test makes with one client id. */
 export interface Client {
   readonly clientId: string
-  /** The name of the client library, as `libraryOf` gives it, or null if the client has not named its library. */
+  /** The name of the client library, or null if the client has not reported it. */
   library: string | null
   /**
-   * True if the client has sent ApiVersions v2. kafkajs does not send its software name, but it is one of the few
-   * libraries that use this version.
+   * True if the client has sent ApiVersions v2, which suggests kafkajs, since few other libraries use that version. The
+   * guess is needed because kafkajs does not report its name.
    */
   mayBeKafkajs: boolean
   /** The groups that this client id has joined or committed offsets for. */
@@ -22,9 +22,9 @@ export interface Link {
 }
 
 /**
- * Returns whether a client id belongs to a cluster node or to one of Odradek's own tools, such as the web console,
- * `odradek doctor` or `odradek dump`. These clients are not part of the application under test. The id `odradek-cli`,
- * which the other commands use, does count as part of the application.
+ * Returns whether a client is part of Odradek rather than of the application under test. That covers cluster nodes and
+ * tools such as the web console, `odradek doctor` and `odradek dump`. Ordinary CLI commands (client id `odradek-cli`)
+ * count as the application.
  */
 export const isOwnClient = (clientId: string): boolean => /^(odradek-(?!cli$)|broker-\d+-|raft-client-)/.test(clientId)
 

@@ -127,8 +127,8 @@ export class ConsumeWitness {
   }
 
   /**
-   * Returns the history of a consumer group. Each new pair of group and partition counts towards MAX_OBJECTS, which
-   * limits the memory of a chaos run.
+   * Returns a group's recorded history. Tracking the group in a new partition takes memory, which is charged to the
+   * chaos run's memory limit.
    */
   #groupIn(partition: PartitionHistory, groupId: string) {
     const group = this.#history.group(groupId)

@@ -4,15 +4,12 @@ import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
 /**
- * A chaos run can track only `History.maxRecords` records. The records that were already in the logs when the run began
- * may fill at most this fraction of that capacity. The rest stays free for new records.
+ * A chaos run can track only a limited number of records. Records from before the run may use this fraction of the
+ * limit, which leaves room for new ones.
  */
 const MAX_SHARE = 0.5
 
-/**
- * Reads the committed records that a partition already had when the chaos run began to observe the clients, and adds
- * them to the run's recorded data (`History`).
- */
+/** A partition may already hold records when a chaos run begins. This adds the committed ones to the run's history. */
 export async function readEarlierRecords(
   history: History,
   partition: PartitionHistory,
@@ -40,7 +37,8 @@ export async function readEarlierRecords(
       partition.earlierReadTo = partition.earlierEnd!
       return
     }
-    // Each entry in `History.sends` must cover consecutive offsets, so a batch is split where compaction has left gaps.
+    // A compacted batch can have gaps in its offsets. Record each run of consecutive offsets as a separate entry,
+    // because an entry cannot represent a gap.
     for (let start = 0, end = 1; end <= offsets.length; end++) {
       if (offsets[end] === offsets[end - 1]! + 1) continue
       const send = sends.add(sourceIndex, first + end, 0)

@@ -13,8 +13,8 @@ export const hashOfPosition = (partition: number, offset: number): number => has
 const isIndex = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
 
 /**
- * Adds the application's side effects, such as database writes, to the recorded data of a chaos run. If any effect does
- * not identify its input record, throws a TypeError and adds none of them.
+ * Adds the application's side effects, such as database writes, to the history of a chaos run. Each effect must
+ * identify the Kafka record that caused it. If one does not, a TypeError is thrown and nothing is added.
  */
 export function addEffects(history: History, effects: readonly Effect[]): void {
   const hashed = effects.map((effect) => {

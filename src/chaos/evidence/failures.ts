@@ -21,10 +21,7 @@ export interface Failure extends FailureNotice {
  * The margin is needed because some failures last only a moment.
  */
 const NEAR_MS = 1000
-/**
- * A problem of the application is still attributed to an injected failure if it appears within this time after the
- * failure has ended.
- */
+/** How long after an injected failure has ended it can still be blamed for a problem in the application. */
 const AFTERMATH_MS = 15_000
 const MAX_FAILURES = 10_000
 
@@ -59,15 +56,14 @@ export class Failures {
     this.#withoutTraffic = active.filter(({ metTraffic }) => !metTraffic)
   }
 
-  /** Returns whether the first injected failure began no later than NEAR_MS after `atMs`. */
+  /** Returns whether any injected failure had begun by `atMs`, with a tolerance of one second. */
   hadBegunBy(atMs: number): boolean {
     return this.all.length > 0 && atMs >= this.all[0]!.atMs - NEAR_MS
   }
 
   /**
-   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. The first choice is a
-   * failure around the time of sending. The second choice is the first failure in the following AFTERMATH_MS: on a slow
-   * machine, the batch may still have been unanswered or unreplicated when that failure began.
+   * Returns the injected failure that most likely affected a batch sent at `sentMs`. If there was none around that
+   * time, it picks one that began shortly afterwards. On a slow machine, the batch may still have been in flight then.
    */
   causeOfSend(sentMs: number, partition: PartitionHistory): Failure | undefined {
     return (
@@ -81,9 +77,10 @@ export class Failures {
   }
 
   /**
-   * Returns the injected failure that best explains what happened to a partition at the time `atMs`. It prefers a
-   * failure that was in effect at that time. The second choice is a failure that began a moment later, and the third
-   * choice is one that had ended recently.
+   * Returns the injected failure that most likely caused an event at `atMs`. It looks for, in this order:
+   * 1. a failure that was active during the event
+   * 2. a failure that began a moment after the event
+   * 3. a failure that ended shortly before the event
    */
   causeOf(atMs: number, partition?: PartitionHistory): Failure | undefined {
     const timings: ((failure: Failure) => boolean)[] = [

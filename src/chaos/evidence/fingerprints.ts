@@ -35,8 +35,8 @@ export class Fingerprints {
   readonly #content = new Hasher()
   readonly #header = new Hasher()
   /**
-   * `#sink` receives a record's value and then the record's headers, as one stream of bytes. This field is the number
-   * of value bytes that `#sink` has yet to receive for the current record.
+   * How many bytes of the current record's value are still to come. The value and the headers arrive as one byte
+   * stream, so this count shows where the headers begin.
    */
   #valueBytesLeft = 0
 
@@ -49,8 +49,8 @@ export class Fingerprints {
   }
 
   /**
-   * Adds the records of some batches, and calls `onRecord` with the offset of each. Adds nothing if the batches are
-   * malformed, or if the total number of records would exceed `#maxRecords`.
+   * Hashes and stores the records of the batches in `bytes`, calling `onRecord` with each offset. Nothing is stored if
+   * a batch is malformed or the records do not all fit.
    */
   add(bytes: Buffer, topicHash: number, onRecord?: (offset: number) => void): 'added' | 'malformed' | 'full' {
     const before = this.length
@@ -113,8 +113,8 @@ export class Fingerprints {
   }
 
   /**
-   * Stores the content hash and the header hash of the most recently parsed record. `#beginRecord` cannot do this,
-   * because it runs before the record's value and headers are read.
+   * Stores the current record's content hash and header hash. Call it once the record's value and headers have been
+   * read.
    */
   #finishRecord(): void {
     if (this.contents.length === this.length) return

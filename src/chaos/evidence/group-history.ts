@@ -2,10 +2,7 @@ import type { Client } from './clients.ts'
 import type { PartitionHistory } from './partition-history.ts'
 import { gapsInAll, type Range } from './ranges.ts'
 
-/**
- * A range of offsets that a group has jumped over: the group has committed a later offset, although no Fetch response
- * had delivered the offsets in the range.
- */
+/** A range of offsets that a group has skipped: it never fetched them, but committed a later offset. */
 interface Jump extends Range {
   readonly client: Client
   readonly memberId: string
@@ -15,8 +12,8 @@ interface Jump extends Range {
 /** Describes how far one consumer group has read in one partition. */
 export interface Position {
   /**
-   * The offset that the group has most recently committed, or received in an OffsetFetch response. At the next commit,
-   * the check for skipped records starts at this offset.
+   * The group's last known committed offset, from a commit or an OffsetFetch response. On the next commit, the range
+   * from here to the new offset is checked for skipped records.
    */
   base: number
   /** The offset at which the group began to read the partition during the chaos run. */
@@ -34,8 +31,8 @@ export interface Commit {
 }
 
 /**
- * The maximum number of skipped offset ranges ("jumps") that are stored per group and partition. A range is skipped if
- * the group commits past it without having fetched it. Ranges beyond this number are not reported.
+ * A "jump" is a range of offsets that a group committed without fetching them. At most this many are recorded and
+ * reported per group and partition.
  */
 const MAX_JUMPS = 1000
 const MAX_MEMBERS = 1000
@@ -71,16 +68,16 @@ export class GroupHistory {
     if (joinedMs === undefined) return
     this.#joinedMs.delete(memberId)
     for (const [partition, position] of this.positions) {
-      // If the member never fetched from the partition, its commits do not count as skipping records. The kafkajs admin
-      // client is such a member: to reset offsets, it joins the group, commits and leaves.
+      // A member that commits without ever fetching is resetting offsets, so don't report it for skipping records. The
+      // kafkajs admin client resets offsets this way: it joins the group, commits and leaves.
       const hasFetched = ({ client }: Jump) => (partition.readers.get(client)?.lastFetchMs ?? -1) >= joinedMs
       position.jumps = position.jumps.filter((jump) => jump.memberId !== memberId || hasFetched(jump))
     }
   }
 
   /**
-   * Sets the offset at which the group continues to read, after an OffsetFetch response or an offset reset. Moving
-   * forward in this way does not count as skipping records.
+   * Notes the offset at which the group resumes reading after an OffsetFetch or an offset reset. Jumping ahead in this
+   * way is legitimate, so it is not reported as skipping records.
    */
   resumeAt(partition: PartitionHistory, offset: number): void {
     this.#positionIn(partition, () => offset).base = offset
@@ -98,8 +95,8 @@ export class GroupHistory {
     }
     if (!commit.isTransactional) this.sawConsumer(client, memberId, atMs)
     const readers = partition.readersFor(this.groupId)
-    // If the offset at which the group began to read is unknown, estimate it as the highest start offset among the
-    // group's clients. A lower estimate could wrongly blame the group for skipping records.
+    // If it is unknown where the group began reading, guess the highest start offset among its clients. A guess that is
+    // too low would make the group appear to have skipped records.
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
       // No known member of the group has fetched from the partition. Estimate the group's start offset from the fetches
@@ -118,9 +115,9 @@ export class GroupHistory {
   }
 
   /**
-   * Returns whether a commit is an administrator's offset reset. A non-transactional commit without a member id counts
-   * as a reset, unless it comes from a consumer that assigns its own partitions. The client is taken to be such a
-   * consumer if it has fetched from the partition, and no member of the group has ever been seen.
+   * Guesses whether an offset commit is an administrator's reset. Resets have no member id, but neither do the commits
+   * of a consumer that uses `assign()`. That consumer is recognized by two signs: it has fetched from the partition,
+   * and its group has never had members.
    */
   #isReset(partition: PartitionHistory, { client, memberId, isTransactional }: Commit): boolean {
     return memberId === '' && !isTransactional && (this.#hasHadMembers || !partition.readers.has(client))

@@ -3,10 +3,7 @@ export class Hasher {
   #low = 0
   #high = 0
 
-  /**
-   * Begins a new hash. The result will depend on `seed` as well as on the bytes, so a caller can pass another hash or a
-   * length as `seed` to include that number in the new hash.
-   */
+  /** Begins a new hash and mixes in `seed`, such as a length or another hash. */
   reset(seed: number): this {
     this.#low = 0x811c9dc5 ^ (seed | 0)
     this.#high = 0x9e3779b9 ^ ((seed / 2 ** 32) | 0)

@@ -10,13 +10,13 @@ import { PartitionHistory } from './partition-history.ts'
 import { Sends, type Source } from './sends.ts'
 
 /**
- * Limits the memory that a chaos run uses to track clients, groups, partitions and the like. Each tracked item adds to
- * a counter (see `countObject`), and recording stops when the counter reaches this value.
+ * To limit its memory, a chaos run stops recording once it tracks this many objects, such as clients and groups. A
+ * partition needs more memory, so it counts as several objects.
  */
 export const MAX_OBJECTS = 100_000
 /**
- * A partition counts as this many items towards the limit MAX_OBJECTS. Tracking a partition that has records takes at
- * least 16 KiB, far more than tracking a client or a group.
+ * The history bounds its memory by counting the objects that it tracks, such as clients and groups. One partition is
+ * counted as this many objects, because tracking its records takes at least 16 KiB.
  */
 const PARTITION_WEIGHT = 40
 
@@ -30,8 +30,8 @@ export interface Exit {
 }
 
 /**
- * The side effects, such as database writes, that the application has reported for the records of one topic. Each
- * effect is stored as a hash of the record's partition and offset, or of the record's key.
+ * The records of one topic for which the application under test has reported a side effect, such as a database write. A
+ * record is identified by a hash of its partition and offset, or by a hash of its key.
  */
 export interface Effects {
   readonly byPosition: Column
@@ -57,8 +57,8 @@ export class History {
   /** The times at which the application was killed. */
   readonly killsMs: number[] = []
   /**
-   * All times in this class are milliseconds since the recording began. The chaos report counts from a later moment:
-   * the application's first traffic. This field is the time of that moment.
+   * The time of the application's first traffic, which the chaos report uses as time zero. Like all times in this
+   * class, it is in milliseconds since the recording began.
    */
   originMs = 0
   healedMs: number | undefined
@@ -156,9 +156,8 @@ export class History {
   }
 
   /**
-   * A `Source` describes where a produced batch came from: its connection, producer, partition and acks setting.
-   * Returns the index of `source` in the list `this.sends.sources`, and appends `source` to the list if it is new.
-   * `known` holds the indexes of the sources already seen on the same connection.
+   * Returns the index of `source` in the list of recorded sources, adding it if it is new. A source says where a
+   * produced batch came from, such as its connection and producer. `known` caches the indexes for one connection.
    */
   sourceIndex(source: Source, known: Map<string, number> = this.#brokerSources): number {
     const { partition, acks, producerId, isTransactional } = source

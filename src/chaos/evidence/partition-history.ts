@@ -11,8 +11,8 @@ import { Ranges } from './ranges.ts'
 export interface Reader {
   readonly client: Client
   /**
-   * The offsets that Fetch responses have covered, including the offsets of transaction markers and of records that
-   * compaction has removed.
+   * The offset ranges that this client has fetched. They also span offsets without a data record, such as transaction
+   * markers and gaps left by compaction.
    */
   readonly delivered: Ranges
   readonly firstOffset: number
@@ -43,8 +43,8 @@ export class PartitionHistory {
    */
   readonly appends = new Column(Uint32Array)
   /**
-   * The batches that were already in the partition's log when the recording began, as indexes into `History.sends`. The
-   * recorder fills this list gradually by reading the log, and sees only what a read_committed consumer would see.
+   * The batches that were in the log before the chaos run began, as indexes into the run's list of all batches
+   * (`History.sends`). They are loaded from the log gradually, with read_committed isolation.
    */
   readonly earlierSends: number[] = []
   readonly readers = new Map<Client, Reader>()
@@ -55,8 +55,8 @@ export class PartitionHistory {
    */
   earlierEnd: number | undefined
   /**
-   * The recorder has not seen the Produce requests from before the chaos run, so it reads those older batches from the
-   * log. This is the offset that it has reached.
+   * Records written before the chaos run have to be read from the partition's log. This is the offset that the reading
+   * has reached.
    */
   earlierReadTo = 0
   /**
@@ -96,7 +96,7 @@ export class PartitionHistory {
     return this.produced > 0 || this.readers.size > 0
   }
 
-  /** Whether the chaos run has recorded every record that the partition has ever had. */
+  /** Whether the chaos run knows all records ever written to this partition, including those from before the run. */
   get isComplete(): boolean {
     return !this.hasUnknownRecords && this.earlierReadTo >= (this.earlierEnd ?? Number.POSITIVE_INFINITY)
   }
@@ -120,9 +120,9 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns false if a batch was lost to log truncation after a leader change. The batch was appended at `offset` in
-   * `leaderEpoch`. It was lost if the latest leader's list of epochs assigns that offset to a different epoch
-   * (KIP-101). A batch that only compaction or retention has removed still counts as kept.
+   * Returns whether the batch appended at `offset` in `leaderEpoch` has survived all leader changes. If the latest
+   * leader has a different epoch at that offset, the batch was lost to truncation (KIP-101). Removal by compaction or
+   * retention is not a loss.
    */
   hasKept(offset: number, leaderEpoch: number): boolean {
     const inForce = this.#epochs.findLast(({ startOffset }) => startOffset <= offset)
@@ -135,18 +135,19 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the offset at which a consumer without a committed offset should have started reading. `position` is the
-   * first offset that the consumer was seen to fetch or commit.
+   * Returns the offset at which a new consumer should have started, given that it actually started at `position`.
+   * Normally that is 0. But if ListOffsets recently returned `position`, it is a legitimate start too, as with
+   * auto.offset.reset=latest.
    */
   startFor(position: number): number {
-    // If ListOffsets recently returned `position`, the consumer may start there, as with auto.offset.reset=latest.
-    // Otherwise the consumer must read from the beginning.
+    // If `position` came from a recent ListOffsets response, the consumer started there on purpose, as with
+    // auto.offset.reset=latest. Otherwise it is expected to read from offset 0.
     return this.#listedOffsets.includes(position) ? position : 0
   }
 
   /**
-   * Returns the recorded fetches of the clients that could be members of the group `groupId`. These are the known
-   * members of that group, and the clients that are not known to be in any group.
+   * Returns the readers of this partition that may belong to a group: its known members, plus any client whose group is
+   * unknown.
    */
   readersFor(groupId: string): Reader[] {
     return [...this.readers.values()].filter(({ client }) => client.groupIds.size === 0 || client.groupIds.has(groupId))

@@ -14,7 +14,7 @@ import { Flag } from './sends.ts'
 type Response = typeof ProduceResponse.Input
 
 const ACKS_ALL = -1
-/** The number of a partition's most recent batches that are searched for the original of a duplicate batch. */
+/** How many batches to look back in a partition to find the original of a duplicate. */
 const MAX_APPENDS_SEARCHED = 10_000
 
 /**
@@ -24,9 +24,8 @@ const MAX_APPENDS_SEARCHED = 10_000
 export class ProduceWitness {
   readonly #history: History
   /**
-   * For each batch in an unanswered Produce request, maps the batch's buffer to the batch's index in `History.sends`.
-   * The leader appends the same buffer object that the request holds, so the buffer shows which request an append
-   * belongs to.
+   * Links a log append to the Produce request that caused it. The key is a batch's Buffer, which the request and the
+   * append share. The value is the batch's index in the list of recorded sends.
    */
   readonly #sendOfBytes = new WeakMap<Buffer, number>()
   readonly #sendsOfRequest = new WeakMap<ProduceRequest, Map<PartitionHistory, number>>()
@@ -96,8 +95,9 @@ export class ProduceWitness {
   }
 
   /**
-   * Returns whether a batch that the leader has discarded as a duplicate in fact differs from the original batch.
-   * `send` is the index of the discarded batch in `History.sends`. Only the first record of each batch is compared.
+   * Returns whether a batch that the leader dropped as a duplicate actually has different content from the original.
+   * Only the first record of each batch is compared.
+   * @param send the dropped batch's index in the history of produced batches
    */
   #differsFromOriginal(send: number, { appends }: PartitionHistory): boolean {
     const { sends, records } = this.#history

@@ -24,8 +24,8 @@ export interface RecorderOptions {
    */
   readonly expect?: Rules['expect'] | undefined
   /**
-   * If true, each input record must lead to at most one output record, and to at most one side effect that the
-   * application reports, such as a database write.
+   * If true, processing an input record twice counts as an error. This applies to output records, and to the side
+   * effects that the application reports, such as database writes.
    */
   readonly exactlyOnce?: boolean | undefined
   /** The maximum number of produced records that are tracked. A record that is sent again counts again. */
@@ -56,7 +56,10 @@ const DEFAULT_MAX_RECORDS = 2_000_000
 const DEFAULT_STALL_MS = 50_000
 const CONSUMER_APIS = ['Fetch', 'ListOffsets', 'OffsetFetch']
 const SAMPLE_MS = 200
-/** How long `judge` waits for every partition to have a leader. It is also the time limit for a read from a node. */
+/**
+ * How long to wait for every partition to have a leader before the chaos run is evaluated. Reads from a node have the
+ * same timeout.
+ */
 const LEADERS_MS = 15_000
 
 /**
@@ -176,16 +179,16 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Describes the work that is left after the injected failures, in sentences such as "Group billing has 5 records left
-   * in orders-0." An empty list means that there is nothing left to wait for.
+   * Lists what the application under test still has to catch up on, such as "Group billing has 5 records left in
+   * orders-0." The list is empty once it has caught up.
    */
   pending(): string[] {
     return this.#catchUp.pending()
   }
 
   /**
-   * A counter that shows whether the application is still catching up. A call of `pending()` increments it if the
-   * application's remaining work, such as records to consume, has shrunk since the previous check.
+   * How many times the application's backlog, such as unconsumed records, has been seen to shrink. As long as this
+   * number rises, the application is still catching up.
    */
   get progress(): number {
     return this.#catchUp.progress
@@ -200,8 +203,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Call this when killing the application. The chaos report then excuses failed writes that the application had no
-   * time to retry.
+   * Records that the application is being killed. A killed application cannot retry its failed writes, so the chaos
+   * report does not blame it for them.
    */
   applicationKilled(): void {
     this.#history.killsMs.push(this.#history.nowMs)
@@ -213,9 +216,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Notes side effects, such as database writes, that the application has carried out while processing consumed
-   * records. Each effect must name its consumed record: by topic, partition and offset, or by topic and key. Otherwise
-   * this method throws a TypeError.
+   * Notes that the application has processed some records, for example by writing them to a database. Each entry
+   * identifies a record by topic, partition and offset, or by topic and key. Any other shape throws a TypeError.
    */
   processed(effects: readonly Effect[]): void {
     addEffects(this.#history, effects)
@@ -237,8 +239,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Stops recording, and lets the recorded data be garbage-collected. The cluster keeps only the timeline that
-   * `judge()` has computed, if there is one, so that the web console can still show it.
+   * Stops recording and frees the recorded data. Only the timeline from the run's report, if any, is kept for the web
+   * console.
    */
   stop(): void {
     this.#isStopped = true
@@ -256,11 +258,11 @@ export class Recorder implements Recording {
     })
   }
 
-  /** Updates the recorded history of each tracked partition with the leader epochs in its current leader's log. */
+  /** For each tracked partition, copies the leader epochs from the leader's log into the chaos run's history. */
   #followLeaders(): void {
     const history = this.#history
-    // Start tracking the partitions of the topics that the final checks need, even if no client has used them yet.
-    // Looking a partition up with `history.find` is enough to track it.
+    // These topics are checked at the end of the chaos run, so track their partitions even if no client has used them.
+    // `history.find` starts the tracking as a side effect.
     for (const topic of [
       ...this.#rules.expect.flatMap(({ input, output }) => [input, output]),
       ...history.effects.keys(),
@@ -277,8 +279,9 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Reads the data that cannot be learned from observed requests: the records written before the recording began, and
-   * the groups' current committed offsets.
+   * Reads from the cluster what the recorder cannot learn by watching requests:
+   * - the records written before the recording began
+   * - the groups' committed offsets, if `withOffsets` is set
    */
   #sample(withOffsets: boolean): Promise<void> {
     const history = this.#history
@@ -303,8 +306,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Awaits a read from a node. Returns undefined if the read fails or times out, which can happen when the node is
-   * stopped. The next call of `#sample` repeats the read.
+   * Awaits a read from a node that may be stopped at any moment. A failure or timeout gives undefined, and the next
+   * round of sampling tries again.
    */
   #whileNodesRun<Result>(read: Promise<Result>): Promise<Result | undefined> {
     return new Promise((resolve) => {

@@ -13,8 +13,8 @@ interface Series {
   readonly replicas: readonly number[]
   samples: PartitionSample[]
   /**
-   * The minimum time between two stored samples of a partition's state. It grows as the chaos run goes on, to bound the
-   * memory used. A sample is stored sooner if the leader, the ISR or the set of running replicas has changed.
+   * The interval between samples of the partition's state. It grows during a long run, to limit memory. A change of
+   * leader, ISR or running replicas is recorded regardless of the interval.
    */
   stepMs: number
 }
@@ -70,8 +70,8 @@ function add(series: Series, sample: PartitionSample): void {
   const last = samples.at(-1)
   if (last !== undefined && rolesOf(last) === rolesOf(sample) && sample.atMs - last.atMs < series.stepMs) return
   if (samples.push(sample) < MAX_SAMPLES) return
-  // The list of samples is full, so every second sample is dropped. Samples in which the leader or the ISR has changed
-  // are kept. If too many samples remain, the oldest are dropped too.
+  // Make room by dropping every other sample, except those that show a leader or ISR change. If that is not enough,
+  // drop the oldest too.
   const thinned = samples.filter((one, at) => at % 2 === 0 || rolesOf(one) !== rolesOf(samples[at - 1]!))
   series.samples = thinned.slice(-0.75 * MAX_SAMPLES)
   series.stepMs = (2 * (sample.atMs - samples[0]!.atMs)) / MAX_SAMPLES

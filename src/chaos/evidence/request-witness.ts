@@ -17,8 +17,8 @@ const on = <Key extends ApiKey>(
 ): [number, Listener] => [key, listen as Listener]
 
 /**
- * The version of the ApiVersions request that kafkajs sends. A request of this version does not name the client
- * library. Few other libraries send this version, so a client that sends it is probably kafkajs.
+ * kafkajs does not tell the broker its name. It is recognized by its use of ApiVersions v2, which few other libraries
+ * send.
  */
 const KAFKAJS_API_VERSIONS = 2
 
@@ -56,13 +56,13 @@ export class RequestWitness implements Witness {
     const { header, connection } = decoded.incoming
     const hasResponse = response !== null && !(response instanceof CloseConnection)
     const isSent = hasResponse && connection.isOpen !== false
-    // Record a Produce response even if the history of the chaos run is full, because the history may already contain
-    // the request.
+    // Always record a Produce response, even if the recording is full. Its request may have been recorded while there
+    // was still room, and would otherwise appear unanswered.
     if (header.apiKey === API_KEY.PRODUCE)
       this.produces.answered(decoded.request as never, (isSent ? response : undefined) as never)
     const link = this.#linkOf(decoded)
-    // A Fetch response is recorded only if the connection is still open, since the client does not get the records
-    // otherwise. Other responses, such as those to commits, are recorded even if the client has disconnected.
+    // Record a Fetch response only if the client is still connected to receive the records. Record other responses even
+    // after a disconnect, because a request such as a commit takes effect anyway.
     if (link !== undefined && (header.apiKey === API_KEY.FETCH ? isSent : hasResponse))
       this.#listeners.get(header.apiKey)?.(decoded.request as never, response as never, link)
   }

@@ -2,7 +2,10 @@ import type { Client, Link } from './clients.ts'
 import { Column, firstIndex } from './column.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
-/** The fields that are equal in all batches which one producer sends to one partition on one connection. */
+/**
+ * Where a batch came from and where it went. All batches with the same producer, partition and connection share these
+ * fields.
+ */
 export interface Source {
   /**
    * The connection on which the batches arrived. It is undefined if their sender is not a client of the application
@@ -16,7 +19,7 @@ export interface Source {
   readonly isTransactional: boolean
 }
 
-/** This value is stored in place of an error code for a batch for which the client has received no response. */
+/** The pseudo error code for a batch whose producer got no response. */
 export const NO_ANSWER = -100
 
 export const Flag = {
@@ -47,8 +50,8 @@ export class Sends {
   /** For each batch that was sent, the error code in the response, or NO_ANSWER if the client received no response. */
   readonly answers = new Column(Int16Array)
   /**
-   * For each attempt to write a batch, the offset that the leader gave the first record, or -1 if it gave none. A batch
-   * that the leader discarded as a duplicate has the offset of the original batch.
+   * The base offset of each batch that was sent, or -1 if the leader assigned none. A retry that the leader recognized
+   * as a duplicate has the offset of the original batch.
    */
   readonly offsets = new Column(Float64Array)
   readonly leaderEpochs = new Column(Int32Array)
@@ -102,8 +105,8 @@ export class Sends {
   }
 
   /**
-   * Returns the index of the send (one attempt to write one batch) that contained a record. `record` is an index into
-   * the records of all sends, in order of arrival.
+   * Finds which send contained a record, and returns the send's index. A send is one attempt by a producer to write a
+   * batch. `record` is not an offset: it numbers the records of all sends in the order they arrived.
    */
   sendOf(record: number): number {
     return firstIndex(this.length, (send) => this.#recordEnds.get(send) > record)

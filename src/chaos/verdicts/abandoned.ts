@@ -1,5 +1,5 @@
-// This file finds the records that the report of a chaos run lists as `gave up`: an attempt to write the record failed,
-// the producer never retried it, and so the record was never stored.
+// Finds records that were never stored because a write failed and the producer did not retry. The report of a chaos run
+// lists them under `gave up`.
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { History } from '../evidence/history.ts'
@@ -29,8 +29,8 @@ const FINAL_ERRORS: readonly number[] = [
 ]
 
 /**
- * The minimum and maximum time to wait for a producer to retry a failed record, before reporting that it gave up.
- * Within these bounds, the wait grows with the time that the producer has already spent retrying.
+ * The minimum and maximum time to wait for a producer to retry a failed record. After that, the report says that it
+ * gave up. Retry backoffs grow, so a producer that has been retrying for longer gets more time.
  */
 const PATIENCE_MS = [10_000, 35_000] as const
 const BACKOFF_GROWTH = 3
@@ -54,8 +54,8 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
 
   const stateOf = (first: Attempt, { send, record }: Attempt): Failed['state'] => {
     if (FINAL_ERRORS.includes(fates.answerTo(send))) return 'invalid'
-    // If a later Produce request was the first to store this key, assume that the application replaced the failed
-    // record.
+    // The application may have replaced the failed record with a new one instead of retrying it. Assume so if the
+    // record's key first reached the topic through a later request.
     if ((firstStored.get(keyInTopic(history, send, record)) ?? -1) > send && records.hasKey(record)) return 'replaced'
     const sentMs = sends.sentMs.get(send)
     // Find the first time that the application was killed after sending this request. `sentMs` is when the request
@@ -63,11 +63,11 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
     const killedMs = killsMs.find((atMs) => atMs >= sentMs - 1000)
     if (killedMs === undefined && exit?.code === 0 && exit.atMs >= sentMs && !history.isFull) return 'given up'
     const endMs = Math.min(killedMs ?? Number.POSITIVE_INFINITY, observedUntilMs(history))
-    // Retry backoffs grow, so a producer that has already been retrying for longer gets more time for its next retry.
+    // Estimate the producer's current retry backoff. The longer it has been retrying, the longer its backoff.
     const backoffMs = BACKOFF_GROWTH * (sentMs - sends.sentMs.get(first.send))
     const patienceMs = Math.min(Math.max(backoffMs, PATIENCE_MS[0]), PATIENCE_MS[1], stallMs)
-    // A later successful write to the same partition shows that the producer could have retried the failed record. If
-    // no retry follows within `patienceMs` of that write, the producer has given up.
+    // Once another write to the partition has succeeded, the producer should be able to retry the failed record too. If
+    // `patienceMs` then passes without a retry, assume that the producer has given up.
     if (endMs - (nextSuccessMs.get(send) ?? endMs) >= patienceMs) return 'given up'
     if (endMs - Math.max(sentMs, history.healedMs ?? endMs) >= stallMs) return 'given up'
     return killedMs === undefined ? 'may come again' : 'killed'
@@ -117,8 +117,8 @@ export function findGivenUp(producers: ProducerCase, rules: Rules, report: Repor
 }
 
 /**
- * For each batch in `wanted`, finds the next batch that the same client sent to the same partition and that was
- * acknowledged. Returns the times at which those acknowledged batches were sent.
+ * For each batch in `wanted`, looks for the next successful write by the same client to the same partition. Returns the
+ * times at which those writes were sent.
  */
 function nextSuccesses(
   { history: { sends }, fates }: ProducerCase,
@@ -139,10 +139,10 @@ const keyInTopic = ({ sends, records }: History, send: number, record: number): 
   records.keys.get(record) + sends.sourceOf(send).partition.topicHash
 
 /**
- * For each topic and record key in `attempts`, finds the first stored batch that has a record with that key. Values are
- * not compared, because an application may compute a new value when it sends a failed record again.
+ * For each record key in `attempts`, finds the first batch that stored that key in the topic. Values are ignored,
+ * because an application may compute a new value when it retries.
  *
- * @returns a map from a hash of topic and key to the batch's index in `History.sends`
+ * @returns a map from the hash of topic and key to the batch's index in `history.sends`
  */
 function firstStoredByKey({ history, fates }: ProducerCase, attempts: readonly Attempt[]): Map<number, number> {
   const { sends } = history

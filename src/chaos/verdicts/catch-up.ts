@@ -8,13 +8,13 @@ import { backlogsOf } from './stalled.ts'
 import type { Rules } from './verdict.ts'
 
 /**
- * How long to wait for outputs that are still missing although the application has committed the offsets of their input
- * records. The wait starts again whenever the number of missing outputs changes.
+ * An application may commit its input offsets before it writes the matching output. This is how long to wait for that
+ * output. The wait restarts whenever the number of missing outputs changes.
  */
 const RESULTS_MS = 10_000
 /**
- * Checking whether the application has caught up takes CPU time away from the brokers. So after a check that finds a
- * backlog, the next check waits this many times as long as the check took.
+ * Checking whether the application has caught up takes CPU time away from the brokers, so the checks are spaced out.
+ * With a factor of 5, a 100 ms check that finds a backlog is followed by a 500 ms pause.
  */
 const REST_FACTOR = 5
 

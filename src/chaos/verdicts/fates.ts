@@ -74,9 +74,8 @@ export class Fates {
   }
 
   /**
-   * Calls `visit` for the records of `partition` in the given offset range, in offset order. `fates` selects which
-   * batches are included, such as those of aborted transactions. The default includes only non-transactional and
-   * committed batches.
+   * Calls `visit` for each record of `partition` in the offset range, in offset order. By default, only committed and
+   * non-transactional records are visited. Pass `fates` to select other outcomes, such as aborted.
    */
   eachRecord(
     partition: PartitionHistory,
@@ -103,10 +102,8 @@ export class Fates {
   }
 
   /**
-   * Sets the outcome of each appended batch that was not truncated. A non-transactional batch is STORED. A
-   * transactional batch is STORED after a commit marker, ABORTED after an abort marker, and otherwise
-   * IN_OPEN_TRANSACTION. The batches are visited newest first, so that a transaction's marker is seen before its
-   * records.
+   * Works out what became of each batch that is still in the log: stored, aborted, or in an open transaction. The log
+   * is walked backwards, so that a transaction's commit or abort marker is seen before its batches.
    */
   #settle(partition: PartitionHistory): void {
     const { sends } = this.#history

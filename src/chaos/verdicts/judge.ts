@@ -99,8 +99,8 @@ function findExit({ exit, failures }: History, report: Report): void {
 }
 
 /**
- * Returns the last line of a program's output that names an error, or else its last line. The indented lines of a stack
- * trace and the messages of npm are passed over.
+ * Picks the line of a program's output that best explains its failure: the last one that mentions an error, ignoring
+ * stack frames and npm's messages. Falls back to the final line.
  */
 function errorLineOf(output: string): string | undefined {
   const lines = output.trim().split(/\r?\n/)

@@ -14,8 +14,8 @@ import { type Charge, nameOf, type Report } from './report.ts'
 import type { Rules } from './verdict.ts'
 
 /**
- * A callback for an input record for which the application under test has produced no result. `output` is the topic in
- * which the result was expected. It is undefined if the expected result is a side effect, such as a database row.
+ * Called when the application under test has produced no result for an input record. `output` is the topic that should
+ * hold the result, or undefined for results outside Kafka, such as database rows.
  */
 type OnMissing = (partition: PartitionHistory, record: number, offset: number, send: number, output?: string) => void
 
@@ -32,8 +32,8 @@ export class Outputs {
   }
 
   /**
-   * Counts the input records that have led to no result, and the input records whose offsets the application has not
-   * committed yet.
+   * Counts the input records that are still outstanding. A `missing` record has produced no result. An `unfinished`
+   * record has not had its offset committed yet.
    */
   countOpen(): { missing: number; unfinished: number } {
     const open = { missing: 0, unfinished: 0 }
@@ -47,8 +47,8 @@ export class Outputs {
     const onMissing: OnMissing = (partition, record, offset, send, output) => {
       const { client, groupId } = this.#consumerOf(partition)
       const sentMs = sends.sentMs.get(send)
-      // An application can lose a record if it is killed after committing the offset but before processing the record.
-      // So take the first kill after the record was sent as the time of the loss.
+      // The record may have been lost because the application was killed after committing the offset, but before
+      // processing the record. So use the first kill after the record was sent as the time of the loss.
       const atMs = killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs
       const outcome =
         output === undefined ? 'that were never reported as processed' : `whose keys never reached ${output}`
@@ -68,8 +68,8 @@ export class Outputs {
   }
 
   /**
-   * Finds the input records that have led to more than one output record or side effect. With `exactlyOnce` they are
-   * reported as faults, and otherwise only in a note.
+   * Finds input records that were processed twice, as shown by duplicate output records or side effects. Duplicates are
+   * faults if the run expects exactly-once processing. Otherwise the report only mentions them.
    */
   findTwice(report: Report): void {
     const { expect } = this.#rules
@@ -129,8 +129,7 @@ export class Outputs {
   }
 
   /**
-   * Calls `visit` once per input record that the application has not finished processing, and passes the record's
-   * partition. The check for missing output skips these records.
+   * For each input record that the application has not finished processing, calls `visit` with the record's partition.
    */
   #eachUnfinished(visit: (partition: PartitionHistory) => void): void {
     const inputs = new Set([...this.#rules.expect.map(({ input }) => input), ...this.#history.effects.keys()])
@@ -139,8 +138,8 @@ export class Outputs {
   }
 
   /**
-   * Returns the offset range of an input partition that the application has not finished processing. These records need
-   * not have a result yet. Records written after the cluster's recovery from the injected failures are not included.
+   * Returns the application's backlog in an input partition: the offsets that it has not processed, and so cannot have
+   * produced output for. The range ends where the log ended when the cluster recovered from the injected failures.
    */
   #unfinishedIn(partition: PartitionHistory): Range {
     const history = this.#history
@@ -150,8 +149,8 @@ export class Outputs {
     const groups = [...history.groups.values()].filter(
       ({ committed, clients }) => clients.size > 0 && ofTopic.some((one) => committed.has(one)),
     )
-    // Consumers without a group commit no offsets, so their progress is measured by the records delivered to them. This
-    // measure is used only after the injected failures have ended.
+    // The offset up to which consumers have received records. Consumers without a group commit nothing, so this is the
+    // only measure of their progress. It is used only after the injected failures have ended.
     const readTo = Math.max(0, ...[...partition.readers.values()].map(({ delivered }) => delivered.end))
     const committedTo = Math.min(...groups.map(({ committed }) => committed.get(partition)?.offset ?? 0))
     // True if one of the partition's consumers is in a group, and so can be expected to commit offsets.
@@ -162,15 +161,15 @@ export class Outputs {
   }
 
   /**
-   * Returns whether the application has stopped reading a topic for good. That is assumed if the topic's consumers have
-   * sent no Fetch for `stallMs` although the cluster has recovered from the injected failures.
+   * Returns whether the application seems to have stopped reading a topic for good. The sign is that its consumers have
+   * sent no Fetch for `stallMs` while the cluster was healthy.
    */
   #isUnread(topic: string): boolean {
     const { failures, healedMs, hasShareConsumers } = this.#history
     const silentSinceMs = observedUntilMs(this.#history) - this.#rules.stallMs
     if (hasShareConsumers || healedMs === undefined || healedMs > silentSinceMs) return false
-    // If a group member stopped fetching after the first injected failure, assume that it is stuck and did not stop on
-    // purpose.
+    // Returns whether a consumer has stopped fetching on purpose. If a group member stopped after the first failure was
+    // injected, assume that it got stuck instead.
     const isGone = ({ lastFetchMs, groupIds }: Client) =>
       lastFetchMs <= silentSinceMs && (groupIds.size === 0 || !failures.hadBegunBy(lastFetchMs))
     return this.#partitionsOf(topic).every(({ readers }) => [...readers.keys()].every(isGone))
@@ -250,8 +249,8 @@ export class Outputs {
   }
 
   /**
-   * Returns whether all partitions of a topic exist and have a leader, so that they can be checked. If `isComplete` is
-   * true, the chaos run must also have recorded all of the topic's records.
+   * Returns whether a topic can be checked, which requires a leader for each of its partitions.
+   * @param isComplete also require that the chaos run has observed every record of the topic
    */
   #isKnown(topic: string, isComplete = false): boolean {
     const known = this.#partitionsOf(topic).filter((partition) => !isComplete || partition.isComplete)
@@ -271,9 +270,9 @@ export class Outputs {
   }
 
   /**
-   * Returns the client and the group that consume a partition. If exactly one group reads the partition, the result has
-   * that group and the first of its clients that fetched from the partition. Otherwise the result has no group, and has
-   * a client only if exactly one client has fetched from the partition.
+   * Returns the group and the client to name as a partition's consumer in the report. A field is left undefined if it
+   * is ambiguous, for example when two groups read the partition. Within a group, the client that fetched first is
+   * chosen.
    */
   #consumerOf(partition: PartitionHistory): { client?: Client | undefined; groupId?: string | undefined } {
     const groups = [...this.#history.groups.values()].filter(

@@ -11,10 +11,7 @@ import type { Attempt } from './retries.ts'
 export interface ProducerCase {
   readonly history: History
   readonly fates: Fates
-  /**
-   * Has one list for each record that was sent again or was never acknowledged. The list holds all attempts to write
-   * that record.
-   */
+  /** The write attempts, grouped by record. Only retried or unacknowledged records are included. */
   readonly retries: readonly Attempt[][]
 }
 
@@ -28,8 +25,8 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
   for (let send = 0; send < sends.length; send++) {
     const { link, partition, acks, isTransactional } = sends.sourceOf(send)
     if (link === undefined || isTransactional || !fates.isAcknowledged(send) || fates.of(send) !== Fate.ABSENT) continue
-    // A batch sent with acks=0 counts as acknowledged at once. If the broker is still handling the request and has not
-    // appended the batch yet, the batch must not be reported as lost.
+    // An acks=0 batch counts as acknowledged as soon as it is sent. If the broker is still processing the request, the
+    // batch is not lost, just not appended yet.
     if (acks === 0 && sends.offsets.get(send) < 0 && sends.answeredMs.get(send) === Number.POSITIVE_INFINITY) continue
     const charge = lossCharge(history, send)
     for (let record = sends.firstRecord(send); record < sends.recordEnd(send); record++)
@@ -38,12 +35,12 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
 }
 
 /**
- * Takes all attempts to write one record, and returns the attempts that must not be reported as lost. Only the last
- * attempt can count as lost, because the producer retried the others.
+ * A producer may need several attempts to write one record. Returns the attempts to leave out of the report of lost
+ * records. That is all but the last attempt, or all of them if an earlier attempt is known to have stored the record.
  */
 function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
-  // A retry is not reported as lost if an earlier attempt was stored. This does not apply to a retry marked
-  // `isDoubtful`, which may really be a new record with the same content.
+  // A failed retry loses nothing if an earlier attempt was stored. But it must certainly be a retry: an attempt marked
+  // `isDoubtful` may be a new record with the same content.
   const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)
   return isStored ? attempts : attempts.slice(0, -1)
 }
@@ -65,7 +62,8 @@ function lossCharge({ sends, failures }: History, send: number): Charge {
 }
 
 /**
- * Reports the duplicates that arose when a record was stored, but its producer did not learn of that and sent it again.
+ * Reports duplicates caused by retries: the broker stored a record, but the producer got no acknowledgement and sent it
+ * again.
  */
 export function findDoubled({ history, fates, retries }: ProducerCase, report: Report): void {
   for (const attempts of retries) {
@@ -97,8 +95,8 @@ function addDoubled(history: History, original: Attempt, copy: Attempt, report: 
 }
 
 /**
- * Returns the details to report for a record that was sent again after the given attempt: the client that sent it, the
- * injected failure that caused the retry, and advice for fixing the client.
+ * Builds the chaos report's entry for a problem caused by a producer retry. The entry names the client, the injected
+ * failure that led to the retry, and how to fix the client.
  */
 export function retryCharge(
   { sends, failures }: History,

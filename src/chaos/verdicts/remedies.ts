@@ -1,9 +1,8 @@
 import { type Client, likelyLibrary } from '../evidence/clients.ts'
 
 /**
- * Advice on how to fix one mistake in an application, such as producing without idempotence. Each key names a client
- * library, and the value is the advice for that library. `other` covers all remaining libraries, and uses the setting
- * names of Apache Kafka's clients.
+ * Advice on how to fix one mistake, such as producing without idempotence, keyed by client library. `other` is the
+ * fallback, and uses Apache Kafka's setting names.
  */
 type Remedies = { readonly other: string } & Readonly<Record<string, string>>
 

@@ -1,5 +1,5 @@
-// This file finds the records that the report of a chaos run lists as `reordered`. Such a record was stored only when
-// it was retried, and so it follows a record that the same producer had sent later.
+// Finds the records that a retry put out of order during a chaos run. For example, a producer sends A and then B. A
+// fails and is retried, so the log holds B before A.
 import { firstIndex } from '../evidence/column.ts'
 import type { History } from '../evidence/history.ts'
 import { Fate } from './fates.ts'
@@ -29,8 +29,8 @@ export function findReordered(producers: ProducerCase, report: Report): void {
 }
 
 /**
- * Returns whether a newer record from the same producer was stored between a record's first attempt and its successful
- * retry.
+ * Returns whether a retried record was overtaken: before the retry succeeded, the broker stored a newer record from the
+ * same producer.
  */
 function isOvertaken(
   { history, fates }: ProducerCase,
@@ -51,9 +51,9 @@ function isOvertaken(
 }
 
 /**
- * Given all `attempts` to write one record, returns whether `other` is a newer record of the same producer. Compares
- * sequence numbers if the producer is idempotent, and timestamps otherwise. The order of arrival is not enough, because
- * a record's first attempt may never have reached a broker.
+ * `attempts` are all attempts to write one record. Returns whether the same producer created the record `other` after
+ * that one. This compares sequence numbers, or timestamps if the producer is not idempotent. Arrival order could
+ * mislead, because a record's first attempt may never reach a broker.
  */
 function isLater({ sends, records }: History, other: Attempt, attempts: readonly Attempt[]): boolean {
   const first = attempts[0]!
@@ -64,7 +64,8 @@ function isLater({ sends, records }: History, other: Attempt, attempts: readonly
       sends.producerEpochs.get(other.send) === sends.producerEpochs.get(first.send) &&
       sends.sequences.get(other.send) > sends.sequences.get(first.send)
     )
-  // Several producers may share a client id, so only a common connection proves that the producer is the same.
+  // Two writes are known to come from the same producer only if they used the same connection. A client id is no proof,
+  // since producers can share one.
   if (!attempts.some(({ send }) => sends.sourceOf(send).link === otherSource.link)) return false
   const laterByMs = (records.timestamps.get(other.record) - records.timestamps.get(first.record)) | 0
   return laterByMs > 0 || (laterByMs === 0 && otherSource.link === source.link)

@@ -16,8 +16,8 @@ export interface Charge {
   /** The injected failure, such as a broker crash, that triggered the problem. */
   readonly cause: Failure | undefined
   /**
-   * The phrase that describes the affected records in the message about a problem, such as "that client shop sent with
-   * acks=1". It is printed after the number of records and before their offsets.
+   * A phrase that describes the affected records. In "3 records that client shop sent with acks=1", it is the part
+   * after "3 records".
    */
   readonly what: string
   readonly remedy: string
@@ -75,8 +75,8 @@ export class Report {
   }
 
   /**
-   * Adds a note to the report. Calls with the same text produce a single note, in which the placeholder `{records}` is
-   * replaced by the sum of their `records` arguments.
+   * Adds a note to the report. Notes with the same text are merged, and their record counts are added up. The total
+   * replaces `{records}` in the text.
    */
   note(text: string, records = 1): void {
     this.#notes.set(text, (this.#notes.get(text) ?? 0) + records)

@@ -12,9 +12,7 @@ export interface Attempt {
   next?: Attempt
   /** The producer's previous attempt to write the same record. */
   previous?: Attempt
-  /**
-   * True if it is uncertain that this attempt is a retry of `previous`. It could be a new record with equal content.
-   */
+  /** True if this looks like a retry, but could also be a new record with the same content. */
   isDoubtful?: boolean
   /** True if this attempt was identified as a retry by its content alone, and not by a timestamp or sequence number. */
   isInferred?: boolean
@@ -27,10 +25,7 @@ export interface Attempt {
  * acknowledgement, the client may not have received the acknowledgement.
  */
 const IN_TRANSIT_MS = 250
-/**
- * The maximum number of earlier attempts that are examined when searching for the attempt that a retry repeats. The
- * oldest attempts are examined first.
- */
+/** To match a producer's retry with its original attempt, at most this many candidates are examined, oldest first. */
 const MAX_CANDIDATES = 16
 /**
  * These client libraries keep the timestamp of a record when they retry. Others, such as kafkajs, give the record a new
@@ -39,12 +34,10 @@ const MAX_CANDIDATES = 16
 const KEEP_TIMESTAMPS: readonly (string | null)[] = ['Java', 'librdkafka']
 
 /**
- * Finds the records that a producer sent more than once, or that were never acknowledged. Returns one list per record,
- * with the attempts to write that record, oldest first.
- *
- * A Produce request does not say that it is a retry, so retries are inferred. A record counts as a retry if it repeats
- * an earlier record whose acknowledgement the producer may not have received. The application could also have sent the
- * same content twice on purpose. If that cannot be ruled out, the retry is marked `isDoubtful`.
+ * Finds the records that were retried or never acknowledged, and returns each one's write attempts, oldest first.
+ * Produce requests do not mark retries, so they are inferred: the producer may have missed an acknowledgement, and then
+ * sends the same record again. If the application might have sent it twice on purpose, the attempt is marked
+ * `isDoubtful`.
  */
 export const findRetries = (history: History, fates: Fates): Attempt[][] => new RetryFinder(history, fates).find()
 
@@ -98,8 +91,8 @@ class RetryFinder {
   }
 
   /**
-   * Returns whether a batch has failed from the producer's point of view. If one batch in a request fails, kafkajs
-   * treats all batches in that request as failed.
+   * Returns whether the producer believes that a batch has failed. This can be true even though the broker acknowledged
+   * the batch: kafkajs fails a whole request when any one of its batches is refused.
    */
   #isUnconfirmed(send: number): boolean {
     const { sends } = this.#history
@@ -108,8 +101,8 @@ class RetryFinder {
   }
 
   /**
-   * Returns whether the broker's acknowledgement of a batch may have been lost in transit, because an injected failure
-   * ended the connection at about the time when the acknowledgement was sent.
+   * Returns whether the producer may have missed a batch's acknowledgement. This can happen if an injected failure
+   * broke the connection just as the broker answered.
    */
   #isAnswerInTransit(send: number): boolean {
     const { sends, failures } = this.#history
@@ -124,8 +117,8 @@ class RetryFinder {
   }
 
   /**
-   * Finds the retries among write attempts of one client that have the same topic, key and value. Attempts are matched
-   * first by sequence number, then by timestamp, and finally by content alone.
+   * Works out which of these write attempts are retries of earlier ones. All come from one client and have the same
+   * topic, key and value. They are matched by sequence number first, then by timestamp, and finally by content alone.
    */
   #link(attempts: readonly Attempt[]): void {
     const { sends, records } = this.#history
@@ -150,21 +143,23 @@ class RetryFinder {
 
     const originals = attempts.filter(({ previous }) => previous === undefined)
     const originalsByStamp = groupBy(originals, stampOf)
-    // A record with the same content and timestamp as an earlier record is probably a retry. But it may be a new record
-    // if the producer has deliberately sent identical records in separate batches, or if the application was killed
-    // between the two records.
+    // These records repeat the content and timestamp of an earlier record, so they are probably retries. That is
+    // doubtful in two cases:
+    // - The producer is known to send identical records on purpose, in separate batches.
+    // - The application was killed in between, and may have redone its work after the restart.
     for (const retry of byStamp) {
       const alike = originalsByStamp.get(stampOf(retry))
       const isUnique = alike === undefined ? originals.length === 1 : alike[0]!.send === alike.at(-1)!.send
       retry.isDoubtful = !isUnique || this.#isKilledBefore(retry)
     }
-    // These records have the key and value of an earlier record, but were not matched by sequence number or timestamp.
-    // Each may be a new record instead of a retry, and is marked `isDoubtful` if one of the conditions below holds.
+    // These records look like retries only because they repeat an earlier key and value. The application may have sent
+    // the same data twice on purpose, so mark them as doubtful if there is any sign of that.
     for (const retry of byContent) {
       const previous = retry.previous!
       retry.isInferred = true
       retry.isDoubtful =
-        // This client's library keeps the timestamp on a retry, so a new timestamp suggests a new record.
+        // This may not be a retry at all: the timestamp has changed, and this client library keeps the timestamp when
+        // it retries.
         isStampKept ||
         originals.length > 1 ||
         !isUnconfirmed(previous) ||
@@ -175,12 +170,10 @@ class RetryFinder {
   }
 
   /**
-   * Returns the attempts that are retries. Links each retry to the attempt that it repeats, through `previous` and
-   * `next`.
-   *
-   * @param signOf returns the value by which attempts are matched, such as the sequence number or the timestamp. It
-   *   returns undefined to skip an attempt.
-   * @param mayBeRepeated returns whether the producer may have retried an attempt, for example after an error.
+   * Returns the write attempts that are retries, and links each to the earlier attempt that it repeats.
+   * @param signOf returns the value by which a retry is matched to its original, such as the sequence number. If it
+   *   returns undefined, the attempt is ignored.
+   * @param mayBeRepeated returns whether the producer had a reason to retry, for example because it got an error
    */
   #pair(
     attempts: readonly Attempt[],
@@ -218,8 +211,8 @@ class RetryFinder {
   }
 
   /**
-   * Returns whether the application was killed between this attempt to write a record and the previous attempt. If so,
-   * this attempt is work that the restarted application has repeated, and not a retry by the producer.
+   * Returns whether the application was killed between two attempts to write the same record. If so, the second attempt
+   * comes from the restarted application and is not a producer retry.
    */
   #isKilledBefore({ send, previous }: Attempt): boolean {
     const { sends, killsMs } = this.#history

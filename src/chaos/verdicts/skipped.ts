@@ -1,5 +1,5 @@
-// This file finds the records that the report of a chaos run lists as `skipped`. A record is skipped if a group has
-// committed an offset beyond the record, although no consumer of that group has received the record.
+// This file finds the records that a consumer group skipped during a chaos run: the group committed past them, but none
+// of its consumers received them.
 import type { GroupHistory, Position } from '../evidence/group-history.ts'
 import type { History } from '../evidence/history.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'
@@ -39,8 +39,8 @@ function checkPosition(
   const ofMembers = readers.filter(({ client }) => clients.has(client)).map(({ delivered }) => delivered)
   const ofOthers = readers.filter(({ client }) => !clients.has(client)).map(({ delivered }) => delivered)
   const knownFrom = history.hasEarlierDeliveries ? (partition.earlierEnd ?? Number.POSITIVE_INFINITY) : 0
-  // Only records below the group's current committed offset can count as skipped. The group can still read all other
-  // records, even if it once committed a higher offset.
+  // Only records below the group's current committed offset can have been skipped. If the group committed offset 100
+  // and then rewound to 50, it will still read everything from 50 on.
   const committedTo = committed.get(partition)?.offset ?? 0
   const { logStartOffset } = history.leaderOf(partition)!.log
   const judged = new Ranges()

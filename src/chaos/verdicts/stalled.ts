@@ -12,8 +12,8 @@ import { nameOf, type Report } from './report.ts'
 import type { Rules } from './verdict.ts'
 
 /**
- * A range of records in one partition that a group has yet to consume and commit an offset for. The range includes only
- * records that were appended to the log before the injected failures ended.
+ * The records of one partition that a group still has to consume and commit. Records appended after the last injected
+ * failure ended are not included.
  */
 export interface Backlog extends Range {
   readonly groupId: string
@@ -49,8 +49,8 @@ function backlogIn(
   if (!readers.some(({ client }) => history.failures.hadBegunBy(client.lastFetchMs))) return undefined
   const { client } = readers.reduce((one, other) => (other.lastFetchMs > one.lastFetchMs ? other : one))
   const commit = group.committed.get(partition)
-  // A Fetch request does not name a consumer group. If a client id is used in several groups, only a committed offset
-  // proves that `group` consumes this partition. Without that proof, no backlog is reported.
+  // Skip the partition if it is unclear whether this group reads it. Fetch requests do not name a group, so when
+  // several groups share a client id, a committed offset is the only evidence.
   if (commit === undefined && client.groupIds.size > 1) return undefined
   const deliveredTo = Math.max(...readers.map(({ delivered, firstOffset }) => Math.max(delivered.end, firstOffset)))
   const { log, lastStableOffset } = history.leaderOf(partition)!

@@ -1,4 +1,4 @@
-/** A record that is affected by a problem that a chaos run has found. */
+/** Identifies a record in the report of a chaos run, such as a record that was lost or duplicated. */
 export interface JudgedRecord {
   readonly topic: string
   readonly partition: number
@@ -15,14 +15,14 @@ export interface JudgedRecord {
 }
 
 /**
- * A fault of the application under test, such as losing records. Each verdict is proved by the traffic recorded during
- * a chaos run.
+ * A problem that a chaos run has found in the application under test, such as lost records. Every verdict is backed by
+ * the recorded traffic.
  */
 export interface Verdict {
   readonly kind: 'lost' | 'doubled' | 'reordered' | 'skipped' | 'gave up' | 'stalled' | 'exited' | 'missing' | 'twice'
   /** Describes the fault, and says which client and which records it concerns. */
   readonly text: string
-  /** Says how to fix the fault. The text names settings as the client's library names them. */
+  /** Advice on how to fix the problem. It uses the setting names of the application's client library. */
   readonly remedy: string
   readonly clientId: string | null
   /** The client's library, such as `Java`, `librdkafka` or `kafkajs`, or null if it is unknown. */
@@ -41,9 +41,10 @@ export interface Verdict {
   /** The total number of affected records, for example of lost records. `records` lists at most 10,000 of them. */
   readonly count: number
   /**
-   * The affected records. If a producer stored a record again (`doubled`), the extra copy is listed. If the application
-   * processed an input record again (`twice`), the extra output record is listed, or the input record if there is no
-   * output topic. If an input record led to no output (`missing`), that input record is listed.
+   * The affected records. Which record is listed depends on the kind of problem:
+   * - `doubled` (produced twice): the extra copy.
+   * - `twice` (processed twice): the extra output record, or the input record if the application has no output topic.
+   * - `missing` (no output): the input record.
    */
   readonly records: readonly JudgedRecord[]
 }
@@ -57,8 +58,8 @@ export interface Judgement {
    */
   readonly provedNothing: boolean
   /**
-   * Additional sentences for the user. A note describes a check that was not made, a question that the brokers cannot
-   * answer from what they see, or a behavior of the application that is not a fault but is worth knowing about.
+   * Remarks for the user that are not verdicts, such as skipped checks, inconclusive evidence, and harmless but notable
+   * behavior of the application.
    */
   readonly notes: readonly string[]
   readonly failures: readonly {

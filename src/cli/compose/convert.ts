@@ -23,8 +23,8 @@ export class Conversion {
   readonly #image: string
   readonly #roles: ReadonlyMap<Service, Role>
   /**
-   * The services that the conversion removes from the Compose file. Each service name maps to the name of the broker
-   * that takes over the service's work, or to undefined if nothing replaces the service, as with ZooKeeper.
+   * Maps each service that is removed from the Compose file to the broker service that replaces it. The value is
+   * undefined if there is no replacement, as for ZooKeeper.
    */
   readonly #successors = new Map<string, string | undefined>()
 
@@ -97,9 +97,8 @@ export class Conversion {
   }
 
   /**
-   * Replaces every --zookeeper flag in a service's entrypoint and command by --bootstrap-server, as kafka-topics and
-   * kafka-configs need. The value of --bootstrap-server is an address that `broker` advertises and that other
-   * containers can reach. If `broker` has no such address, the service is left unchanged.
+   * Rewrites a service's commands to use --bootstrap-server instead of --zookeeper, which kafka-topics and
+   * kafka-configs no longer accept. This works only if `broker` advertises an address that other containers can reach.
    */
   #askBroker({ name, definition }: Service, broker: Service): void {
     const advertised = (broker.setting('advertised.listeners') ?? '')
@@ -187,9 +186,8 @@ const usesZooKeeper = (broker: Service): boolean =>
   broker.setting('zookeeper.connect') !== undefined && !broker.setting('process.roles')
 
 /**
- * Returns a key that identifies the cluster of `broker`. Two brokers get the same key if they name the same ZooKeeper
- * servers or the same controllers, in any order. A broker that names no server, or names localhost first, is a cluster
- * of its own.
+ * Returns a key that is the same for all brokers of one cluster: their list of ZooKeeper servers or controllers. If
+ * that list is empty or starts with localhost, the broker is a cluster of its own.
  */
 function clusterKeyOf(broker: Service): string {
   const key = usesZooKeeper(broker) ? 'zookeeper.connect' : 'controller.quorum.voters'

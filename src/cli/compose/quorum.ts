@@ -15,8 +15,8 @@ export function formQuorum(brokers: readonly Service[]): void {
   const port = freePort(FIRST_CONTROLLER_PORT, brokers)
   const voters = brokers.map(({ name }, index) => `${ids[index]}@${name}:${port}`).join()
   for (const [index, broker] of brokers.entries()) {
-    // A broker with TLS or SASL needs an explicit listener.security.protocol.map, because the controller listener
-    // defaults to PLAINTEXT only if all other listeners are PLAINTEXT.
+    // The added controller listener must use PLAINTEXT. That is the default on an all-PLAINTEXT broker. A broker with
+    // TLS or SASL needs it spelled out in listener.security.protocol.map.
     const protocols =
       broker.setting('listener.security.protocol.map') ?? (hasTlsOrSasl(broker) ? ownProtocols(broker) : undefined)
     if (broker.setting('broker.id') !== ids[index]) broker.unset((key) => key === 'broker.id')
@@ -31,8 +31,8 @@ export function formQuorum(brokers: readonly Service[]): void {
 }
 
 /**
- * Returns the lowest free port number, starting at `wanted`. A port is free if it is not in `taken`, and no broker has
- * it in its listeners or in controller.quorum.voters.
+ * Returns the first port from `wanted` upwards that is not in use. It skips the ports in `taken`, in the brokers'
+ * listeners and in controller.quorum.voters.
  */
 export function freePort(wanted: number, brokers: readonly Service[], taken: readonly string[] = []): string {
   const texts = brokers.flatMap((broker) => [listenersOf(broker), broker.setting('controller.quorum.voters') ?? ''])
@@ -66,7 +66,10 @@ const listenerNames = (broker: Service): string[] =>
     .split(',')
     .flatMap((entry) => entry.split(':')[0]!.trim().toUpperCase() || [])
 
-/** Returns a listener.security.protocol.map that maps each listener name to the security protocol of the same name. */
+/**
+ * Returns a listener.security.protocol.map for listeners that are named after their protocols, such as
+ * `PLAINTEXT:PLAINTEXT,SSL:SSL`.
+ */
 const ownProtocols = (broker: Service): string =>
   listenerNames(broker)
     .map((name) => `${name}:${name}`)

@@ -6,14 +6,17 @@ import { allText, isMapping, listOf, type Mapping, namesIn, setUnlessEmpty, text
 /** For each removed service, the name of the broker that has taken its place; undefined if none has. */
 export type Successors = ReadonlyMap<string, string | undefined>
 
-/** Updates a service's `depends_on` and `links`: each removed service is replaced by the broker that took its place. */
+/**
+ * Updates a Compose service's `depends_on` and `links` after other services have been removed. A reference to a removed
+ * service is redirected to the broker that replaces it.
+ */
 export function followSuccessors(
   { name, definition }: Service,
   successors: Successors,
   brokers: ReadonlySet<string>,
 ): void {
-  // Maps a dependency on a removed service to its replacement. If the service being updated is itself a broker, the
-  // dependency is dropped, because dependencies between brokers could form a cycle.
+  // Redirect a dependency on a removed service to the broker that replaces that service. A broker just loses such a
+  // dependency, because brokers that depend on each other could form a cycle.
   const successorOf = (old: string) =>
     !successors.has(old) ? old : brokers.has(name) ? undefined : successors.get(old)
   const { depends_on: dependencies, links } = definition

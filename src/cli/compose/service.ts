@@ -61,7 +61,10 @@ export class Service {
     environment[index < 0 ? environment.length : index] = `${name}=${value}`
   }
 
-  /** Removes each environment variable that sets a broker configuration key for which `isUnwanted` returns true. */
+  /**
+   * Removes unwanted broker settings from the service's environment. `isUnwanted` is given the config key, such as
+   * `log.dirs` for the variable KAFKA_LOG_DIRS.
+   */
   unset(isUnwanted: (key: string) => boolean): void {
     const isKept = (name: string) => !isUnwanted(keyOfVariable(name) ?? '')
     const { environment } = this.definition

@@ -38,8 +38,8 @@ export function reasonToKeep(service: Service, part: Part, brokers: readonly Ser
     )
     return isRestricted ? 'it has a login or is read-only, which you must set up yourself for --console' : undefined
   }
-  // On a broker with a login or ACLs, the built-in schema registry needs a login of its own. That cannot be set up
-  // automatically, so keep the existing registry service.
+  // Keep the user's schema registry service if the brokers use authentication or ACLs. Odradek's built-in registry
+  // would then need TLS and authentication too, and this command cannot set those up.
   if (!brokers.every(isOpen))
     return 'the brokers require a login or have ACLs, so --schema-registry needs TLS and a login, which you must set up yourself'
   const isSecured = [...service.variables].some(([name, value]) => /AUTHENTICATION/.test(name) || /^https:/.test(value))

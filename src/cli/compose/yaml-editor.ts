@@ -99,8 +99,8 @@ export class Editor {
   }
 
   /**
-   * Returns a node that holds `wanted`, to replace a YAML alias. If the alias refers to a map, the new node uses a
-   * merge key (`<<`) where possible, to inherit the unchanged entries of that map.
+   * Returns a YAML node with the value `wanted`, to put in place of an alias such as `*base`. For a map, it tries to
+   * write `<<: *base` followed by only the entries that differ.
    */
   #updateAlias(alias: Alias, wanted: Value): Node | null {
     const current = this.#current(alias)
@@ -119,8 +119,8 @@ export class Editor {
   }
 
   /**
-   * Updates a YAML list to the wanted items. An existing node is reused if its item is unchanged, or if it has the form
-   * NAME=value and only the value changes.
+   * Updates a YAML list in place, reusing its existing nodes where possible. Items of the form NAME=value are matched
+   * by name.
    */
   #updateList(list: YAMLSeq, wanted: readonly Value[]): void {
     const nameOf = (value: Value | undefined) =>
@@ -137,8 +137,8 @@ export class Editor {
   #updateMap(map: YAMLMap, wanted: Mapping): void {
     const merge = map.items.find((pair) => keyOf(pair) === MERGE_KEY)
     const merged = merge && this.#current(merge.value)
-    // A YAML merge key (`<<`) makes this map inherit all entries of another map. The merge key can stay only if every
-    // inherited key also occurs in `wanted`, the map's new content.
+    // With a merge key (`<<`), this map inherits all entries of another map. A single inherited entry cannot be
+    // removed, so keep the merge key only if all of them are still wanted.
     const keepsMerge =
       merged !== undefined && Object.keys(inheritedFrom(merged)).every((key) => Object.hasOwn(wanted, key))
     const inherited = keepsMerge ? inheritedFrom(merged) : {}

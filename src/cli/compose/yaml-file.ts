@@ -43,7 +43,9 @@ export class YamlFile {
     return this.#errorAt(found ? (found.key as Node).range![0] : 0, problem)
   }
 
-  /** Returns the text of the YAML file after it has been edited to hold `content`. */
+  /**
+   * Updates the YAML document to match `content`, and returns its text. The original formatting is kept where possible.
+   */
   print(content: Value): string {
     const style = this.#style()
     const editor = this.#editor()
@@ -51,8 +53,8 @@ export class YamlFile {
     this.#document.contents = root
     const text = this.#document.toString({ ...style, lineWidth: 0, nullStr: '' })
     const restored = withOriginalParts(text, root, this.#text, editor.changed)
-    // `restored` keeps the user's formatting by copying text from the original file. If the indentation has changed,
-    // the copied text may parse differently. In that case, return the reformatted `text`.
+    // Prefer `restored`, which keeps the user's formatting by pasting in parts of the original file. Pasting can break
+    // the indentation and change what the YAML means. In that case, fall back to the reformatted `text`.
     return isDocumentOf(restored, content) ? restored : text
   }
 
@@ -81,8 +83,8 @@ function isDocumentOf(text: string, content: Value): boolean {
 }
 
 /**
- * Takes the newly printed YAML, and replaces each unchanged entry by its text from the original file. This undoes the
- * YAML printer's changes to line breaks and to spaces inside brackets.
+ * Keeps the user's formatting by copying each unchanged entry from the `original` file into the `printed` YAML. The
+ * YAML printer would otherwise change line breaks and the spaces inside brackets.
  */
 function withOriginalParts(printed: string, root: Node | null, original: string, changed: ReadonlySet<Node>): string {
   const parts: string[] = []
@@ -107,10 +109,7 @@ function withOriginalParts(printed: string, root: Node | null, original: string,
   return parts.join('') + printed.slice(copiedTo)
 }
 
-/**
- * Returns the first and the last node of a YAML entry: the key and the value of a map entry, or the same node twice for
- * a list item.
- */
+/** Returns the nodes with which a YAML entry begins and ends: `[key, value]` in a map, and `[item, item]` in a list. */
 function endsOf(item: unknown): readonly [first: Node, last: Node] | undefined {
   if (isNode(item)) return [item, item]
   const { key, value } = (item ?? {}) as { key?: unknown; value?: unknown }

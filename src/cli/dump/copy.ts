@@ -18,8 +18,8 @@ const FETCH_BYTES = 2 * 1024 * 1024
 const PARTITIONS_PER_FETCH = 64
 const LEADERS_AT_ONCE = 4
 /**
- * If the transfer rate is limited, each Fetch asks for only as many bytes as the limit allows in this many seconds.
- * This avoids bursts of load on the source cluster.
+ * In a rate-limited dump, each Fetch asks for this many seconds' worth of data: 1 MB at 10 MB/s. This avoids bursts of
+ * load on the source cluster.
  */
 const FETCH_SECONDS = 0.1
 
@@ -48,17 +48,14 @@ export async function copyRecords(client: Client, options: CopyOptions): Promise
   const work = async () => {
     for (let next = byLeader.pop(); next !== undefined; next = byLeader.pop()) await fetcher.copyFrom(...next)
   }
-  // Several workers copy from different leaders concurrently. All of them must have ended before a failure is reported.
-  // Otherwise the caller's retry would write to partitions that a worker is still writing to.
+  // If one worker fails, wait for the others before throwing. The caller may retry, and the retry must not overlap with
+  // workers that are still writing.
   const workers = Array.from({ length: LEADERS_AT_ONCE }, () => work().catch((error) => fetcher.fail(error)))
   await Promise.all(workers)
   if (fetcher.failure !== undefined) throw fetcher.failure
 }
 
-/**
- * The part of a Fetch response that concerns one partition, together with the object that writes that partition's
- * records to the output directory.
- */
+/** The batches fetched for one partition, and the writer (`copy`) that saves them to the dump. */
 type Answer = CommittedBatches & { readonly copy: PartitionCopy }
 
 /**
@@ -74,8 +71,8 @@ function advance({ copy, errorCode, next }: Answer): boolean {
 }
 
 /**
- * Fetches partitions from their leaders until a fetch or a file write fails. All fetches share one limit on the
- * transfer rate.
+ * Fetches the records for `odradek dump` from the partition leaders. All fetches share one rate limit. Fetching stops
+ * if a fetch or a file write fails.
  */
 class Fetcher {
   failure: Error | undefined
@@ -95,8 +92,8 @@ class Fetcher {
   }
 
   /**
-   * Copies the given partitions from the broker that leads them, until all are done or the copying from any broker has
-   * failed.
+   * Copies the given partitions from their leader. Stops early if the dump has failed, even if the failure concerns
+   * another broker.
    */
   async copyFrom(leaderId: number, copies: PartitionCopy[]): Promise<void> {
     if (leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(copies[0]!))
@@ -118,9 +115,8 @@ class Fetcher {
         // batches are written to disk.
         writing = this.#writeSoon(answers).catch((error) => this.#failForGood(error))
         for (const { copy, errorCode } of answers) await this.#checkError(copy, leaderId, errorCode)
-        // An empty response means that the leader's high watermark is still below the offset to copy up to. A new
-        // leader's high watermark can lag until its followers have fetched, so an empty response is treated as a
-        // temporary error.
+        // There are still records to copy, so an empty response means that the high watermark is lagging. That happens
+        // briefly after a leader change, so treat it as a retriable error.
         const isEmpty = partitions.every(({ errorCode, next }) => errorCode === ErrorCode.NONE && next === undefined)
         if (isEmpty && throttleTimeMs === 0) check(ErrorCode.OFFSET_NOT_AVAILABLE, partitionText(active[0]!))
         await this.#pause(partitions, sentMs, throttleTimeMs)
@@ -131,8 +127,8 @@ class Fetcher {
   }
 
   /**
-   * Stores the error of a failed file write, which must end the dump. Overwrites any earlier error, because the caller
-   * would resume copying if it saw a retriable error.
+   * Ends the dump after a failed file write. Any earlier error is overwritten, because it might be a retriable one,
+   * which would make the caller resume copying.
    */
   #failForGood(error: Error): void {
     this.failure = error
@@ -144,16 +140,15 @@ class Fetcher {
   }
 
   /**
-   * Advances the fetch offsets immediately, but writes the fetched batches only after the next Fetch has been sent. The
-   * buffers that hold the batches are not reused until they have been written.
+   * Advances the fetch offsets now, and writes the batches to disk once the next Fetch has been sent. That way,
+   * fetching and writing overlap. The batches' buffers are not reused until they have been written.
    */
   async #writeSoon(answers: readonly Answer[]): Promise<void> {
     const advanced = answers.filter(advance)
     const held = advanced.flatMap(({ batches }) => batches[0]?.buffer ?? [])
     for (const buffer of held) hold(buffer)
-    // Let the next Fetch go out before these batches are written to disk, so that the broker works on it in the
-    // meantime. This takes two iterations of the event loop, because the client sends its requests only at the end of
-    // the current iteration.
+    // Send the next Fetch before writing these batches to disk, so that the broker can work on it meanwhile. The client
+    // sends requests only at the end of an event loop iteration, so yield twice.
     await nextIteration()
     await nextIteration()
     for (const answer of advanced) this.#write(answer)

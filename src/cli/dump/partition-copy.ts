@@ -53,9 +53,8 @@ export class PartitionCopy {
   }
 
   /**
-   * Returns a batch with only those records of `batch` that lie within the offset range to be copied. The other records
-   * must not be copied, since they may have been deleted on purpose. The result always has the current batch format,
-   * even if `batch` is a message set from before Kafka 0.11.
+   * Trims a batch to the offset range being dumped, so that deleted records do not reappear in the dump. Also converts
+   * message sets from before Kafka 0.11 to the current batch format.
    */
   #withinRange(batch: BatchView): BatchView | undefined {
     const from = this.#written ?? this.#start
@@ -68,9 +67,9 @@ export class PartitionCopy {
   }
 
   /**
-   * Finishes the copy, and returns its offset range and its segments. If the range ends in records that were aborted or
-   * removed by compaction, an empty batch is written at the last offset of the range. A log that is restored from the
-   * copy then has the same end offset as the source. Compaction in Apache Kafka uses the same technique.
+   * Finishes the copy, and returns its offset range and segments. The copy must have the same end offset as the source.
+   * If it ends early because the last records were aborted or compacted away, an empty batch is written at the last
+   * offset. Apache Kafka's compaction does the same.
    */
   finish(): DumpedPartition {
     if ((this.#written ?? this.#start) < this.end)

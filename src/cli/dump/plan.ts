@@ -26,8 +26,8 @@ const INHERITED = ['cleanup.policy', 'max.message.bytes', 'message.timestamp.typ
 /** The user's choice of what `odradek dump` copies. */
 export interface Selection {
   /**
-   * The topics to copy. An empty list means all topics that are not internal. If `groups` names any groups, an empty
-   * list means only the topics for which those groups have committed offsets.
+   * The topics to copy. If empty, it defaults to the topics in which `groups` have committed offsets. If `groups` is
+   * empty too, all non-internal topics are copied.
    */
   readonly topics: readonly string[]
   /** The groups whose committed offsets are copied. An empty list means all groups. */
@@ -147,8 +147,9 @@ async function chooseTopics(client: Client, selection: Selection, groups: readon
 }
 
 /**
- * Returns each group with only its committed offsets for `topics`. A group that has no committed offset for any of
- * `topics` is left out. If the user listed that group in `named`, this function throws instead.
+ * Keeps only the committed offsets that belong to `topics`. A group with no offsets left is omitted.
+ * @param named the groups that the user asked for with --group. If one of these has no offsets left, the function
+ *   throws.
  */
 function groupsIn(topics: ReadonlySet<string>, groups: readonly DumpedGroup[], named: readonly string[]) {
   return groups.flatMap((group): DumpedGroup[] => {
@@ -166,7 +167,7 @@ function ownConfigs(configs: readonly Config[]): Record<string, string> {
   return Object.fromEntries(configs.filter(isSet).flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
 }
 
-/** Returns a warning for each group that has a committed offset outside the range of offsets that is copied. */
+/** Returns a warning for each group whose committed offset lies outside the dumped range. */
 function positionsOutside(groups: readonly DumpedGroup[], ranges: readonly Position[]): string[] {
   const byKey = new Map(ranges.map((range) => [partitionKey(range), range]))
   return groups.flatMap(({ groupId, offsets }) => {

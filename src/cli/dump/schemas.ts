@@ -133,8 +133,8 @@ async function versionsNamed(registry: RegistryClient, names: ReadonlySet<number
 async function readVersion(registry: RegistryClient, { subject, version }: VersionName): Promise<ImportedVersion[]> {
   const found = (await registry.byVersion(subject, version)) as Partial<ImportedVersion> | undefined
   if (found === undefined) return []
-  // Older registries omit the `deleted` field. If the field is missing, request the version again without
-  // `deleted=true`. The version is soft-deleted if this second request finds nothing.
+  // Older registries omit the `deleted` field. To find out anyway, request the version without `?deleted=true`. If it
+  // is not found that way, it is soft-deleted.
   const deleted = found.deleted ?? (await registry.get(`${subjectPath(subject)}/versions/${version}`)) === undefined
   const { id, guid, schemaType, schema, references, metadata, ruleSet } = found
   const optional = { ...(guid && { guid }), ...(metadata && { metadata }), ...(ruleSet && { ruleSet }) }

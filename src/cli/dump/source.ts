@@ -33,14 +33,11 @@ export class Source {
    */
   readonly #brokers = new Set<string>()
   /**
-   * How long `odradek dump` keeps retrying without progress. The value is copied from the client's timeout once a
-   * connection has succeeded. Until then it is undefined, and failures are not retried.
+   * How long `odradek dump` keeps retrying without progress. It is undefined until the first connection succeeds, so a
+   * failure to connect at the start is not retried.
    */
   #timeoutMs: number | undefined
-  /**
-   * The time of the first failure since the copying last made progress. It is undefined if nothing has failed since
-   * then.
-   */
+  /** When the current streak of failures began. It is reset to undefined whenever the dump makes progress. */
   #failingSinceMs: number | undefined
 
   constructor(bootstrap: Bootstrap) {
@@ -49,8 +46,8 @@ export class Source {
   }
 
   /**
-   * Call this whenever records have been copied. After the next failure, `run` again has the full timeout for its
-   * retries.
+   * Resets the retry timeout. Call this whenever records have been copied, so that a dump gives up only when it stops
+   * making progress.
    */
   progressed(): void {
     this.#failingSinceMs = undefined
@@ -71,8 +68,8 @@ export class Source {
         const servers = [this.#bootstrap.servers, ...this.#brokers].join()
         return await withClient({ ...this.#bootstrap, servers }, attempt, CLIENT_ID)
       } catch (error) {
-        // Do not retry if the cluster has never answered, since the address or the credentials are probably wrong. Do
-        // not retry a permanent error from `step` either.
+        // Give up on a permanent error. Also give up if no connection has ever succeeded (`#timeoutMs` is still unset),
+        // because the address or the credentials are then probably wrong.
         if (this.#timeoutMs === undefined || (isConnected && !isPassing(error as Error))) throw error
         this.#failingSinceMs ??= performance.now()
         if (performance.now() - this.#failingSinceMs < this.#timeoutMs) continue

@@ -26,9 +26,8 @@ const quotaEntity = (entities: readonly Entity[]): QuotaEntity =>
   )
 
 /**
- * Returns the entity whose SCRAM passwords the command reads or changes. The command must select only the entity type
- * `users`, and either one named user or all users. For any other selection, the result is undefined. It is undefined
- * for the default user too, because the default user has no passwords.
+ * Only users have SCRAM passwords. If the command selects one named user or all users, this returns that entity. It
+ * returns undefined for anything else, such as the default user (name '') or a user combined with a client id.
  */
 const scramUser = ([first, ...more]: readonly Entity[]): Entity | undefined =>
   first?.type === 'users' && first.name !== '' && more.length === 0 ? first : undefined

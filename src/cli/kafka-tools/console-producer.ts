@@ -123,8 +123,8 @@ async function produce(
       }
     }
   } finally {
-    // Close standard input, since a pending read would keep the process alive. As in Apache Kafka, the records that
-    // precede an invalid line are still sent.
+    // Close standard input, or a pending read would keep the process alive. Then flush: like Apache Kafka's tool, this
+    // one still sends the records that it read before an invalid line.
     process.stdin.destroy()
     await producer.flush()
   }

@@ -59,8 +59,9 @@ export const tool: Tool = {
       if (!(error instanceof ClientError)) throw error
       print('', `Error: Executing consumer group command failed due to ${javaText(error)}`)
       printError(javaText(error))
-      // Like Apache Kafka's tool, exit with 0 after an error response from a broker. Other errors, such as an
-      // unreachable broker, fail the command so that it can serve as a health check.
+      // Returning true means exit code 0. Apache Kafka's tool exits with 0 even when the broker answers with an error,
+      // so this one does too. Other failures, such as an unreachable broker, exit non-zero, which makes the command
+      // usable as a health check.
       return error.errorCode !== undefined
     }
     return true

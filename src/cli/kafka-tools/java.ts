@@ -6,9 +6,9 @@ import { ClientError } from '../../client/client-error.ts'
 import { CommandError } from '../command-error.ts'
 
 /**
- * Maps an error code to the name and message of its Java exception, where these differ from the defaults. An entry has
- * `name` if the exception's name cannot be derived from the name of the error code. An entry has `message` if scripts
- * depend on the exact text.
+ * Special cases for printing a Kafka error code as a Java exception:
+ * - `name`: the exception's name, if it cannot be derived from the error code.
+ * - `message`: Java's exact wording, if scripts depend on it.
  */
 const EXCEPTIONS: Readonly<Record<number, { readonly name?: string; readonly message?: string }>> = {
   [ErrorCode.TOPIC_ALREADY_EXISTS]: { name: 'TopicExists' },
@@ -39,9 +39,8 @@ export function exceptionText(errorCode: number, fromBroker?: string | null): st
 }
 
 /**
- * Returns the text that Kafka's Java client would show for an error. By default, the text is the exception's class name
- * and message. To get only the message, pass `exceptionMessage` as the second argument. An error without a Kafka error
- * code keeps its own message.
+ * Formats an error as Kafka's Java client would. An error without a Kafka error code keeps its own message.
+ * @param word the formatter; the default gives `<exception class>: <message>`
  */
 export const javaText = (error: Error, word = exceptionText): string =>
   error instanceof ClientError && error.errorCode !== undefined

@@ -21,8 +21,8 @@ export function lineReader(properties: Properties): (line: Buffer) => NewRecord 
   let lineNumber = 0
 
   /**
-   * Splits the bytes at the first separator. If there is no separator, this function throws, unless the property
-   * `ignore.error` is set. In that case it returns `[null, bytes]`.
+   * Splits the bytes at the first separator. A missing separator is an error. With `ignore.error=true`, it yields
+   * `[null, bytes]` instead.
    */
   function cut(bytes: Buffer, separator: string, problem: () => string): [Buffer | null, Buffer] {
     const at = bytes.indexOf(separator)

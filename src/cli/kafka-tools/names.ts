@@ -22,8 +22,8 @@ const TOOLS: Readonly<Record<string, () => Promise<{ tool: Tool }>>> = {
 export const KAFKA_TOOL_NAMES: readonly string[] = Object.keys(TOOLS)
 
 /**
- * Returns a function that runs the Kafka tool named by `word`. That function resolves to true if the tool succeeded.
- * Returns undefined if no tool has that name.
+ * Looks up a Kafka tool by name, with or without `.sh`. The returned function runs the tool and resolves to true on
+ * success.
  */
 export function kafkaTool(word: string | undefined): ((args: readonly string[]) => Promise<boolean>) | undefined {
   const name = word?.replace(/\.sh$/, '')

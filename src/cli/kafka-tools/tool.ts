@@ -33,8 +33,7 @@ export async function runTool(name: string, tool: Tool, args: readonly string[])
   const help = () => helpText(name, { ...tool, options })
   try {
     const line = new CommandLine(args, { ...tool, options })
-    // As in Apache Kafka, a tool without subcommands treats --help as a usage error, whereas a tool with subcommands
-    // prints its help as normal output.
+    // Mimic Apache Kafka: in a tool that has no subcommands, --help is reported as a usage error.
     if (args.length === 0 || (line.has('help') && !tool.commands)) throw new UsageError(tool.about)
     if (line.has('help')) print(tool.about, help())
     else if (line.has('version')) print(KAFKA_VERSION)

@@ -25,7 +25,7 @@ const FILTERS = [
   'unavailable-partitions',
 ]
 
-/** Maps each option that is valid only with certain actions (such as --create) to those actions. */
+/** The actions with which each option may be used. For example, --replication-factor requires --create. */
 const ACTIONS_OF: Readonly<Record<string, readonly Action[]>> = {
   config: ['create'],
   partitions: ['alter', 'create'],
@@ -167,7 +167,7 @@ function assignmentsOf(line: CommandLine): number[][] | undefined {
 async function alter(client: Client, line: CommandLine): Promise<void> {
   const count = line.integer('partitions')!
   const topics = await existingTopics(client, line)
-  // Refuse internal topics up front, so that a refusal does not leave some of the topics changed.
+  // Check for internal topics before changing any topic, so that the command is not refused halfway through.
   guardInternalTopics('addPartitions', namesOf(topics), guardOptions(line))
   for (const { name, partitions } of topics) {
     const assignments = assignmentsOf(line)?.slice(partitions.length)

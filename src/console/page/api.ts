@@ -48,7 +48,7 @@ export interface Loaded<T> {
   readonly data?: T
   readonly atMs?: number
   readonly error?: ApiError
-  /** True while a reload takes so long that `data` may be outdated. */
+  /** True if a reload is taking unusually long, so `data` may be out of date. */
   readonly isLate?: boolean
 }
 

@@ -3,8 +3,8 @@ import type { Group, GroupEvents } from '../answers.ts'
 type Events = GroupEvents['events']
 
 /**
- * Matches the word "member" followed by the member id of a classic group, in the text of a group event. Such a member
- * id consists of a client id and a UUID. The pattern captures the client id.
+ * Matches `member <client id>-<UUID>`, which is how event texts refer to a member of a classic group. Captures the
+ * client id.
  */
 const CLASSIC_MEMBER = /\bmember (.+?)-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/g
 

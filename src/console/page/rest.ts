@@ -1,14 +1,14 @@
 const POLL_MS = 1500
 /**
- * After a request, a page pauses for the request's duration times this factor. Slow requests are thus repeated less
- * often, which reduces the load on a large cluster.
+ * The pause between two polls, as a multiple of the response time. A large cluster that answers slowly is therefore
+ * polled less often, which reduces its load.
  */
 const REST_FACTOR = 20
 const MAX_POLL_MS = 20_000
 
 /**
- * Returns how long to wait before reloading a route's data. The wait depends on the faster of the last two requests, so
- * a single slow response does not lengthen it.
+ * Returns how long the page waits before it polls the server again. The slower the server responds, the longer the
+ * wait. Only the faster of the last two responses is used, so that one outlier has no effect.
  */
 export const restMs = (tookMs: number, tookBeforeMs: number): number =>
   Math.min(MAX_POLL_MS, Math.max(POLL_MS, REST_FACTOR * Math.min(tookMs, tookBeforeMs)))

@@ -10,8 +10,8 @@ import type { Pace } from './pace.ts'
 const LARGE_BYTES = 4 * 1024 * 1024
 
 /**
- * Only one HTTP request at a time may process large batches, so the requests form a queue. This promise resolves when
- * the last request in the queue has ended.
+ * HTTP requests take turns processing large batches. This promise is the tail of their queue: the next request waits
+ * for it.
  */
 let largeBatchesDone: Promise<unknown> = Promise.resolve()
 

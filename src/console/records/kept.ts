@@ -43,10 +43,9 @@ export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers
 }
 
 /**
- * Returns whether a key or value that could not be decoded with a schema is probably a plain binary integer. Such an
- * integer often begins with a zero byte, as data with a schema id does. A key counts as an integer if it has 4 or 8
- * bytes. A value counts as an integer if it has 4 bytes, or if it has 8 bytes and its apparent schema id is 0, which no
- * schema has.
+ * Guesses whether a key or value that failed to decode is just a binary int32 or int64. Small integers get mistaken for
+ * schema-encoded data, because both begin with a zero byte. For an 8-byte record value, the length is not proof enough:
+ * the bytes in the place of the schema id must also be 0, an id that no schema has.
  */
 export const isPlainInteger = (bytes: Buffer, part: RecordPart): boolean =>
   bytes.length === 4 || (bytes.length === 8 && (part === 'key' || bytes.readInt32BE(1) === 0))
@@ -100,10 +99,8 @@ async function decoding(
 }
 
 /**
- * Returns a record for the page, with its key and value decoded by their schemas.
- *
- * @param headerNames the names of the headers to show in the list of records. If the record has several headers with
- *   the same name, the last one is shown.
+ * Prepares a record for display in the web console, decoding its key and value with their schemas.
+ * @param headerNames the headers to include. If a name occurs more than once in the record, the last header wins.
  */
 export async function shown(
   record: KeptRecord,

@@ -31,9 +31,9 @@ export class Page {
     this.#ofScans.set(scan, state)
     state.count += records.length
     for (const record of records) {
-      // The page of records is sorted by rank. A record's rank is its timestamp (negated for newest first), but never
-      // less than the previous rank in the same partition. This keeps each partition's records in offset order, so that
-      // paging skips no record.
+      // Records are sorted by `rank`, which is their timestamp (negated for newest first). Timestamps can be out of
+      // order, so never let the rank decrease within a partition. Paging continues by offset, and would skip records if
+      // the sort reordered a partition.
       state.rank = Math.max(state.rank, this.#sign * record.timestamp)
       this.#entries.push({ record, scan, rank: state.rank })
     }

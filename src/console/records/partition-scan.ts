@@ -12,8 +12,8 @@ import { type Hit, marksOf } from './filter/marks.ts'
 import { type KeptRecord, kept, VIEWS } from './kept.ts'
 
 /**
- * A backward (newest first) scan reads a partition one range of offsets at a time. It aims to read this many bytes for
- * each range.
+ * Kafka can only fetch forwards, so a newest-first scan steps back through the partition in windows. This is the target
+ * size of a window.
  */
 const WINDOW_BYTES = 2 * 1024 * 1024
 /**
@@ -46,8 +46,8 @@ export class PartitionScan {
   high: number
   readonly #options: ScanOptions
   /**
-   * The number of offsets that one step of a backward scan covers. Kafka reads only forward, so the step starts this
-   * many offsets before `high`.
+   * Kafka cannot fetch backwards. So a backward scan repeatedly jumps back by this many offsets and reads forward from
+   * there.
    */
   #window: number
   /** The offsets of records that the filter could not test, each with the reason. */
@@ -66,8 +66,8 @@ export class PartitionScan {
   }
 
   /**
-   * Returns the offsets of the records that the filter could not test, each with the reason. Offsets that the next
-   * request will search again are omitted.
+   * Lists the records that the search filter could not decode, each with the reason. Records that the next request will
+   * scan again are left out.
    */
   undecoded(): [offset: number, reason: string][] {
     return [...this.#undecoded].filter(([offset]) => offset < this.low || offset >= this.high)
@@ -130,8 +130,8 @@ export class PartitionScan {
       for (const each of read.filter(({ batch }) => batch.baseOffset < this.high)) {
         found.push(...(await this.#matches(each, limit)))
         found.splice(0, found.length - limit)
-        // `start` tracks the lowest offset that this call has searched. It can drop below the offset that was fetched,
-        // because a Fetch returns whole batches and `#matches` also searches their earlier records.
+        // Track the lowest offset searched so far. A Fetch returns whole batches, so this can be lower than the fetch
+        // offset.
         start = Math.max(this.low, Math.min(start, each.batch.baseOffset))
         bytes += each.batch.bytes.length
       }
@@ -147,8 +147,8 @@ export class PartitionScan {
   }
 
   /**
-   * Returns copies of the matching records in a batch. If the number of matches exceeds `most`, a backward scan gets
-   * the last matches and a forward scan gets the first matches.
+   * Returns copies of up to `most` matching records from the batch. A forward scan takes the first matches, and a
+   * backward scan the last.
    */
   async #matches({ batch, transaction }: ReadBatch, most: number): Promise<KeptRecord[]> {
     const { reader } = this.#options

@@ -15,27 +15,25 @@ import { Page } from './page.ts'
 import { PartitionScan } from './partition-scan.ts'
 
 /**
- * The time after which a request of a filtered search returns the matches found so far. The HTTP client can then show
- * the progress, or stop the search.
+ * A filtered search responds after this long with the matches so far, so that the browser can show progress or cancel.
  */
 const FILTERED_MS = 250
 /**
- * The time limit for a search request without a filter. It is generous, because the response is sorted correctly by
- * timestamp only if every partition has been read. Such a request reads few records, and normally finishes much sooner.
+ * The time limit for a search without a filter, which normally finishes much sooner. The limit is generous, because the
+ * results can be merged in timestamp order only after every partition has been read.
  */
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * A client that polls for new records sends a list with one offset per partition. The list's maximum length is the
- * number of searched partitions plus this constant. Further entries are ignored.
+ * A client that polls for new records sends an offset for each partition, possibly including partitions outside the
+ * search. This is how many extra entries the list may have. The rest are ignored.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
 
 /**
- * The number of partitions that a search reads concurrently, and the size of each Fetch. A broker in the same process
- * gets one small Fetch request at a time, so that its clients never wait long. For other brokers, concurrency hides the
- * network's latency.
+ * How many partitions a search reads at once, and how much per Fetch. If the broker shares this process, reads are
+ * small and sequential, so as not to delay its clients. For remote brokers, parallel reads hide the network latency.
  */
 const READING = {
   besideBroker: { readers: 1, fetchBytes: 128 * 1024 },
@@ -63,8 +61,8 @@ interface Start {
 }
 
 /**
- * Runs one request of a record search, and returns the next matching records. The partitions are merged by timestamp,
- * and each partition's records stay in offset order. This function never runs on a broker's event loop.
+ * Returns the next page of records that match a search. Records from different partitions are interleaved by timestamp,
+ * while those of one partition stay in offset order. Searches never run on a broker's event loop.
  */
 export const search = (call: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Found> =>
   BatchReader.use(paceOf(call.client.system, false), (reader) => searchWith(reader, call, partitions, wanted))
@@ -140,8 +138,8 @@ const headerNamesOf = (records: readonly KeptRecord[]): string[] =>
   [...new Set(records.flatMap(({ headers }) => headers.map(({ key }) => key)))].slice(0, MAX_HEADER_NAMES)
 
 /**
- * Returns a message that says why the search skips a partition that could not be read. It throws instead for a lost
- * connection, an exceeded quota or a missing permission, so that the whole request fails.
+ * Turns a partition's read error into a message for the user, so that the search can go on without that partition.
+ * Throws for errors that should fail the whole request: a lost connection, an exceeded quota or a missing permission.
  */
 function problemOf(partition: LedPartition, error: unknown): string {
   if (error instanceof ClientError && error.errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED)
@@ -158,8 +156,8 @@ const shortened = (problems: readonly string[]): readonly string[] =>
 
 /** Decodes the cursor that a client sends to continue a search. It lists the offset ranges still to be searched. */
 const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => ({
-  // A valid cursor has at most one range per partition. Decode one range more than that, so that `searchWith` notices
-  // an overlong cursor and rejects it.
+  // A valid cursor has at most one offset range per partition. Decode up to one extra range, so that a cursor with too
+  // many can be detected and rejected later.
   ranges: unpacked('cursor', cursor, 3, partitions.length + 1),
   ends: null,
   problems: [],
@@ -184,11 +182,12 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
     // log, the topic has been recreated, and `last` is ignored.
     const last = seen.get(partition.partition) ?? 0
     seen.set(partition.partition, end)
-    // `start` is -1 if a search by time found no record recent enough, which leaves nothing to search.
+    // A search by timestamp gives a `start` of -1 if all records are older than the timestamp. Using `end` instead
+    // makes the search range empty.
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })
-  // `ends` goes back to the client for its next poll. It includes the offsets that the client sent for partitions
-  // outside this search.
+  // `ends` holds the offset at which the client's next poll resumes each partition. Partitions that were not searched
+  // keep the offset that the client sent.
   return { ranges, ends: packed([...seen]), problems: [...new Set([...ends.problems, ...starts.problems])], leftOut }
 }

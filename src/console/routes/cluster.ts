@@ -78,8 +78,7 @@ async function brokersOf(client: Client, topics: readonly TopicMetadata[], sizes
       address: formatHostPort(address),
       rack,
       isBroker: true,
-      // A broker counts as live only if it also accepts a connection. Being unfenced is not enough, because a dead
-      // broker is not fenced while there is no active controller.
+      // Try to connect as well, because a dead broker stays unfenced while there is no active controller.
       isLive: !isFenced && (await client.broker(id).then(Boolean, () => false)),
       leaders: led.get(id)?.length ?? 0,
       replicas: hosted.get(id)?.length ?? 0,

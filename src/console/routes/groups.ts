@@ -20,7 +20,7 @@ import { sum } from '../sum.ts'
 const ID = required('string', 'Id of the group.')
 
 interface Found extends Pick<GroupInfo, 'groupId' | 'type' | 'state' | 'assignor' | 'members'> {
-  /** False if the coordinator has listed the group but not described it, so that its members are unknown. */
+  /** False if the group is known only from ListGroups. Its members are then unknown. */
   readonly isDescribed: boolean
   /** False if the coordinator has not returned the offsets of the group. */
   readonly hasOffsets: boolean
@@ -61,8 +61,8 @@ async function oneGroup(client: Client, id: string): Promise<Found> {
 }
 
 /**
- * Returns the partitions in which a group has committed an offset, or that are assigned to one of its members. The
- * offset is -1 if none is committed.
+ * Returns a group's committed offset for each of its partitions. An assigned partition without a commit is listed with
+ * offset -1.
  */
 function partitionsOf({ members, offsets }: Found): CommittedOffset[] {
   const assigned = members.flatMap(({ partitions }) => partitions.map((partition) => ({ ...partition, offset: -1 })))
@@ -74,8 +74,7 @@ async function withLeaders(client: Client, partitions: readonly CommittedOffset[
   const wanted = new Set(partitions.map(partitionKey))
   const topics = [...new Set(partitions.map(({ topic }) => topic))]
   const all = () => client.topics(null)
-  // If the Metadata request for the named topics fails, as it does when one of them has been deleted, request the
-  // metadata of all topics instead.
+  // Asking for topics by name fails if one of them has been deleted, so fall back to asking for all topics.
   const found = await (topics.length > partSize(client) ? all() : client.topics(topics).catch(all))
   return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
 }
@@ -206,8 +205,8 @@ export const GROUPS = [
         partition === undefined
           ? ledPartitions((await client.topics(null)).filter(({ name }) => topics.has(name)))
           : await namedPartitions(client, [`${topic}:${partition}`])
-      // A shift by N records needs a committed offset to start from, so it skips partitions that have none. Other kinds
-      // of offset reset include those partitions, so that consumers do not fall back to auto.offset.reset.
+      // Shifting by N records works only for partitions that have a committed offset. Every other kind of reset applies
+      // to all partitions, so that consumers do not fall back to auto.offset.reset.
       const hasOffset = new Set(committed.map(partitionKey))
       const partitions = all.filter((partition) => target.kind !== 'shift' || hasOffset.has(partitionKey(partition)))
       const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: [] })

@@ -29,12 +29,9 @@ const DEFAULT_LIMIT = 50
 const MAX_LIMIT = 200
 const MAX_HEADER_COLUMNS = 10
 const MAX_DOWNLOAD_RECORDS = 1000
-/**
- * The size limit of one download response. The response ends with the record that takes the total size over this limit.
- * The HTTP client then requests the remaining records separately.
- */
+/** Downloads are split into responses of about this size. The last record of a response may go over the limit. */
 const MAX_DOWNLOAD_BYTES = 4 * 1024 * 1024
-/** When the size of a download is computed, this many bytes of overhead are added for each record header. */
+/** The overhead per record header that is assumed when estimating the size of a download. */
 const HEADER_BYTES = 100
 const MAX_RECORD_BODY_BYTES = 16 * 1024 * 1024
 
@@ -107,8 +104,7 @@ async function write(
   if (to.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(to))
   await ownLoopTurn()
   const batch = { ...to, records: buildBatch({ records: [{ timestamp, key, value, headers }] }) }
-  // The Produce request's timeout is half of the Kafka client's timeout. If the request times out on the broker, the
-  // broker's error therefore arrives before the client stops waiting.
+  // Give the broker only half of the client's timeout, so that its timeout error arrives before the client gives up.
   const timeoutMs = Math.ceil(client.timeoutMs / 2)
   const outcome = await produceBatch(await client.broker(to.leaderId), batch, { acks, timeoutMs })
   checkAll([outcome])

@@ -1,4 +1,5 @@
-// These routes serve what several pages show: the cluster's state, and the earlier samples for the plots.
+// Routes for data that several pages of the web console share: the cluster's current state, and the past measurements
+// for the plots.
 
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { clusterInfo } from '../../client/cluster-info.ts'

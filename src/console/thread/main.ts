@@ -51,8 +51,8 @@ const target = ownTarget(listener, hasTls ? tlsClient : undefined)
 const ownServers = new Set(target.servers.map(formatHostPort))
 const sessions = new Sessions({
   ...target,
-  // The console's Kafka client caches the list of topics until `metadataVersion` changes. The version is known only if
-  // `server` runs in this process. Returning undefined turns the cache off.
+  // The Kafka client caches the topic list until the metadata changes. The console can see such changes only for
+  // brokers in this process. For other brokers, return undefined, which disables the cache.
   metadataVersion: (server) => (ownServers.has(formatHostPort(server)) ? last.metadataVersion : undefined),
 })
 

@@ -5,9 +5,8 @@ import { type Registry, registryWith } from '../registry.ts'
 import type { SchemaQuestion } from './messages.ts'
 
 /**
- * Returns the schema registry that the console's worker thread uses for one HTTP request. Each schema is requested from
- * the main thread only once. The record decoder therefore always gets the same object for a schema, and parses it only
- * once.
+ * Gives the console's worker thread access to the main thread's schema registry, for one HTTP request. Lookups are
+ * cached, so that each schema is fetched and parsed only once.
  */
 export function parentRegistry(): Registry {
   const answers = new Map<string, Promise<never>>()

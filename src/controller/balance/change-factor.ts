@@ -21,8 +21,8 @@ export function planFactor(view: PlanView, topic: string, factor: number, inSync
 }
 
 /**
- * Evens out the number of replicas per broker in a plan that changes a topic's replication factor. It changes only
- * which brokers gain a new replica or lose an existing one, so the amount of data to copy stays the same.
+ * Adjusts a plan for changing a topic's replication factor, so that the brokers end up with similar replica counts. It
+ * only changes which brokers gain or lose a replica, so no extra data has to be copied.
  */
 function even(layout: Layout, topic: string, inSync: InSync): void {
   const changed = layout.partitions.filter((one) => one.topic === topic && one.replicas.length !== one.original.length)
@@ -38,8 +38,9 @@ function even(layout: Layout, topic: string, inSync: InSync): void {
 }
 
 /**
- * Returns whether a planned replica can be placed on broker `to` instead of `from` without copying more data. That is
- * so if neither broker holds the partition yet, or if both hold it and `to` is in sync.
+ * Returns whether putting a replica on broker `to` instead of `from` needs no extra copying. There are two such cases:
+ * - Neither broker has the partition yet, so it is copied either way.
+ * - Both have it, and `to` is in sync.
  */
 function isEquallyGood(
   layout: Layout,
@@ -65,8 +66,11 @@ function grow(layout: Layout, partition: PlannedPartition): boolean {
 }
 
 /**
- * Removes one replica from a partition. The criteria, in order of priority: remove a replica that is out of sync, keep
- * the preferred leader, remove a replica that shares a rack, and relieve a broker with many replicas.
+ * Removes the replica that a partition can best do without. In order of priority, it looks for one that:
+ * 1. is out of sync,
+ * 2. is not the preferred leader,
+ * 3. shares its rack with another replica,
+ * 4. is on a heavily loaded broker.
  */
 function shrink(layout: Layout, partition: PlannedPartition, inSync: InSync): void {
   const brokers = partition.replicas.map((id) => layout.broker(id))

@@ -12,7 +12,7 @@ export function drain(layout: Layout): void {
   }
 }
 
-/** Moves replicas out of racks that have more replicas of a partition than necessary. */
+/** Moves replicas so that each partition is spread as evenly as possible over the racks. */
 export function spreadOverRacks(layout: Layout): void {
   for (const partition of layout.partitions) {
     if (partition.frozen) continue

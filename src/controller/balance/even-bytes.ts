@@ -4,11 +4,14 @@ import { type Layout, lowest, type PlannedBroker, type PlannedPartition } from '
 const TOLERANCE = 0.1
 /** Two brokers count as balanced if the sizes of their data differ by no more than this many bytes. */
 const SMALL_GAP = 64 * 1024 * 1024
-/** The smallest improvement that is worth copying data for, as a fraction of the average bytes per broker. */
+/**
+ * A replica move is only worth the copying if it improves the balance by at least this much. The value is a fraction of
+ * the average bytes per broker.
+ */
 const MIN_IMPROVEMENT = 0.02
 /**
- * Limits the search for a swap between two brokers. On the broker with more data, only this many leader replicas and
- * this many follower replicas are considered, the largest of each kind.
+ * Limits the search for a replica swap between two brokers. On the broker with more data, the search tries only the
+ * largest replicas: this many leaders and this many followers.
  */
 const MAX_CANDIDATES = 200
 const MAX_STEPS = 10_000

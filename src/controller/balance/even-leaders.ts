@@ -2,9 +2,8 @@ import { evenOut, type Step } from './even-out.ts'
 import { type Layout, lowest, type PlannedBroker, type PlannedPartition } from './layout.ts'
 
 /**
- * Evens out the number of preferred leaders per broker. Usually it is enough to reorder the replicas of partitions,
- * which moves no data. Reordering cannot change the leader of a partition that has a single replica. If such partitions
- * prevent a balance, two brokers exchange replicas.
+ * Evens out the number of preferred leaders per broker. It first reorders replica lists, which moves no data. Where
+ * that is not enough, as with single-replica partitions, it swaps replicas between brokers.
  */
 export function evenLeaders(layout: Layout): void {
   demoteDrained(layout)
@@ -12,10 +11,7 @@ export function evenLeaders(layout: Layout): void {
   while (exchange(layout)) rotate(layout)
 }
 
-/**
- * If a partition's preferred leader is a broker that is being drained, chooses another of the partition's replicas as
- * the preferred leader. Only replicas on the brokers in `layout.members` can be chosen.
- */
+/** Moves preferred leadership off the brokers that are being drained, to other replicas of the same partitions. */
 function demoteDrained(layout: Layout): void {
   for (const partition of layout.partitions) {
     const first = partition.replicas[0]
@@ -60,8 +56,10 @@ function* transferable(from: PlannedBroker, to: PlannedBroker): Generator<Planne
 }
 
 /**
- * Returns the cost of making broker `to` the preferred leader of a partition in a reassignment plan. The cost is 0 if
- * this restores the partition's original preferred leader, 1 if the plan changes the partition anyway, and 2 otherwise.
+ * Returns the cost of making broker `to` the partition's preferred leader. The costs favor small reassignment plans:
+ * - 0 if it restores the original preferred leader
+ * - 1 if the partition is already in the plan
+ * - 2 if it adds the partition to the plan
  */
 function rotationCost({ original, replicas }: PlannedPartition, to: PlannedBroker): number {
   if (original[0] === to.id) return 0
@@ -69,9 +67,8 @@ function rotationCost({ original, replicas }: PlannedPartition, to: PlannedBroke
 }
 
 /**
- * Swaps two replicas between a broker that leads many partitions and a broker that leads few. A leader replica moves to
- * the broker that leads few, and a follower replica of another partition moves in the opposite direction. Returns false
- * if no such swap is possible.
+ * Evens out leadership by swapping two replicas. A broker that leads many partitions gives a leader replica to a broker
+ * that leads few, and takes a follower replica in return. Returns false if no swap is possible.
  */
 function exchange(layout: Layout): boolean {
   const members = layout.members.toSorted((one, other) => other.leads.size - one.leads.size)

@@ -10,7 +10,7 @@ export interface EvenOutOptions {
   /** Returns the load of a broker, such as its number of replicas. */
   load(member: PlannedBroker): number
   /**
-   * Returns whether broker `from` can hand one replica or one leadership, whichever is being balanced, to broker `to`.
+   * Returns whether one unit of load, such as a replica or a leadership, can move from broker `from` to broker `to`.
    */
   canMove(from: PlannedBroker, to: PlannedBroker): boolean
   /**
@@ -27,10 +27,9 @@ export interface EvenOutOptions {
 }
 
 /**
- * Evens out the loads of the brokers, until they differ by at most one or cannot be improved. Each step moves one unit
- * of load, such as a replica, between two brokers. If no direct step is possible, the load is passed along a path of
- * intermediate brokers. A path is used only if its last broker has at least two units less than its first. Shorter
- * paths are tried first. Among paths of equal length, the one that ends at the least loaded broker is preferred.
+ * Evens out the brokers' loads (such as replica counts), ideally until they differ by at most one. Each step moves one
+ * unit of load to a broker that has at least two units fewer. The move may be indirect: A gives one to B, and B gives
+ * one to C. Shorter chains are preferred, and ties go to the least loaded destination.
  */
 export function evenOut(work: EvenOutOptions): void {
   const blocked = new Set<string>()
@@ -70,8 +69,8 @@ function findPath(work: EvenOutOptions, blocked: ReadonlySet<string>): Step[] | 
 }
 
 /**
- * Searches breadth first for a chain of brokers along which one unit of load can pass from `source` to a less loaded
- * broker. Among chains of equal length, the one that ends at the least loaded broker is found first.
+ * Finds the shortest chain of moves that shifts one unit of load from `source` to a less loaded broker, such as A to B
+ * and then B to C. Ties go to the least loaded destination.
  */
 function pathFrom(work: EvenOutOptions, source: PlannedBroker, blocked: ReadonlySet<string>): Step[] | undefined {
   const { members, load } = work

@@ -3,8 +3,8 @@ import type { Layout, PlannedBroker, PlannedPartition } from './layout.ts'
 
 export interface Choice {
   /**
-   * Returns whether any replica can move from broker `from` to broker `to`. It must be fast, since it is called far
-   * more often than `choose`.
+   * Returns whether any replica can move from broker `from` to broker `to`. The planner calls this very often, so it
+   * must be fast.
    */
   canMove(from: PlannedBroker, to: PlannedBroker): boolean
   /**

@@ -72,8 +72,8 @@ export class Layout {
   }
 
   /**
-   * Moves a replica to another broker. The new broker takes the old broker's position in the replica list, so if the
-   * old broker was the preferred leader, the new broker becomes the preferred leader.
+   * Moves a replica to another broker. It keeps its position in the replica list, so preferred leadership moves with
+   * it.
    */
   move(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): void {
     partition.replicas[partition.replicas.indexOf(from.id)] = to.id
@@ -103,8 +103,9 @@ export class Layout {
   }
 
   /**
-   * Returns how this move changes the number of replicas that the plan must copy. The result is 1 if the replica leaves
-   * the partition's original set of brokers, -1 if it returns to that set, and otherwise 0.
+   * Returns how many replica copies a move adds to the plan. Only brokers that did not originally host the partition
+   * need a copy. So a move from an original broker to a new one costs 1, the reverse costs -1, and any other move costs
+   * 0.
    */
   cost(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): number {
     const isNew = (id: number) => (partition.original.includes(id) ? 0 : 1)

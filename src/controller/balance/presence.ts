@@ -33,9 +33,8 @@ export class Presence {
   }
 
   /**
-   * Records which brokers are live in the metadata image. Returns true if a broker has joined the cluster, or has been
-   * gone for so long that its replicas must be moved. A broker that returns within `delayMs` does not count as having
-   * joined.
+   * Updates the set of live brokers from the metadata image. Returns true if a broker has joined, or has been gone so
+   * long that its replicas must move. A quick restart counts as neither.
    */
   observe(image: MetadataImage, nowMs: number): boolean {
     this.#nowMs = nowMs

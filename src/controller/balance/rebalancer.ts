@@ -45,18 +45,18 @@ export interface RebalancerOptions {
 }
 
 /**
- * Reassigns partitions after a broker has joined, or has been gone for longer than the configured delay. The active
- * controller creates one rebalancer for each of its terms. The rebalancer uses the same requests as clients, so
- * ListPartitionReassignments shows its reassignments and clients can cancel them. If a user reassigns partitions by
- * hand, the rebalancer does not change the result until the next time a broker joins or leaves. The rebalancer starts
- * no reassignment while it waits for an absent broker to return.
+ * Reassigns partitions automatically when a broker joins or leaves. An absent broker gets a grace period to come back,
+ * during which no reassignment starts. A user's manual reassignments are kept until the next time a broker joins or
+ * leaves.
+ * The rebalancer uses ordinary admin requests, so clients can list and cancel its reassignments. A controller creates a
+ * new rebalancer each time it becomes active.
  */
 export class Rebalancer {
   readonly #options: RebalancerOptions
   readonly #presence: Presence
   /**
-   * Whether a rebalance is wanted. It is set when brokers join or leave, or when the previous controller seems to have
-   * left a rebalance unfinished. It is cleared when no reassignment is running or left to start.
+   * True while the cluster needs rebalancing: brokers have joined or left, or the previous controller's rebalance looks
+   * unfinished. It is cleared when all reassignments are done.
    */
   #wanted = false
   #queue: Move[] = []
@@ -131,7 +131,7 @@ export class Rebalancer {
   }
 
   /**
-   * Cancels reassignments to brokers that have been gone for so long that their replicas are being moved away. Such
+   * Cancels reassignments to brokers that have been down for so long that the rebalancer has given up on them. These
    * reassignments would never finish.
    */
   async #cancelLost(image: MetadataImage): Promise<void> {
@@ -164,8 +164,8 @@ export class Rebalancer {
   }
 
   /**
-   * Replaces the queue of moves with a new plan if the queue is empty, or if the replicas of a queued partition have
-   * changed since its move was planned.
+   * Plans new partition moves when the queue is empty. It also replans if a partition's replicas have changed while its
+   * move was waiting in the queue.
    */
   async #updateQueue(): Promise<void> {
     const { target, logger } = this.#options
@@ -187,8 +187,8 @@ export class Rebalancer {
   }
 
   /**
-   * Removes reassignments from the front of the queue and returns them. The parameter `free` is the maximum number to
-   * return, not counting reassignments that only reorder replicas.
+   * Takes the next reassignments off the queue, to fill the `free` slots. A reassignment that only reorders replicas
+   * copies no data, and needs no slot.
    */
   #nextMoves(free: number): Move[] {
     let left = free
@@ -256,8 +256,8 @@ function reassigning(image: MetadataImage): { topic: string; partition: Partitio
 }
 
 /**
- * Returns whether an earlier rebalance seems unfinished. It does if reassignments are running, or if some broker holds
- * less than half the average number of replicas.
+ * Looks for signs that an earlier rebalance is unfinished: a running reassignment, or a broker with less than half the
+ * average number of replicas.
  */
 function isUnfinished(image: MetadataImage): boolean {
   const held = new Map([...image.cluster.brokers.keys()].map((id) => [id, 0]))

@@ -63,10 +63,10 @@ export function unthrottleOf(brokers: readonly number[], topics: readonly string
 }
 
 /**
- * Returns the config changes that remove the rebalancer's replication throttles, even those set under an earlier
- * controller. A broker's throttle is recognized as the rebalancer's if its leader and follower rates both equal
- * `bytesPerSecond`. If any broker has such a throttle, the lists of throttled replicas are also removed from all
- * topics.
+ * Returns the config changes that remove the rebalancer's replication throttles. A throttle's origin is not recorded,
+ * and the throttle may predate a controller failover. So the rebalancer recognizes its own by value: the broker's
+ * leader and follower rates both equal `bytesPerSecond`. If any broker has such a throttle, the lists of throttled
+ * replicas are also removed from all topics.
  */
 export function unthrottle(image: MetadataImage, bytesPerSecond: number): ConfigChange[] {
   const rate = String(bytesPerSecond)

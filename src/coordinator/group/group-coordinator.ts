@@ -66,9 +66,8 @@ interface GroupCounts {
 }
 
 /**
- * The group coordinator. It serves the groups that are stored in the partitions of `__consumer_offsets` that this node
- * leads. Its methods resolve once the changes that they report are committed. An error that has a Kafka error code is
- * returned in the response, and does not reject the promise.
+ * The group coordinator, for the partitions of `__consumer_offsets` that this node leads. Its methods respond only
+ * after the group's changes are committed. Kafka errors are returned in the response, not thrown.
  */
 export class GroupCoordinator {
   /** Handles JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */
@@ -139,10 +138,7 @@ export class GroupCoordinator {
     this.#counters.topicCreations++
   }
 
-  /**
-   * Deletes the offsets that any group has for the topics in `deleted`. If an entry of `deleted` has no topic id, the
-   * offsets to delete are identified by the topic name alone.
-   */
+  /** Removes every group's offsets for the deleted topics. A topic given without an id is matched by name. */
   async onTopicsDeleted(deleted: readonly { name: string; topicId?: string }[]): Promise<void> {
     const topics = new Map(deleted.map(({ name, topicId }) => [name, topicId ?? ZERO_UUID]))
     const writes = [...this.#runtime.shards()].map(({ partition }) =>

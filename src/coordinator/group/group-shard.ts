@@ -30,10 +30,10 @@ const ofType = <Type extends AnyModernGroup['type']>(type: Type, group: AnyModer
   group?.type === type ? (group as Extract<AnyModernGroup, { type: Type }>) : undefined
 
 /**
- * Holds the groups and committed offsets of one partition of `__consumer_offsets`. This state changes only when records
- * are replayed. A group id belongs to one group type at a time: classic, consumer, share or streams. For each classic
- * group, including a group whose first record is not committed yet, the shard also keeps a ClassicGroup object. That
- * object holds what is not stored in records: the connected members and their waiting requests.
+ * The groups and committed offsets of one partition of `__consumer_offsets`, built by replaying its records. A group id
+ * has one type at a time: classic, consumer, share or streams.
+ * Classic groups also have state outside the records. A ClassicGroup object tracks their connected members and waiting
+ * requests, even before the group's first record is committed.
  */
 export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly env: GroupEnvironment
@@ -43,7 +43,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly #modern: TimelineMap<string, AnyModernGroup>
   readonly #timeline: Timeline
   readonly #storedBytes: StoredBytes
-  /** Counts the estimated memory used by the members of classic groups and by the task offsets of streams groups. */
+  /** An estimate of the memory taken by classic groups' members and streams groups' task offsets. */
   readonly #liveBytes = new Meter()
 
   constructor({ timeline, timers }: ShardContext<GroupRecord>, env: Omit<GroupEnvironment, 'timers'>) {
@@ -189,7 +189,10 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return new Set([...this.#live.keys(), ...this.#modern.keys(), ...this.offsets.groupIds()])
   }
 
-  /** Yields each group with its id. Records above the high watermark of `__consumer_offsets` are ignored. */
+  /**
+   * Yields the id and the committed state of each group. Changes that are still being replicated in
+   * `__consumer_offsets` are not included.
+   */
   *committedGroups(): Iterable<readonly [string, Group]> {
     for (const groupId of this.groupIds()) {
       const group = this.committedGroup(groupId)
@@ -204,21 +207,22 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {
     if (value !== null) {
       this.#stored.set(groupId, value)
-      // Drop any leftover consumer group with this id. An older Kafka release can delete a consumer group without
-      // deleting its regex subscription records. Replaying those records brings the consumer group back.
+      // The id now belongs to a classic group, so any consumer group with this id is a leftover. Older Kafka releases
+      // delete a consumer group but leave its regex subscription records, and replaying those records brings the group
+      // back.
       if (this.consumer(groupId)) this.#modern.delete(groupId)
       return
     }
     this.#stored.delete(groupId)
     const group = this.#live.get(groupId)
-    // The record is a tombstone, so remove the classic group. The group can still have members only if it is being
-    // converted to a consumer group. REBALANCE_IN_PROGRESS tells those members to rejoin.
+    // A tombstone removes the classic group. If the group still has members, it is being converted to a consumer group,
+    // so tell them to rejoin.
     if (group) this.#fail(group, ErrorCode.REBALANCE_IN_PROGRESS)
   }
 
   /**
-   * Replays a record of a consumer, share or streams group. A record with a value creates its group if necessary,
-   * replacing any group of the other two types that has the same id. A tombstone for an unknown group is ignored.
+   * Replays a record of a consumer, share or streams group. Any record but a tombstone creates the group if necessary.
+   * An id can name only one group, so a new share group, for example, replaces a consumer group with the same id.
    */
   #replayModern(record: ModernRecord): void {
     const { type, groupId, part, value } = record

@@ -41,8 +41,8 @@ export interface Group {
 }
 
 /**
- * Returns whether an offset commit identifies no group member. TxnOffsetCommit before v3 never identifies a member, and
- * relies on the transactional id for fencing (KIP-447).
+ * Returns whether an offset commit was sent without a member id, instance id or generation. TxnOffsetCommit before v3
+ * has none of these fields, and relies on the transactional id for fencing (KIP-447).
  */
 export const isAnonymous = ({ generationId, memberId, groupInstanceId }: CommitCommand): boolean =>
   generationId < 0 && memberId === '' && groupInstanceId === null

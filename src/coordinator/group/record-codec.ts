@@ -13,8 +13,8 @@ import { streamsFromWire, streamsToWire } from './streams/record-codec.ts'
 const GROUP_VALUE_VERSION = 3
 const OFFSET_VALUE_VERSION = 4
 /**
- * The only version of the OffsetCommit record value that has an expire timestamp. An offset is stored in this version
- * if its request specifies a retention time.
+ * An offset that was committed with an explicit retention time is stored in this record version. No other version has a
+ * field for the expiry time.
  */
 const EXPIRING_OFFSET_VALUE_VERSION = 1
 

@@ -4,13 +4,14 @@ import type { Clock } from '../../base/time.ts'
 const MIB = 1024 * 1024
 const WARNING_INTERVAL_MS = 60_000
 /**
- * The fraction of a coordinator's memory limit that is reserved, so that one client cannot lock out the others. The
- * group coordinator reserves it for small requests, and the transaction coordinator for existing transactional ids.
+ * The fraction of a coordinator's memory limit that is held in reserve, so that one client cannot lock out the others
+ * by filling the memory. The group coordinator spends its reserve only on small requests. The transaction coordinator
+ * spends its reserve only on transactional ids that already exist.
  */
 const RESERVE = 1 / 4
 /**
- * By default, a request that adds more than this many bytes cannot use the reserved memory (see RESERVE). A caller of
- * `admits` can decide this itself, by passing `mayUseReserve`.
+ * A request is considered large if it grows the coordinator's state by more than this. By default, large requests may
+ * not use the last quarter of the memory budget.
  */
 const LARGE_GROWTH_BYTES = 64 * 1024
 
@@ -33,9 +34,9 @@ export interface MemoryBudgetOptions {
 }
 
 /**
- * Limits how much memory one of a broker's coordinators uses for the state that clients create. Only requests that
- * would add memory are refused. Existing state can always be overwritten or removed, and a partition of the
- * coordinator's topic is loaded whatever its size.
+ * Limits the memory that clients can make a coordinator use. Only requests that would add memory are refused:
+ * overwriting or removing state is always allowed. The limit does not apply when a partition's state is loaded from the
+ * log.
  */
 export class MemoryBudget {
   readonly #options: MemoryBudgetOptions

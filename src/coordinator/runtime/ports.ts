@@ -65,8 +65,8 @@ interface Verified {
 /** The extra data that the log needs to validate a transactional batch before it appends it. */
 export interface TransactionProof {
   /**
-   * An opaque token from `CoordinatorLog.verify`. It shows that the client's transaction includes the partition to
-   * which the batch is appended. It is not set for a commit or abort marker.
+   * An opaque token from `CoordinatorLog.verify`, which proves that this partition is part of the client's transaction.
+   * Commit and abort markers need none.
    */
   readonly verification?: unknown
   /** The transaction version (KIP-1228). It is set if the batch is an end marker. */
@@ -106,8 +106,8 @@ export interface TransactionalProducer {
 /** Tells where a replayed record is in the log, and to which transaction it belongs. */
 export interface RecordOrigin {
   /**
-   * The record's position, which increases in log order. For a record that was loaded from the log, it is the record's
-   * offset. Records written after loading are numbered consecutively, continuing from the last loaded offset.
+   * A number that increases in log order. For a record loaded from the log, it is the offset. Records written after
+   * loading are numbered by a counter, which may differ from their offsets.
    */
   readonly position: number
   /** The producer, if the record belongs to an open transaction. */
@@ -142,10 +142,10 @@ export interface Outcome<Record, Response> {
 }
 
 /**
- * The in-memory state that a coordinator keeps for one partition of its internal topic. The state has two parts. The
- * durable part is stored in records, and may change only in `replay` and `endTransaction`. The durable part must be
- * kept in maps that use the partition's Timeline (an undo log), so that changes can be rolled back. The transient part,
- * such as waiting requests, exists only on the leader. Operations change the transient part directly.
+ * A coordinator's in-memory state for one partition of its internal topic. It has two parts:
+ * - Durable state is built from the partition's records, and changes only in `replay` and `endTransaction`. Keep it in
+ *   maps backed by the partition's undo log (`Timeline`), so that changes can be rolled back.
+ * - Transient state, such as waiting requests, exists only on the leader and is changed directly.
  */
 export interface CoordinatorState<Record> {
   replay(record: Record, origin: RecordOrigin): void
@@ -167,9 +167,9 @@ export interface CoordinatorState<Record> {
    */
   elected?(): void
   /**
-   * Called after the newest uncommitted records were rolled back or refused. A rollback restores only the state that is
-   * stored in records. The implementation must itself remove any transient state, such as waiting requests, that
-   * depended on the failed records.
+   * Called when a write has failed and its records were rolled back or refused. State that is built from records is
+   * restored automatically. Use this hook to clean up anything else that depended on the write, such as waiting
+   * requests.
    */
   reverted(code: ErrorCode): void
   /** Called each time that records are committed, before their responses are sent. */

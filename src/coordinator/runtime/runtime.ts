@@ -3,13 +3,11 @@ import type { CoordinatorState, EndMarker, Leadership, Outcome } from './ports.t
 import { Shard, type ShardOptions } from './shard.ts'
 
 /**
- * Runs a coordinator whose state is stored in the partitions of an internal topic, with one shard for each partition
- * that this node leads.
- *
- * Each request runs as an operation on the in-memory state of a shard, and that operation returns records and a
- * response. The records are applied to the state at once, and are appended to the log. The response is sent when the
- * records are committed. If the append fails, the state changes of these records and of all later ones are undone (see
- * Timeline and WriteQueue). Loading a shard rebuilds its state by replaying the log.
+ * Runs a coordinator that stores its state in an internal topic. For each partition that this node leads, it builds an
+ * in-memory shard by replaying the log.
+ * A request produces records and a response. The records are applied to the shard at once and appended to the log. The
+ * response waits until they are committed. If the append fails, the shard is rolled back to its state before those
+ * records.
  */
 export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> implements Leadership {
   readonly #options: ShardOptions<State, Record>
@@ -63,8 +61,8 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   }
 
   /**
-   * Calls `look` with the in-memory state of one partition of the internal topic. `look` itself decides whether to read
-   * the committed or the latest values (see TimelineMap).
+   * Runs the read-only callback `look` on the coordinator's in-memory state for one partition of its internal topic.
+   * The state has both committed and uncommitted values, and the callback chooses which to read.
    */
   read<T>(partition: number, look: (state: State) => T, refused: (code: ErrorCode) => T): T {
     const shard = this.#shards.get(partition)

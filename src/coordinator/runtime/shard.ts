@@ -33,8 +33,8 @@ import { WriteQueue } from './write-queue.ts'
 export type ShardStatus = 'initial' | 'loading' | 'active' | 'failed' | 'closed'
 
 /**
- * A coordinator has one `CoordinatorState` object for each partition of its internal topic that it leads. That object
- * gets this context when it is created, and uses it to set timers and to write records.
+ * The services, such as timers and record writing, that the runtime gives a coordinator for one partition of its
+ * internal topic.
  */
 export interface ShardContext<Record> {
   readonly partition: number
@@ -66,8 +66,8 @@ export interface ShardOptions<State extends CoordinatorState<Record>, Record> {
 }
 
 /**
- * Holds the objects that are created when the coordinator starts to load a partition of its topic, and that are dropped
- * when it unloads the partition.
+ * Everything that a coordinator keeps in memory for one partition, from the start of loading until the partition is
+ * unloaded.
  */
 interface Life<State, Record> {
   readonly state: State
@@ -119,9 +119,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Loads the partition's records into memory when this node becomes the partition's leader. If this node is re-elected
-   * while it is still the leader, its log has lost no records, so the in-memory state is kept. Resolves when loading
-   * has either succeeded or failed.
+   * Called when this node is elected leader of the partition. Loads the partition's records into memory, and resolves
+   * when done, even on failure. A node that was already the leader skips the load, since its state is still valid.
    */
   async elect(leaderEpoch: number): Promise<void> {
     if (leaderEpoch < this.#leaderEpoch) return
@@ -174,8 +173,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Writes a transactional batch, after checking that the log will accept its producer. Without the check, a refused
-   * batch would force a rollback, which would also undo other clients' writes.
+   * Writes a transactional batch. It checks beforehand that the log will accept the batch, because rolling back a
+   * refused batch would undo other clients' writes too.
    */
   #writeAlone(
     life: Life<State, Record>,

@@ -1,8 +1,8 @@
 import { assert } from '../../base/assert.ts'
 
 /**
- * Maps each key to the value that it had before an uncommitted batch first changed it. The value is undefined if the
- * key did not exist.
+ * The undo data for one uncommitted batch: the old value of each key that the batch changed, or undefined for a key
+ * that it added.
  */
 type Before = Map<unknown, unknown>
 type Step = Map<Restorable, Before>
@@ -12,16 +12,14 @@ interface Restorable {
 }
 
 /**
- * An undo log for a coordinator's in-memory maps. A coordinator applies records to its state before they are committed,
- * so it needs two views of that state. Operations use the newest view. Reads by clients use the committed view. After
- * a failed append, the changes of the failed batch and of all later batches are undone.
+ * An undo log for a coordinator's in-memory maps. A coordinator applies records before they are committed. For each
+ * uncommitted batch, this class saves the old values of the changed keys. They serve two purposes:
+ * - Client reads see only committed state, while writes build on the newest state.
+ * - When an append fails, that batch and all later ones are rolled back.
+ * Changes made while no batch is pending, as during loading, are final at once.
  *
- * For each uncommitted batch, the undo log keeps the previous value of every key that the batch has changed. Committing
- * the oldest batch drops its saved values. Reverting restores the saved values, newest batch first. If no batch is
- * uncommitted, as during loading, changes are final at once.
- *
- * This takes the place of Apache Kafka's SnapshotRegistry and TimelineHashMap. A simple undo log is enough because few
- * batches are uncommitted at a time, each for one round trip to the followers.
+ * Apache Kafka uses SnapshotRegistry and TimelineHashMap instead. An undo log is enough because few batches are pending
+ * at a time, each for one round trip to the followers.
  */
 export class Timeline {
   readonly #steps: Step[] = []
@@ -57,7 +55,7 @@ export class Timeline {
     else if (!before.has(key)) before.set(key, value)
   }
 
-  /** Returns the committed value of a key if an uncommitted batch has changed it. */
+  /** Returns the value that a key had before its uncommitted changes, or undefined if it has no uncommitted changes. */
   committedBefore(map: Restorable, key: unknown): { value: unknown } | undefined {
     for (const step of this.#steps) {
       const before = step.get(map)
@@ -175,8 +173,8 @@ export class TimelineMaps<Key, K, V extends NonNullable<unknown>> {
   }
 
   /**
-   * Removes the empty inner maps. An empty map is kept if it has uncommitted changes, because a rollback could restore
-   * its entries. An empty map is also kept if `isNeeded` returns true for its key.
+   * Removes empty inner maps, except those that `isNeeded` asks to keep. Maps with uncommitted changes also stay,
+   * because a rollback could refill them.
    */
   prune(isNeeded: (key: Key) => boolean = () => false): void {
     for (const [key, map] of this.#maps) if (map.size === 0 && !map.isChanging && !isNeeded(key)) this.#maps.delete(key)

@@ -45,8 +45,7 @@ interface Batch {
   bytes: number
   waiting: Settle[]
   /**
-   * The timer for the batch's write timeout. The timer runs while the batch is queued. After the batch has been
-   * appended, the timer runs only while a response is waiting for the batch to be committed.
+   * The batch's write timeout. It runs as long as the batch is queued or a request is waiting for it to be committed.
    */
   timeout: Timer | undefined
 }
@@ -65,8 +64,7 @@ const UNKNOWN_OUTCOME: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ])
 
 /**
- * Append errors that are caused by the transactional producer of one batch. Such an error does not mean that the log
- * would refuse other batches.
+ * Append errors that concern only one producer's transaction. The log can still accept batches from other producers.
  */
 const OF_PRODUCER: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.INVALID_PRODUCER_EPOCH,
@@ -111,9 +109,9 @@ export class WriteQueue {
   }
 
   /**
-   * Queues records for appending. They all join the newest queued batch if possible, and otherwise start a new batch.
-   * The `replay` callback is called at once to apply the records to the in-memory state. Its changes are undone if the
-   * batch fails.
+   * Queues records to be appended to the log, all in the same batch.
+   * @param replay called immediately, to apply the records to the in-memory state. The changes are rolled back if the
+   *   append fails.
    */
   write(records: readonly EncodedRecord[], settle: Settle | undefined, replay: () => void): void {
     const bytes = sizeOf(records)
@@ -171,8 +169,8 @@ export class WriteQueue {
   #startTimeout(batch: Batch): Timer {
     return this.#options.timers.after(this.#options.writeTimeoutMs, () => {
       if (!this.#queued.includes(batch)) settleAll(batch, ErrorCode.REQUEST_TIMED_OUT)
-      // The timeout fired before the batch was flushed, for example because of a clock jump or a very long `lingerMs`.
-      // Nothing prevents the next flush from appending the batch, so restart the timeout.
+      // The timeout fired before the batch was due to be flushed, because of a clock jump or a very long linger time.
+      // The batch is not stuck, so give it more time.
       else if (this.#canAppend) batch.timeout = this.#startTimeout(batch)
       else this.#revert(this.#takeQueued(), ErrorCode.REQUEST_TIMED_OUT)
     })
@@ -247,9 +245,9 @@ export class WriteQueue {
   }
 
   /**
-   * Handles a failed append. If the error proves that the batch is not in the log, the method calls `takeLost`, which
-   * removes the affected batches from this queue and returns them to be reverted. If the outcome is unknown, the method
-   * calls `onUnknown` instead.
+   * Handles a failed append. There are two cases:
+   * - The batch was certainly not written: dequeue the affected batches with `takeLost`, and roll them back.
+   * - It may have been written: roll nothing back, and report the unknown outcome.
    */
   #failed(error: unknown, takeLost: () => Batch[]): void {
     const code = error instanceof ProtocolError ? error.code : ErrorCode.UNKNOWN_SERVER_ERROR
@@ -258,14 +256,14 @@ export class WriteQueue {
   }
 
   /**
-   * Undoes the changes that `batches` made to the in-memory state, and fails the responses that wait for these batches.
-   * `batches` must be the newest uncommitted batches. `code` is the error with which `batches[0]` has failed.
+   * Rolls back the in-memory changes of the newest uncommitted batches, and fails the requests that wait for them.
+   * @param batches the failed batch and every batch after it
+   * @param code the failed batch's error
    */
   #revert(batches: readonly Batch[], code: ErrorCode): void {
     this.#timeline.revert(batches.length)
-    // Only `batches[0]` has failed. The other batches are reverted because they may depend on it. An error such as
-    // INVALID_PRODUCER_EPOCH applies only to the producer of the failed batch, so the others get a retriable error
-    // instead.
+    // Only the first batch has failed. The others are reverted because they may depend on it. A producer-specific error
+    // such as INVALID_PRODUCER_EPOCH would be wrong for them, so they get a retriable error instead.
     const others = OF_PRODUCER.has(code) ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : code
     this.#options.onReverted(others)
     for (const [index, batch] of batches.entries()) settleAll(batch, index === 0 ? code : others)

@@ -109,18 +109,18 @@ const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
   env.hasPartition(key) ? undefined : stateResult(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 
 /**
- * Returns an error for a write that would give a share partition more state batches than the limits allow. The error
- * code is the code that Apache Kafka returns for a write that is too large.
+ * Refuses a write that would leave a share partition with too many state batches. It uses UNKNOWN_SERVER_ERROR, as
+ * Apache Kafka does for an oversized write.
  */
 function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress): StateResult | undefined {
   const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
   const count = value.stateBatches.length
-  // A cheap upper bound on the number of state batches after the write. Overlapping batches are cut at each other's
-  // boundaries. Each batch has two boundaries, so the number of batches can at most double.
+  // A cheap upper bound on the number of state batches after the write. Overlapping batches are split into pieces that
+  // do not overlap, which at most doubles their number.
   const most = 2 * (count + change.stateBatches.length)
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))
-  // Skip the exact count of state batches if the upper bound `most` is within the limit.
+  // If even the upper bound on the number of state batches is within the limit, skip the expensive exact count.
   if (most <= limit) return undefined
   const startOffset = Math.max(change.startOffset, value.startOffset)
   if (applyBatches(value.stateBatches, change.stateBatches, startOffset).length <= Math.max(limit, count))
@@ -129,9 +129,8 @@ function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress)
 }
 
 /**
- * Returns the record that stores `change`. This is an update record, or a snapshot record if there have been enough
- * updates since the last snapshot. The record gets the higher of the stored start offset and the start offset in
- * `change`, so that a write that arrives late cannot move the start offset back.
+ * Builds the record that stores `change`: usually a ShareUpdate, but a full snapshot after a configured number of
+ * updates. The start offset never moves backwards, even if writes arrive out of order.
  */
 function updateRecord({ env }: ShareShard, old: StoredState, change: Progress, leaderEpoch: number): ShareRecord {
   const { key, value } = old

@@ -27,8 +27,8 @@ export interface StoredState {
   /** The most recent snapshot of the share partition's state, with all later updates applied to it. */
   readonly value: ShareSnapshotValue
   /**
-   * The highest leader epoch in any record of this share partition. A reset of the offsets sets the leader epoch in
-   * `value` back to 0, but leaves this field unchanged.
+   * The highest leader epoch ever stored for this share partition. It is tracked separately because an offset reset
+   * sets the stored leader epoch back to 0.
    */
   readonly newestLeaderEpoch: number
   /** The number of updates since the last snapshot. */
@@ -89,8 +89,8 @@ export class ShareShard implements CoordinatorState<ShareRecord> {
       this.#states.set(name, { key, value: { ...record.value, stateBatches }, newestLeaderEpoch, updates: 0 })
       return
     }
-    // An update modifies the previous snapshot of its share partition. If that snapshot has been deleted, skip the
-    // update: a newer snapshot or a tombstone follows in the log.
+    // The snapshot that this update builds on has been removed from the log. That happens only when a newer snapshot or
+    // a tombstone follows, so the update can be skipped.
     if (!old) return
     const update = record.value
     const startOffset = update.startOffset === NO_START_OFFSET ? old.value.startOffset : update.startOffset

@@ -1,9 +1,8 @@
 import { placeOf, type StateBatch } from '../../../protocol/share/state.ts'
 
 /**
- * Compares two delivery states of the same offset to find the more advanced one, since writes may arrive out of order.
- * The state with the higher delivery count is more advanced. If the counts are equal, the state with the higher numeric
- * code in `deliveryState` is more advanced.
+ * Orders two delivery states of the same record by how far delivery has progressed. Writes can arrive out of order, so
+ * this order decides which state wins.
  */
 const compare = (one: StateBatch, other: StateBatch): number =>
   one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState
@@ -25,9 +24,8 @@ export function combineBatches(batches: readonly StateBatch[], startOffset: numb
 }
 
 /**
- * Applies `changes` to the state batches in `stored`. `stored` must be sorted and free of overlaps, like a result of
- * `combineBatches`. Only the stored batches next to the changes are combined again, so that a series of small updates
- * does not take quadratic time.
+ * Merges `changes` into `stored`, which must be sorted and free of overlaps. Only the affected part of the list is
+ * recomputed, so that a series of small updates does not take quadratic time.
  */
 export function applyBatches(stored: StateBatch[], changes: readonly StateBatch[], startOffset: number): StateBatch[] {
   const sorted = combineBatches(changes, startOffset)
@@ -80,7 +78,8 @@ function overlay(left: readonly StateBatch[], right: readonly StateBatch[]): Sta
 }
 
 /**
- * Returns the offset just before the batch if `offset` is below the batch. Otherwise returns the batch's last offset.
+ * Returns where the range that contains `offset` ends. That range is either the batch itself or the gap before it. For
+ * a batch of offsets 10 to 19, offset 5 gives 9 and offset 12 gives 19.
  */
 const nextEdge = (batch: StateBatch, offset: number): number =>
   batch.firstOffset > offset ? batch.firstOffset - 1 : batch.lastOffset

@@ -19,8 +19,8 @@ export function addPartitions(
   const isOngoing = state === 'Ongoing'
   if (isOngoing && request.partitions.every((partition) => before.has(partition))) return { response: ErrorCode.NONE }
   const partitions = before.with(request.partitions)
-  // Compute an upper bound for the size of this transaction's records in `__transaction_state`. The bound also covers
-  // the larger records that are written at commit or abort, because those writes must not fail.
+  // The transaction's state must fit into one `__transaction_state` record. That record grows at commit or abort, when
+  // the write must not fail. So check the final size now, while the request can still be refused.
   const bytes = partitions.encodedBytes + Buffer.byteLength(request.transactionalId) + OTHER_FIELDS_BYTES
   if (bytes > maxRecordBytes) return { response: ErrorCode.UNKNOWN_SERVER_ERROR }
   const next = changed(transaction!, {
@@ -28,8 +28,8 @@ export function addPartitions(
     partitions,
     startMs: isOngoing ? startMs : nowMs,
     lastUpdateMs: nowMs,
-    // The producer's previous epoch was kept to recognize a retry of InitProducerId or EndTxn. This request has the new
-    // epoch, so the producer no longer needs to retry.
+    // Forget the producer's previous epoch. It was kept in case the producer missed the response to InitProducerId or
+    // EndTxn and retried. This request uses the new epoch, which proves that the response arrived.
     lastProducerEpoch: -1,
     clientVersion: request.clientVersion,
   })
@@ -51,8 +51,8 @@ export function verifyPartitions(transaction: Transaction | undefined, request: 
 }
 
 /**
- * Returns the error code with which to refuse the request. Returns NONE if the request comes from the current producer
- * and the transaction is not being committed or aborted.
+ * Checks whether the producer may add partitions to the transaction now. Returns NONE if so, and otherwise the error
+ * for the response.
  */
 function refusalOf(transaction: Transaction | undefined, request: AddPartitionsRequest): ErrorCode {
   if (transaction?.producerId !== request.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING

@@ -37,8 +37,8 @@ export interface Decision<Response> {
 }
 
 /**
- * A function that decides about a request returns this value if it needs a new producer id. The coordinator then
- * allocates an id, and calls the function again with `newProducerId` set.
+ * Returned by a request handler to ask for a new producer id. The coordinator allocates one, and runs the handler again
+ * with it.
  */
 export const PRODUCER_ID_NEEDED = 'producer id needed'
 export type DecisionWithProducerId<Response> = Decision<Response> | typeof PRODUCER_ID_NEEDED
@@ -51,16 +51,16 @@ export const withoutProducer = (errorCode: ErrorCode): ProducerIdResult => ({
 })
 
 /**
- * Returns a copy of the transaction with the changes applied. A change may assign a new producer id when the epoch is
- * exhausted. The old id is kept as `previousProducerId`, to recognize a client that retries with it.
+ * Returns a copy of the transaction with `changes` applied. The copy also remembers the current producer id. A producer
+ * that runs out of epochs gets a new id, but may still retry a request with the old one.
  */
 export function changed(transaction: Transaction, changes: Partial<Transaction>): Transaction {
   return { ...transaction, previousProducerId: transaction.producerId, ...changes }
 }
 
 /**
- * Returns whether a client is retrying with its former producer id. That happens if the response that gave it a new
- * producer id with epoch 0 was lost.
+ * Returns whether a producer is retrying a request with its previous producer id. When a producer runs out of epochs,
+ * the coordinator responds with a new id. If that response is lost, the retry still has the old id.
  */
 export function isRetryWithFormerId(
   { producerId, producerEpoch }: ProducerIdentity,

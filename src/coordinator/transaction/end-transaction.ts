@@ -61,8 +61,8 @@ function endWithBump(situation: Situation, request: EndTransactionRequest): EndD
   // The client is ending an empty transaction while the markers of its previous transaction are still being written.
   // Tell the client to retry. (Apache Kafka fences the producer in this case.)
   if (isPrepared(transaction)) return refused(ErrorCode.CONCURRENT_TRANSACTIONS)
-  // The state becomes Ongoing only when a partition is added. A transaction without partitions cannot be committed. It
-  // can be aborted, which only bumps the producer epoch.
+  // A state other than Ongoing means that no partition has been added. Such an empty transaction cannot be committed.
+  // Aborting it is allowed, and just bumps the producer epoch.
   if (transaction.state !== 'Ongoing' && request.isCommit) return refused(ErrorCode.INVALID_TXN_STATE)
   const next = bumped(situation, transaction, preparedState(request))
   if (next === PRODUCER_ID_NEEDED) return next
@@ -126,9 +126,9 @@ function bumped(
 }
 
 function retried(transaction: Transaction, request: EndTransactionRequest): Decision<ProducerIdResult> {
-  // If a client tries to commit a transaction that is already aborted, then the coordinator must have aborted it, for
-  // example after a timeout. The client therefore gets PRODUCER_FENCED. Apache Kafka 4.4.0 answers INVALID_TXN_STATE
-  // instead, which is fatal for clients (KAFKA-20785).
+  // The coordinator may have aborted the transaction on its own, for example after a timeout. A client that then tries
+  // to commit gets PRODUCER_FENCED. Apache Kafka 4.4.0 answers INVALID_TXN_STATE, which is fatal for clients
+  // (KAFKA-20785).
   const isAborted = transaction.state === 'PrepareAbort' || transaction.state === 'CompleteAbort'
   if (isAborted && request.isCommit) return refused(ErrorCode.PRODUCER_FENCED)
   const code = retryCode(transaction, request)
@@ -136,8 +136,8 @@ function retried(transaction: Transaction, request: EndTransactionRequest): Deci
 }
 
 /**
- * Returns the code for an EndTxn request whose transaction has already ended or is ending. The code is NONE only if the
- * transaction has completed with the outcome (commit or abort) that the request asks for.
+ * Returns the error code for a repeated EndTxn. The retry succeeds once the transaction has completed with the
+ * requested outcome (commit or abort).
  */
 function retryCode({ state }: Transaction, { isCommit }: EndTransactionRequest): ErrorCode {
   if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return ErrorCode.NONE

@@ -15,10 +15,10 @@ import { isExhausted, isPrepared, type Transaction } from './transaction.ts'
 type InitDecision = DecisionWithProducerId<ProducerIdResult>
 
 /**
- * Handles InitProducerId: the calling producer takes over the transactional id, and earlier producers with that id are
- * fenced. To continue after an error, a producer may send its current producer id and epoch (KIP-360). Such a request
- * is refused if another producer has been initialized since. If a transaction is open, it is aborted first, and the
- * caller gets CONCURRENT_TRANSACTIONS and must retry.
+ * Handles InitProducerId. The calling producer takes over the transactional id, and earlier producers are fenced. If a
+ * transaction is still open, it is aborted, and the producer is told to retry (CONCURRENT_TRANSACTIONS).
+ * To recover from an error, a producer may send its current id and epoch (KIP-360). This recovery fails if another
+ * producer has taken over in the meantime.
  */
 export function initProducerId(situation: Situation, request: InitProducerIdRequest): InitDecision {
   const { transaction, isChanging } = situation

@@ -5,8 +5,8 @@ export function isListed(transaction: Transaction, filters: TransactionFilters, 
   const { states, producerIds, openForMs } = filters
   if (producerIds.length > 0 && !producerIds.includes(transaction.producerId)) return false
   if (states.length > 0 && !states.includes(transaction.state)) return false
-  // Apply the duration filter of ListTransactions. As in Apache Kafka, a transactional id can pass this filter even if
-  // it has no open transaction. For such an id, `startMs` is -1 or the start time of the last transaction.
+  // As in Apache Kafka, the duration filter looks only at the start time. It can therefore also match a transaction
+  // that has already ended, or an id that has not started one (`startMs` is -1).
   return openForMs < 0 || nowMs - transaction.startMs > openForMs
 }
 

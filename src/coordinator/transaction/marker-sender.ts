@@ -20,7 +20,7 @@ export interface Ending {
    * need no marker.
    */
   readonly onWritten: () => void
-  /** Called once, if a leader has refused a marker for good. */
+  /** Called once if a partition leader rejects a transaction marker with a non-retriable error. */
   readonly onRefused: () => void
 }
 
@@ -50,8 +50,8 @@ const MAX_PARTITIONS = 10_000
 const RETRY_MS = 100
 
 /**
- * The result codes after which no further request is sent for a partition: the marker was written, or the partition's
- * message format does not support transactions.
+ * The WriteTxnMarkers results that need no retry. Either the marker was written, or the partition's message format does
+ * not support transactions.
  */
 const DONE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.NONE,

@@ -96,8 +96,8 @@ export interface TransactionFilters {
   /** The producer ids to list. An empty list means all producers. */
   readonly producerIds: readonly number[]
   /**
-   * A transactional id is listed only if its last transaction began more than this many milliseconds ago, or if its
-   * current producer has not begun any transaction. A negative value turns this filter off.
+   * Lists only the transactional ids whose latest transaction began more than this many milliseconds ago. An id whose
+   * producer has not begun a transaction yet also passes this filter. A negative value turns the filter off.
    */
   readonly openForMs: number
 }

@@ -98,13 +98,12 @@ function transactionOf(transactionalId: string, value: TransactionLogValue): Tra
 }
 
 /**
- * Returns the epoch that the producer had before its last epoch bump, or -1 if that epoch cannot be derived. The epoch
- * can be derived with transaction version 2 (KIP-890), because that version bumps the epoch by one at the end of each
- * transaction.
+ * Works out the producer's previous epoch, or returns -1 if it is unknown. This relies on transaction version 2
+ * (KIP-890), where ending a transaction always bumps the epoch by one.
  */
 function lastEpochOf(state: StoredState, producerEpoch: number, clientVersion: ClientTransactionVersion): number {
   if (clientVersion !== 2 || state === 'Ongoing') return NONE
-  // Epoch 0 comes after MAX_EPOCH - 1: a producer that runs out of epochs gets a new producer id and starts again at 0.
+  // Epochs wrap around. After epoch MAX_EPOCH - 1, a producer gets a new producer id and starts again at epoch 0.
   return producerEpoch === 0 ? MAX_EPOCH - 1 : producerEpoch - 1
 }
 

@@ -45,8 +45,8 @@ export interface TransactionCoordinatorOptions {
   /** Returns the finalized level of the feature transaction.version. */
   readonly transactionVersion: () => number
   /**
-   * Returns the size of the JavaScript heap in bytes. The state of transactional ids may use only a fixed fraction of
-   * it (see HEAP_SHARE).
+   * Returns the size of the JavaScript heap in bytes. The coordinator limits its transaction state to an eighth of
+   * that.
    */
   readonly heapBytes: () => number
 }

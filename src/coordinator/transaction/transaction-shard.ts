@@ -24,8 +24,8 @@ const NOTHING: OwnOutcome = { records: [], response: undefined }
 /** A no-op record. It is a tombstone for the empty transactional id, which no client can have. */
 const EMPTY_RECORD: TransactionRecord = { transactionalId: '', transaction: null }
 /**
- * The delay before the coordinator retries a failed write. The delay applies only to writes that the coordinator starts
- * on its own, without a client's request.
+ * How long the coordinator waits before it retries a failed background write. Writes for client requests do not use
+ * this delay.
  */
 const RETRY_MS = 100
 
@@ -40,7 +40,7 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   readonly #env: TransactionEnvironment
   readonly #transactions: TimelineMap<string, Transaction>
   readonly #bytes: TimelineValue<number>
-  /** Transactions whose PrepareCommit or PrepareAbort record may not be committed yet. */
+  /** The transactional ids whose PrepareCommit or PrepareAbort record may still be waiting for replication. */
   readonly #prepared = new Set<string>()
   /** Transactions whose markers are being written. */
   readonly #endings = new Map<string, Ending>()
@@ -52,8 +52,8 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
    */
   readonly #written = new Set<string>()
   /**
-   * Whether all records that were read from `__transaction_state` when this node became leader are known to be
-   * committed. The log of a new leader may end with records that its followers lack.
+   * True once the state loaded from `__transaction_state` is known to be committed. A new leader cannot assume this,
+   * because its last records may not be replicated yet.
    */
   #isConfirmed = false
   #isConfirming = false
@@ -71,11 +71,12 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * Returns NONE if this partition of `__transaction_state` accepts requests. A new leader begins by writing a no-op
-   * record. If that write fails, this returns COORDINATOR_NOT_AVAILABLE until the write is retried.
+   * NONE if this partition of `__transaction_state` accepts requests, and otherwise COORDINATOR_NOT_AVAILABLE. Each new
+   * leader starts by writing a no-op record. If that write fails, requests are refused until it is retried.
    */
   get availability(): ErrorCode {
-    // Requests are accepted while the leader's initial no-op record is in flight. Their responses wait for its commit.
+    // A new leader writes a no-op record to confirm that the log it has loaded is committed. It can already accept
+    // requests during that write, because their responses are held back until the record is committed.
     return this.#isConfirmed || this.#isConfirming ? ErrorCode.NONE : ErrorCode.COORDINATOR_NOT_AVAILABLE
   }
 
@@ -166,9 +167,8 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * Called when this node is elected leader of this `__transaction_state` partition, which raises the coordinator
-   * epoch. Brokers may have refused transaction markers because of an outdated coordinator epoch, so send all refused
-   * markers again.
+   * Called when this node wins a leader election for this `__transaction_state` partition. Transaction markers that
+   * brokers refused are sent again, since they may be accepted with the new, higher coordinator epoch.
    */
   elected(): void {
     const refused = [...this.#refused]

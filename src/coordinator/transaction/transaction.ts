@@ -14,14 +14,14 @@ export interface Transaction {
   readonly producerId: number
   readonly producerEpoch: number
   /**
-   * The producer epoch before the last bump. An InitProducerId or EndTxn request with this epoch is a retry after a
-   * lost response. The value is -1 if no such retry is possible. It is written to the log only when `state` is 'Empty'
-   * (KAFKA-20357).
+   * The producer epoch before the last bump, or -1. It lets the coordinator recognize a retry: a producer that missed
+   * the response to InitProducerId or EndTxn still uses its old epoch. It is persisted only while the transaction's
+   * state is 'Empty' (KAFKA-20357).
    */
   readonly lastProducerEpoch: number
   /**
-   * The producer id before the last state change. It differs from `producerId` only if that change replaced an id that
-   * had run out of epochs.
+   * Normally the same as `producerId`. If the last state change gave the producer a new id because it ran out of
+   * epochs, this is the old id.
    */
   readonly previousProducerId: number
   /**
@@ -42,7 +42,7 @@ export interface Transaction {
  */
 export const MAX_EPOCH = 32767
 
-/** Whether a producer id needs to be replaced: its next epoch is MAX_EPOCH, which clients never get. */
+/** Whether a producer id has run out of epochs and must be replaced. MAX_EPOCH itself is never given to clients. */
 export const isExhausted = (producerEpoch: number): boolean => producerEpoch >= MAX_EPOCH - 1
 
 /** Whether the outcome is decided and markers have to be written. */
@@ -62,8 +62,8 @@ export function isExpired(transaction: Transaction, expirationMs: number, nowMs:
 }
 
 /**
- * Estimates the bytes of heap that the state of a transactional id uses. Its partitions take about 12 times as much
- * space in memory as in an encoded record.
+ * Estimates how many bytes of heap a transaction's state uses. In memory, the partition list takes about 12 times its
+ * encoded size.
  */
 export const bytesOf = (transaction: Transaction | null | undefined): number =>
   transaction ? 400 + 2 * transaction.transactionalId.length + 12 * transaction.partitions.encodedBytes : 0

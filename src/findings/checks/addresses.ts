@@ -18,8 +18,9 @@ const ADVICE =
 export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Finding[] {
   if (!hasAllHistory) return []
   const arrived = clients.filter(({ hasArrived }) => hasArrived)
-  // A client counts as having reached a broker if any client with the same host or the same client id has done so. The
-  // host alone is not enough, because a bootstrap connection through a load balancer appears to come from another host.
+  // Do not report a client as unable to connect if a leader or coordinator has seen its host or its client id. The
+  // client id is needed for clients that bootstrap through a load balancer, which hides their real host from the
+  // bootstrap server.
   const [hosts, ids] = [new Set(arrived.map(({ host }) => host)), new Set(arrived.map(({ clientId }) => clientId))]
   const stranded = clients.filter(
     ({ search, host, clientId }) =>
@@ -42,7 +43,7 @@ export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Find
   })
 }
 
-/** Reports the running brokers to which the client that runs these checks cannot connect. */
+/** Reports brokers that are running but cannot be reached from this client. */
 export const unreachableBrokers = ({ client, state }: Survey): Finding[] =>
   Array.from(state.unreachable, ([nodeId, reason]) => ({
     kind: 'advertised-address',

@@ -4,7 +4,10 @@ import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration } from '../words.ts'
 
-/** Overdue compaction with no known cause is reported only after this time, since compacting a large log takes long. */
+/**
+ * How long to wait before reporting a compaction that is overdue for no known reason. The wait is long, because the
+ * cleaner may just be busy with a large log.
+ */
 const UNEXPLAINED_MS = 60 * 60_000
 
 const CAUSES: Record<CompactionObstacle | 'unknown', { readonly evidence: string; readonly advice: string }> = {

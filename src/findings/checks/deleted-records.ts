@@ -5,8 +5,8 @@ import type { Survey } from '../survey.ts'
 import { count } from '../words.ts'
 
 /**
- * Warn only if at least this many offsets were deleted before a group read them. A single offset may be just a
- * transaction marker: some clients never commit past the marker that follows their last record.
+ * Warn only if at least this many offsets were deleted before a group read them. A single offset may be just a trailing
+ * transaction marker, which some clients never commit past.
  */
 const MIN_OFFSETS = 2
 
@@ -20,9 +20,8 @@ interface Gap extends TopicPartition {
 /** Finds groups whose next records were deleted, by retention or by DeleteRecords, before the group had read them. */
 export async function deletedRecords(survey: Survey): Promise<Finding[]> {
   const ahead = (await survey.offsets()).map(({ groupId, topic, partition, offset }): Gap => {
-    // A committed offset below the log start offset suggests that unread records were deleted. But running consumers
-    // may have read further than they have committed. So a group with members is judged by its fetches instead,
-    // provided that all brokers report fetches.
+    // Trust the committed offset only for an empty group. Running consumers may have read past it, so for them use the
+    // brokers' fetch history instead. If that history is incomplete, fall back to the committed offset.
     const isEmpty = survey.groups.get(groupId)?.members.length === 0 || !survey.hasAllHistory
     const start = survey.spans.get(partitionKey({ topic, partition }))?.start ?? 0
     return { groupId, topic, partition, from: offset, to: isEmpty && offset >= 0 ? start : offset }
@@ -49,8 +48,8 @@ export async function deletedRecords(survey: Survey): Promise<Finding[]> {
 }
 
 /**
- * Returns the ranges of offsets that were already deleted when a group member tried to fetch them. Committed offsets
- * rarely reveal these ranges, because the member resets its offset after such a fetch.
+ * Returns the offset ranges that a group tried to fetch after they had been deleted. Looking at committed offsets would
+ * miss most of these, because a consumer soon resets its offset and commits past the gap.
  */
 const passedGaps = (survey: Survey): Gap[] =>
   [...survey.partitionHistory.values()].flatMap(({ topic, partition, gaps = [] }) =>

@@ -20,9 +20,8 @@ const MAX_KEY_BYTES = 60
 const sizeOf = ({ start, end }: Span): number => end - start
 
 /**
- * Finds partitions that are far larger than the topic's other partitions because most of their records have the same
- * key. Size alone does not prove this: a burst of records without keys, or adding partitions, also makes the sizes
- * uneven. So the check also samples the keys of recent records.
+ * Finds partitions that are oversized because of one hot key. Uneven sizes can have other causes, such as newly added
+ * partitions or a burst of keyless records. So the check confirms the hot key by sampling recent records.
  */
 export async function hotPartitions(survey: Survey): Promise<Finding[]> {
   const uneven = [...groupBy([...survey.spans.values()], ({ topic }) => topic)].flatMap(([topic, spans]) => {

@@ -12,9 +12,9 @@ const MAX_EVIDENCE = 5
 /** Finds acknowledged records that a replica has removed, because a new leader did not have them. */
 export function lostRecords(survey: Survey): Finding[] {
   return [...groupBy(survey.truncations, partitionKey)].flatMap(([key, all]) => {
-    // After a restart, a broker cannot tell whether the records that it truncates had been acknowledged (`reason` is
-    // 'unknown'). Report such a truncation only if a producer uses acks=1 on the partition, since acks=all protects
-    // acknowledged records.
+    // A restarted broker does not know whether the records it truncates were ever acknowledged. With acks=all,
+    // acknowledged records are safe from truncation. So report these uncertain cases only if the partition has an
+    // acks=1 producer.
     const acksOneClient = survey.acksOneClients.get(key)
     const lost = withoutOverlaps(all.filter(({ reason }) => reason !== 'unknown' || acksOneClient !== undefined))
     if (lost.length === 0) return []
@@ -42,8 +42,8 @@ export function lostRecords(survey: Survey): Finding[] {
 }
 
 /**
- * Removes duplicate reports of log truncations, which arise when several replicas have removed the same records. Of
- * overlapping reports, the report with the most records is kept.
+ * When several replicas truncate the same records, each of them reports it. This keeps only the largest of the
+ * overlapping reports.
  */
 function withoutOverlaps(truncations: readonly Truncation[]): Truncation[] {
   const kept: Truncation[] = []

@@ -8,12 +8,12 @@ import { count, duration, listed, shellWord } from '../words.ts'
 
 const MIN_DROPOUTS = 3
 /**
- * The check counts how many of the last 30 minutes contained a rebalance, and reports the group if the count reaches
- * this number. A rolling restart also causes many rebalances, but it does not last that long.
+ * Detects a group that rebalances constantly. The last 30 minutes are split into one-minute slots, and at least this
+ * many slots must contain a rebalance. A rolling restart is too short to reach that number.
  */
 const MIN_REBALANCE_MINUTES = 20
 /**
- * How long a group must have been stable before members that have no partitions are reported. A rolling restart briefly
+ * How long a group must be stable before the check reports members that have no partitions. A rolling restart briefly
  * leaves such members, because it starts new consumers before it stops the old ones.
  */
 const SURPLUS_MS = 60_000
@@ -54,8 +54,8 @@ export const idleMembers = (survey: Survey): Finding[] =>
     const idle = members.filter(({ partitions }) => partitions.length === 0)
     if (idle.length === 0 || !isPlain || !survey.isSettled(group, SURPLUS_MS)) return []
     const topics = [...topicsOf(group)]
-    // Skip the group if the partition count of one of its topics is unknown. The count is unknown if the ACLs hide the
-    // topic, or if the topic does not exist. Another check reports topics that do not exist.
+    // The partition count is unknown for a topic that is missing or hidden by ACLs, so skip the group. Missing topics
+    // are reported by another check.
     if (topics.length === 0 || topics.some((topic) => !survey.topics.has(topic))) return []
     const partitions = topics.reduce((sum, topic) => sum + survey.topics.get(topic)!.partitions.length, 0)
     if (members.length <= partitions) return []
@@ -74,10 +74,9 @@ export const idleMembers = (survey: Survey): Finding[] =>
   })
 
 /**
- * Finds groups whose members subscribe to different topics, and in which a partition has no reader. A partition can be
- * left without a reader because some assignors, such as the default assignor of kafkajs, consider only the subscription
- * of the group's leader. Such an assignor may give a partition to a member that does not subscribe to the partition's
- * topic.
+ * Finds partitions that go unread because a group's members subscribe to different topics. Some assignors, including
+ * the kafkajs default, assume that all members share the leader's subscription. They may then give a partition to a
+ * member that does not read that topic.
  */
 export const unreadPartitions = (survey: Survey): Finding[] =>
   [...survey.groups.values()].flatMap((group) => {

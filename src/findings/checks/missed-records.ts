@@ -5,8 +5,8 @@ import type { Survey } from '../survey.ts'
 import { count, duration, listed, shellWord } from '../words.ts'
 
 /**
- * Skipped records are reported only if the first of them was at most this many milliseconds old when it was skipped. If
- * a new consumer skips older records, it probably does so on purpose.
+ * A new consumer that skips old records probably does so on purpose. So skipped records are reported only if they were
+ * at most this old at the time.
  */
 const YOUNG_MS = 60 * 60_000
 /**
@@ -28,8 +28,8 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
   )
   const skips = [...survey.partitionHistory].flatMap(([key, { topic, skip }]) => {
     const span = survey.spans.get(key)
-    // `skip` has the client id of a consumer that jumped to the end of the log, but no group id. Look for a group in
-    // which that client asked for a committed offset and got none.
+    // A consumer skipped to the end of the log. Its client id is known, but its group is not. Infer the group from the
+    // client's OffsetFetch requests: it is the group that had no committed offset.
     const [group, other] = newGroups.get(`${topic} ${skip?.clientId}`) ?? []
     // If the client id matches several groups, the consumer's group is unknown, so report nothing.
     return skip && span && group && !other && skip.offset > span.start ? { ...skip, span, groupId: group.groupId } : []

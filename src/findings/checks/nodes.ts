@@ -80,8 +80,9 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
   const missing = voters.filter((id) => down.some((node) => node.id === id))
   const lacksMajority = voters.length > 0 && 2 * missing.length >= voters.length
   const leaderIsGone = views.every(({ leaderId }) => leaderId < 0 || missing.includes(leaderId))
-  // Only Odradek brokers report whether they know a leader of the metadata quorum. With other brokers, assume that
-  // there is no leader if some node is down and DescribeQuorum has timed out or returned NOT_LEADER_OR_FOLLOWER.
+  // Odradek brokers report whether the quorum has a leader. With other Kafka implementations, the check has to guess.
+  // It assumes that there is no leader when a node is down and DescribeQuorum has failed with a timeout or
+  // NOT_LEADER_OR_FOLLOWER.
   const hasNoLeader =
     quorum instanceof Error && leaderIsGone && (views.length > 0 || (mayBeElecting(quorum) && down.length > 0))
   if (!lacksMajority && !hasNoLeader) return []
@@ -110,8 +111,9 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
 }
 
 /**
- * A disk volume is reported as nearly full if less than 1% of it is free. It is also reported if the free space is
- * below both 10% and 1 GiB.
+ * A disk is reported as nearly full in two cases:
+ * - Less than 1% is free.
+ * - Less than 10% and less than 1 GiB is free.
  */
 const FREE = { always: 0.01, small: 0.1, bytes: 2 ** 30 }
 

@@ -4,8 +4,8 @@ import type { Survey } from '../survey.ts'
 import { duration } from '../words.ts'
 
 /**
- * The client id of the `odradek` command. Each run of `odradek produce` must open a new connection, so this client is
- * not reported for opening one connection per request.
+ * The client id of the `odradek` command. The check below warns about clients that create a new producer for each send.
+ * It skips this client, because each run of `odradek produce` is a new process.
  */
 const COMMAND_LINE = 'odradek-cli'
 

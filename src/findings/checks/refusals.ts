@@ -6,8 +6,8 @@ import { count, duration, listed, sentence } from '../words.ts'
 
 const MIN_REFUSALS = 3
 /**
- * A client is reported only if the first refusal of its logins or requests is at least this many milliseconds old.
- * Until then, a setup script may still be creating the user or the ACL that the client needs.
+ * When a client's logins or requests start being refused, wait this long before reporting a problem. A setup script may
+ * still be creating the client's user or ACL.
  */
 const SETUP_MS = 10_000
 
@@ -57,11 +57,11 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 type Refused = Refusal & { readonly client: ClientEvidence }
 
-/** Finds clients whose logins or requests keep failing with an error that only a change of settings or code cures. */
+/** Finds clients whose logins or requests keep failing, and will do so until someone changes their settings or code. */
 export function refusedClients({ clients, nowMs }: Survey): Finding[] {
   const [byId, byHost] = [groupBy(clients, ({ clientId }) => clientId), groupBy(clients, ({ host }) => host)]
-  // Returns whether the refused operation has since succeeded for this client at any broker. A failed TLS handshake has
-  // no client id, so in that case the client is matched by host alone.
+  // Returns whether the problem has gone away: the same client has since succeeded with that operation, on any broker.
+  // Failed TLS handshakes carry no client id, so they are matched by host.
   const isOver = ({ client: { clientId, host }, api, topic, error, lastMs }: Refused): boolean => {
     const isSame = (other: ClientEvidence) => clientId === '' || other.clientId === clientId
     if (api === LOGIN) return byHost.get(host)!.some((other) => isSame(other) && (other.metadataMs ?? 0) > lastMs)

@@ -21,8 +21,8 @@ const indexesOf = (partitions: Partitions): string =>
 const OUT_OF_SYNC_MS = 60_000
 
 /**
- * Returns whether a partition has a leader that is running. Without an active controller, the metadata keeps naming a
- * leader even if it is down.
+ * Returns whether a partition has a running leader. The metadata alone cannot tell, because a dead leader is not
+ * replaced while the cluster has no active controller.
  */
 const hasLeader = ({ leaderId }: Partitions[number], down: readonly number[]): boolean =>
   leaderId !== NO_LEADER && !down.includes(leaderId)
@@ -101,12 +101,13 @@ export async function replicasOutOfSync(
   const lagging = brokers.flatMap(({ id: leader, evidence, registered }) => {
     if (registered === undefined || down.includes(leader)) return []
     const recorded = known(evidence)?.outOfSync.filter(({ forMs }) => forMs >= OUT_OF_SYNC_MS)
-    // If the leader has not recorded how long its replicas have been out of the ISR, use the replicas that are out of
-    // the ISR now.
+    // `recorded` lists the replicas that, according to the leader, have been out of sync for a while. If the leader did
+    // not provide that data, fall back to the replicas that are out of the ISR right now.
     return recorded ?? outOfSyncNow(topics, leader)
   })
   const onRunning = lagging.filter(({ replica }) => !down.includes(replica))
-  // Only `outOfSyncNow`, which sets `forMs` to 0, can return a replica that a reassignment is still adding.
+  // Fetch the pending reassignments, so that replicas that are still being added are not reported as lagging. Those
+  // replicas have no recorded lag time (`forMs` is 0). If every replica has a lag time, skip the request.
   const pending = onRunning.some(({ forMs }) => forMs === 0) ? await moves() : []
   const adding = new Map(pending.map((move) => [reassignmentKey(move), move.addingReplicas]))
   // A replica that a reassignment is still adding is expected to be out of the ISR, so do not report it.
@@ -167,9 +168,8 @@ function noSpareReplica(
   brokers: number,
 ): Finding[] {
   const factor = partitions.reduce((least, { replicaNodes }) => Math.min(least, replicaNodes.length), Infinity)
-  // Report a replicated topic whose min.insync.replicas leaves no replica to spare. Internal topics with two replicas
-  // are exempt: `__transaction_state` and `__share_group_state` require two in-sync replicas by default, even with only
-  // two brokers.
+  // Warn about a replicated topic that would fall below min.insync.replicas if one replica failed. Internal topics with
+  // two replicas are exempt, because the default settings would trigger this warning in every two-broker cluster.
   if (factor === 1 || minIsr < factor || (isInternal && factor === 2)) return []
   const lower = `odradek topics alter ${shellWord(topic)} --config ${MIN_ISR}=${factor - 1}`
   return [

@@ -6,7 +6,7 @@ import type { GroupOffset } from '../groups.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, shellWord } from '../words.ts'
 
-/** The maximum number of partitions from which this check reads the unconsumed records. */
+/** The check for stuck groups reads unconsumed records from at most this many partitions. */
 const MAX_READ = 200
 /**
  * How long a crashed consumer may take to rejoin its group. If a group stays empty for longer, this check assumes that
@@ -32,7 +32,7 @@ interface Stall extends GroupOffset {
 
 const keyOf = (one: GroupOffset): string => `${partitionKey(one)} ${one.offset} ${one.groupId}`
 
-/** Finds groups that have members, but whose committed offset does not move although a record waits at that offset. */
+/** Finds stuck groups: they have members and records left to read, but their committed offset does not advance. */
 export async function stuckGroups(survey: Survey, watch: Watch | undefined): Promise<Finding[]> {
   const stalls = [...(watch ? await watchedStalls(watch) : []), ...recordedStalls(survey)].filter(
     (stall) => stall.offset < stall.end && (isReading(survey, stall) || isRestarting(survey, stall)),
@@ -40,8 +40,8 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
   if (stalls.length === 0) return []
   const current = new Set((await survey.offsets()).map(keyOf))
   const unchanged = [...new Map(stalls.map((stall) => [keyOf(stall), stall]))].filter(([key]) => current.has(key))
-  // At most MAX_READ partitions are checked, so start with the largest lag. A small lag is often harmless: it may
-  // consist of just a transaction marker, and some clients never commit an offset past a trailing marker.
+  // Check the partitions with the largest lag first, since only MAX_READ of them get checked. A small lag is often
+  // harmless. For example, some clients never commit past a transaction marker at the end of the log.
   const longestFirst = unchanged
     .map(([, stall]) => stall)
     .sort((one, other) => other.end - other.offset - (one.end - one.offset))
@@ -56,8 +56,8 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
 }
 
 /**
- * Returns whether a group reads a topic. A rebalancing group counts too: a consumer that keeps crashing at a record is
- * often rebalancing, and then has no assignment.
+ * Returns whether a group consumes a topic. During a rebalance, members may have no assignment, so assume that it does.
+ * Otherwise the check would overlook a consumer in a crash loop, whose group is rebalancing much of the time.
  */
 function isReading({ groups }: Survey, { groupId, topic }: GroupOffset): boolean {
   const { members = [], isStable } = groups.get(groupId) ?? {}
@@ -65,8 +65,8 @@ function isReading({ groups }: Survey, { groupId, topic }: GroupOffset): boolean
 }
 
 /**
- * Returns whether an empty group probably has a consumer that keeps crashing and restarting. That is assumed if its
- * last member left recently, and its committed offset had been stuck for a long time before that.
+ * Guesses whether the group is empty because its consumer is in a crash loop: the committed offset was stuck for a long
+ * time, and the last member has only just left.
  */
 function isRestarting({ groups, groupHistory, nowMs }: Survey, { groupId, forMs }: Stall): boolean {
   const awayMs = nowMs - (groupHistory.get(groupId)?.activeMs ?? 0)

@@ -10,12 +10,12 @@ import { duration, listed, shellWord } from '../words.ts'
  * A missing topic is reported only after this delay, because a producer or a setup script may be about to create it.
  */
 export const CREATION_MS = 10_000
-/** The maximum number of topic names for which a check looks for an existing topic with a similar name. */
+/** The maximum number of topic names to check for typos. Each one is compared with the names of the existing topics. */
 export const MAX_COMPARED = 200
 
 /**
- * Returns one `{ group, topic }` entry for each topic to which a group subscribes. A group is left out if it is not
- * stable, or if it became stable less than CREATION_MS milliseconds ago.
+ * Lists the groups' subscriptions as `{ group, topic }` pairs. A group must have been stable for a few seconds to be
+ * included, because the topics of a new group may not have been created yet.
  */
 export const subscriptions = (survey: Survey) =>
   [...survey.groups.values()]
@@ -54,8 +54,8 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
       topic,
     }
   })
-  // Check the topics that clients have asked for but that do not exist. Skip those in `missing`, which have already
-  // been reported.
+  // Next, look at the nonexistent topics that individual clients have asked for. The topics in `missing` were already
+  // reported above.
   const byTopic = new Map(asked.filter(({ topic }) => !missing.has(topic)).map((one) => [one.topic, one]))
   const ofClients = survey
     .firstOf([...byTopic.values()], MAX_COMPARED, 'missing topic')
@@ -78,8 +78,8 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
 }
 
 /**
- * Asks the broker about each topic name, and returns the names that it reports as unknown. Absence from the list of all
- * topics would prove nothing, since that list also omits topics that the ACLs hide.
+ * Returns the topics in `names` that do not exist. It asks the broker about each name, because the list of all topics
+ * leaves out those that ACLs hide.
  */
 async function unknownOf({ client }: Survey, names: readonly string[]): Promise<Set<string>> {
   const topics = await lookUpTopics(client, names)

@@ -12,8 +12,8 @@ import { count, duration, listed } from '../words.ts'
  */
 const LONG_MS = 2 * 60_000
 /**
- * An open transaction that no coordinator lists counts as hanging once its last record is this old. The value is the
- * default of transaction.max.timeout.ms, so a coordinator should have aborted the transaction by then.
+ * An open transaction that no coordinator knows about is reported as hanging after this long without a new record. 15
+ * minutes is the default of transaction.max.timeout.ms, so a normal transaction would have been aborted by then.
  */
 const HANGING_MS = 15 * 60_000
 /** This check asks the transaction coordinators for the details of at most this many transactions. */
@@ -43,8 +43,9 @@ export async function openTransactionsOf(survey: Survey): Promise<Finding[]> {
 }
 
 /**
- * Returns the name of a read_committed client that reads the partition. If none is known and some broker does not
- * report isolation levels, returns all groups that read the topic.
+ * Returns the consumers that an open transaction in this partition may be blocking. If a client is known to read the
+ * partition with read_committed, the result is that client. If the brokers do not report isolation levels, the result
+ * is all groups that read the topic.
  */
 function readersOf(survey: Survey, span: Span): string[] {
   const reader = survey.partitionHistory.get(partitionKey(span))?.committedReader

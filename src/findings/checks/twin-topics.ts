@@ -26,10 +26,13 @@ const written = ({ topics, spans }: Survey, topic: string): number =>
       0,
     ) ?? NaN
 
-/** Finds subscriptions to a topic that has never had a record, while a topic with nearly the same name has records. */
+/**
+ * Finds likely typos in topic names: a group subscribes to a topic that has always been empty, while a similarly named
+ * topic has records.
+ */
 function waitingAtTwin(survey: Survey): { finding: Finding; twin: string }[] {
-  // Two similar names are a likely mistake only if at least one of the two topics was auto-created. If the brokers have
-  // not recorded which topics were auto-created, assume that any topic may have been created by accident.
+  // An auto-created topic may be the result of a typo. If the list of auto-created topics is incomplete, suspect every
+  // topic.
   const mayBeAccident = (topic: string) => !survey.hasAllHistory || survey.autoCreated.has(topic)
   const waiting = subscriptions(survey).filter(({ topic }) => written(survey, topic) === 0)
   const filled = waiting.length > 0 ? [...survey.topics.keys()].filter((topic) => written(survey, topic) > 0) : []
@@ -55,8 +58,8 @@ function waitingAtTwin(survey: Survey): { finding: Finding; twin: string }[] {
 }
 
 /**
- * Finds auto-created topics that have records but no reader, and whose name resembles that of another topic which the
- * producer probably meant.
+ * Finds producers that probably misspell a topic name, such as `ordres` for `orders`. The symptom is an auto-created
+ * topic that no consumer reads, next to a topic with a similar name.
  */
 async function writingToTwin(survey: Survey, named: ReadonlySet<string>): Promise<Finding[]> {
   const { autoCreated, clients, topics, nowMs } = survey

@@ -22,8 +22,8 @@ export class LoadRecord {
   readonly #dump: Dump
   readonly #finished: string
   /**
-   * The path of a marker file. The file exists if the output of `odradek dump` was imported without its schemas,
-   * because no schema registry was running at the time.
+   * The path of a marker file. The file exists if the dump was loaded without its schemas because no schema registry
+   * was running.
    */
   readonly #withoutSchemas: string
 
@@ -54,9 +54,8 @@ export class LoadRecord {
   }
 
   /**
-   * Checks whether an earlier import into this data directory was interrupted. If so, returns the topics that it had
-   * begun to create, and otherwise undefined. Throws a ConfigError if the interrupted import and the current import
-   * read different dumps (outputs of `odradek dump`).
+   * Returns the topics of an interrupted earlier import, or undefined if there was none. Throws a ConfigError if that
+   * import was loading a different dump.
    */
   unfinishedTopics(): readonly TopicToCreate[] | undefined {
     if (!this.#disk.exists(this.unfinishedFile)) return undefined

@@ -31,8 +31,8 @@ export interface LoadOptions {
   readonly system: System
   readonly dump: Dump
   /**
-   * The broker's data directory. A marker file in that directory keeps a finished import from running again. If no
-   * directory is given, no marker file is used, and the imported records are not synced to disk.
+   * The broker's data directory. Set it if the imported records must survive a restart. They are then synced to disk,
+   * and a marker file in this directory tells the next start to skip the import.
    */
   readonly dataDir?: string | undefined
   readonly logger: Logger
@@ -197,7 +197,10 @@ class Load {
     })
   }
 
-  /** Turns off each retention limit of a topic that would cause imported records to be deleted right away. */
+  /**
+   * Keeps retention from deleting the imported records right away. If they exceed a topic's retention limit, that limit
+   * is set to -1.
+   */
   async #liftRetention(): Promise<void> {
     const view = this.#view
     const { system, dump, logger } = this.#options

@@ -1,6 +1,5 @@
-// Moves partition leadership to the brokers of this process while the output of `odradek dump` is imported, and moves
-// it back afterwards. This is needed if the cluster has brokers in other processes, because only a leader in this
-// process can append batches at their original offsets.
+// Only a leader in this process can append a dump's batches at their original offsets. So this module moves partition
+// leadership to this process while a dump is loaded, and moves it back afterwards.
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { checkAll } from '../../client/outcomes.ts'
@@ -16,8 +15,8 @@ interface Assignment extends TopicPartition {
 }
 
 /**
- * Moves the leadership of all partitions of the topics to brokers in this process, and runs `fill`. Afterwards it
- * restores the partitions' original replica assignment.
+ * Moves leadership of the topics' partitions to brokers in this process, so that the callback `fill` can write to them
+ * locally. Restores the original replica assignment afterwards.
  */
 export async function withLocalLeaders(
   view: ClusterView,

@@ -1,5 +1,5 @@
-// Importing the output of `odradek dump` deletes and recreates the topics concerned. This module checks whether those
-// topics hold records from any other source, because the import must not destroy such records.
+// Importing the output of `odradek dump` deletes and recreates the dump's topics. That would destroy any records that
+// they hold from another source. This module looks for such records before the import starts.
 
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
@@ -46,9 +46,8 @@ export function usedPartitions(view: ClusterView, client: Client, topics: readon
 }
 
 /**
- * Returns whether all records in a partition come from an interrupted import of `dump`, the output of `odradek dump`.
- * An import stops as soon as a client writes to the partition, so imported batches never follow a client's batch.
- * Checking the last batch is therefore enough.
+ * Returns whether all records in a partition come from an interrupted import of `dump`. Checking the last batch is
+ * enough, because an import never appends after a client has written to the partition.
  */
 export async function hasOnlyDumpedRecords(client: Client, dump: Dump, used: UsedPartition): Promise<boolean> {
   const [start] = (await offsetsAt(client, [used], OFFSET_OF.EARLIEST)).values()
@@ -64,8 +63,8 @@ export async function hasOnlyDumpedRecords(client: Client, dump: Dump, used: Use
 }
 
 function isLoadedFrom(dumped: BatchView, stored: BatchView): boolean {
-  // The import removes the producer id from each batch, which changes the batch's checksum. So the id is also removed
-  // from the exported batch before the two checksums are compared.
+  // The stored batch lost its producer id when it was imported. Clear the id in the dump's batch too, or the checksums
+  // would differ.
   dumped.clearProducer()
   return dumped.baseOffset === stored.baseOffset && dumped.crc === stored.crc
 }

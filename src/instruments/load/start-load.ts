@@ -6,14 +6,14 @@ import type { Dump } from '../../dump/reader.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
 
 /**
- * Returns the path of the marker file which shows that an import of `odradek dump` files is unfinished. The marker is
- * created before the import changes any of the dump's topics, and exists until the import is complete.
+ * Returns the path of a marker file that reveals an interrupted import of a dump. The file is created before the import
+ * changes any topic, and is deleted when the import is complete.
  */
 export const unfinishedLoadFile = (dataDir: string): string => join(dataDir, 'unfinished-load.json')
 
 /**
- * If the option `load` is set, opens the directory that it names and verifies all files in that directory. The files
- * must have been written by `odradek dump`. Throws a ConfigError if they are damaged.
+ * Opens and verifies the `odradek dump` directory given in the `load` option, if any. Throws a ConfigError if a file is
+ * damaged.
  */
 export async function maybeOpenDump(dir: string | undefined): Promise<Dump | undefined> {
   if (dir === undefined) return undefined
@@ -24,8 +24,8 @@ export async function maybeOpenDump(dir: string | undefined): Promise<Dump | und
 }
 
 /**
- * Throws a ConfigError if an earlier import of `odradek dump` files was interrupted, and the broker is now being
- * started without `--load`. The broker would otherwise serve topics that lack some of their records.
+ * An interrupted `--load` can leave topics with only part of their records. In that case this function throws a
+ * ConfigError, unless the broker is being started with `--load` again to redo the import.
  */
 export function refuseUnfinishedLoad(dataDir: string, dump: Dump | undefined): void {
   const file = unfinishedLoadFile(dataDir)

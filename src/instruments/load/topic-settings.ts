@@ -12,8 +12,8 @@ import type { TopicToCreate } from '../../node/config/config-sources.ts'
  */
 const OF_THE_SOURCE = /^remote\.|^local\.retention\.|\.throttled\.replicas$/
 /**
- * If retention would delete an imported record within this time after the import, the record is treated as already
- * expired.
+ * An import checks whether the topic's retention would delete the imported records right away. "Right away" means
+ * within this time.
  */
 const EXPIRES_SOON_MS = 10 * 60_000
 
@@ -39,8 +39,8 @@ export function topicSettings(topic: DumpedTopic, existing: TopicToCreate | unde
 }
 
 /**
- * Returns the names of the retention configs that are set so low that the topic would lose records right after they are
- * imported.
+ * Checks whether the topic's retention would delete records right after they are imported. Returns the names of the
+ * configs that are too low: retention.ms, retention.bytes or both.
  */
 export function retentionToLift(config: TopicConfig, { oldestMs, partitionBytes }: TopicFacts, nowMs: number) {
   const needed = { 'retention.ms': nowMs + EXPIRES_SOON_MS - oldestMs, 'retention.bytes': partitionBytes }

@@ -10,13 +10,13 @@ import type { TransactionTracker } from './transaction-tracker.ts'
 
 export interface FilterOptions {
   readonly keys: KeyOffsets
-  /** The offset up to which the log's keys were read into the table `keys`. Records from this offset on are kept. */
+  /** Compaction has built its key-to-offset map up to this offset. All records from here on are kept. */
   readonly keysEnd: number
   readonly transactions: TransactionTracker
   readonly producers: ReadonlyMap<number, ProducerEntry>
   /**
-   * The end offset of the range to compact. A v2 batch that ends at this offset is kept even if it loses all its
-   * records, so that the range has no gap at its end.
+   * The end offset of the range being compacted. To preserve this offset in the log, a v2 batch that ends here is kept
+   * even if it loses all its records.
    */
   readonly end: number
   readonly nowMs: number
@@ -32,11 +32,11 @@ export interface FilterOptions {
 }
 
 /**
- * Returns the bytes that compaction keeps of a batch, or undefined if the whole batch is dropped. A tombstone is
- * removed in two steps (KIP-534), so that slow consumers still see the tombstone. First, a compaction stores a delete
- * horizon (an expiry time) in the tombstone's batch. Then, a compaction after that time removes the tombstone. The same
- * two steps apply to the marker of a transaction that has no records left. Messages in an old format are converted to a
- * v2 batch (KIP-724), since only a v2 batch can store the delete horizon.
+ * Compacts one batch. Returns the bytes to keep, or undefined to drop the batch.
+ * Removing a tombstone takes two compactions, so that slow consumers can still see it (KIP-534). The first stamps the
+ * batch with an expiry time, the delete horizon. The second, after that time, removes the tombstone. A transaction
+ * marker is removed in the same way once its records are gone.
+ * Only v2 batches can store a delete horizon, so older formats are converted (KIP-724).
  */
 export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Buffer | undefined> {
   const canDiscard = options.transactions.canDiscard(batch)
@@ -67,8 +67,8 @@ export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Bu
 }
 
 /**
- * Returns true if every record of the batch is known to have a newer record with the same key. It consults only `keys`,
- * the table of each key's newest offset, and does not decode the batch's records.
+ * A quick check for whether a whole batch can be dropped without decoding it. Returns true if all its records are known
+ * to be superseded by newer records with the same keys.
  */
 function isSuperseded(batch: BatchView, { keys, keysEnd }: FilterOptions): boolean {
   if (batch.magic !== 2 || batch.isControl || batch.lastOffset >= keysEnd) return false
@@ -84,9 +84,9 @@ function isNewest({ offset, keyBytes: bytes, keyStart: start, keyEnd: end }: Rec
 }
 
 /**
- * Returns the delete horizon: the time from which tombstones may be removed. The horizon must be a safe integer,
- * because record timestamps are stored relative to the horizon. If the horizon would be too large for a safe integer,
- * this function returns undefined, and the tombstones are never removed.
+ * Returns the delete horizon: the time from which tombstones may be removed. It must be exact, because record
+ * timestamps are stored relative to it. If it is too large for a safe integer, returns undefined, and the tombstones
+ * are kept forever.
  */
 function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefined {
   const horizonMs = nowMs + deleteRetentionMs
@@ -94,9 +94,9 @@ function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefi
 }
 
 /**
- * Returns whether the broker needs this batch to restore a producer's state after a restart. The broker needs the
- * producer's last batch of records. If no such batch is known, the broker needs a transaction marker with the
- * producer's current epoch instead.
+ * Returns whether this batch is needed to rebuild its producer's state after a restart, so that compaction must keep
+ * it. Normally the producer's last data batch is needed. For a producer without data batches, a transaction marker with
+ * its current epoch is kept instead.
  */
 function isLastOfProducer(batch: BatchView, producers: ReadonlyMap<number, ProducerEntry>): boolean {
   const producer = batch.hasProducerId ? producers.get(batch.producerId) : undefined

@@ -29,16 +29,15 @@ export interface Pace {
 const READ_BYTES = 128 * 1024
 const MAX_READ_BYTES = 8 * 1024 * 1024
 /**
- * The cleaner pauses less often when much data awaits compaction. Its working time between pauses doubles at a backlog
- * of this size, triples at twice this size, and so on.
+ * Each 1 MiB of compaction backlog makes the cleaner work longer between pauses: twice as long at 1 MiB, three times as
+ * long at 2 MiB, and so on.
  */
 const BACKLOG_STEP_BYTES = 1024 * 1024
 const MAX_URGENCY = 64
 
 /**
- * Reads the batches of a log's segments for a compaction. The reader pauses regularly, so that the broker can serve
- * clients. The more data is waiting to be compacted, the less often the reader pauses. If the log is truncated, moved
- * or closed meanwhile, the reader cancels the compaction.
+ * Reads a log's batches for compaction. It pauses regularly to let the broker serve clients, but less often when
+ * compaction is falling behind. It cancels the compaction if the log is truncated, moved or closed.
  */
 export class BatchReader {
   readonly #log: LogState
@@ -60,11 +59,10 @@ export class BatchReader {
   }
 
   /**
-   * Reads a segment, starting at byte `position`, and passes each batch to `visit`.
-   *
-   * @param visit a generator that processes one batch. It yields to allow a pause, and returns false to end the read.
-   * @param write called after each buffer of batches has been visited, before the buffer is reused. It writes the
-   *   batches that compaction keeps to the new segment, and returns the number of bytes written.
+   * Reads a segment in chunks from byte `position` on, and passes each batch to `visit`.
+   * @param visit a generator that processes one batch. It yields to allow a pause, and returns false to stop reading.
+   * @param write called at the end of each chunk, before its buffer is reused. It saves the batches that survive
+   *   compaction, and returns the number of bytes written.
    * @returns whether the segment was read to its end
    */
   async read(
@@ -86,8 +84,8 @@ export class BatchReader {
       } finally {
         release(window)
       }
-      // Pause to leave time for client requests, unless compaction has fallen behind (urgency above 1). Always pause if
-      // the cleaner has exceeded its I/O rate limit.
+      // Normally (urgency 1), pause here to leave time for client requests. When compaction has fallen behind, pause
+      // only to stay within the I/O rate limit.
       if (this.#pace.slices.urgency === 1 || this.#owedMs >= 1) await this.#rest()
     }
     return true
@@ -104,7 +102,8 @@ export class BatchReader {
   ): Promise<number | undefined> {
     const { slices } = this.#pace
     const steps = visitBatches(window, visit, damagedAt)
-    // Start a new time slice, because waiting for the file read has already given other tasks a chance to run.
+    // The event loop was free while the file was being read, so the cleaner gets a fresh time slice before it must
+    // yield again.
     slices.begin()
     try {
       for (let step = steps.next(); ; step = steps.next()) {

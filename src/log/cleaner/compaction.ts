@@ -16,15 +16,15 @@ import { BatchReader, type Pace } from './batch-reader.ts'
 import { KeyOffsets } from './key-offsets.ts'
 import { TransactionTracker } from './transaction-tracker.ts'
 
-/** Describes the offset range that a compaction of a log would cover now, and how much that range needs compacting. */
+/** Describes which offset range of a log is ready for compaction, and how urgent that compaction is. */
 export interface CompactionPlan {
   /** First offset that has not been compacted. */
   readonly from: number
   /** The end of the range to compact, which is the base offset of the first segment that is left unchanged. */
   readonly to: number
-  /** The total size of the segments in the planned offset range that have not been compacted yet. */
+  /** The total size of the uncompacted segments in the planned range. */
   readonly dirtyBytes: number
-  /** `dirtyBytes` divided by the total number of bytes below the offset `to`. */
+  /** The bytes that have not been compacted yet, as a fraction of all bytes that this compaction would cover. */
   readonly dirtyRatio: number
   /** Whether a record has been waiting for compaction for longer than max.compaction.lag.ms. */
   readonly isOverdue: boolean
@@ -43,14 +43,14 @@ export interface CompactionResources extends Pace {
 const MAX_OFFSETS = 2 ** 31 - 1
 
 /**
- * Keeps the newest record of each key in the closed segments of a log. First reads the keys of all records added since
- * the last compaction, then copies the records that remain to new segments. Small segments are merged.
+ * Compacts the closed segments of a log, so that only the newest record of each key is left. The first pass collects
+ * the keys written since the last compaction. The second pass copies the surviving records into new segments, merging
+ * small segments on the way.
  */
 export class Compaction {
   /**
-   * Returns whether the tombstones and transaction markers below `end` may be removed now. A leader removes them only
-   * after its followers have replicated the log up to `end`. It does not wait for a follower that has not fetched for a
-   * long time.
+   * Returns whether the tombstones and transaction markers below `end` may be removed now. A leader first waits for all
+   * recently active followers to replicate up to `end`.
    */
   mayPurge: (end: number) => boolean = () => true
   readonly #log: LogState
@@ -71,9 +71,9 @@ export class Compaction {
     const dirty = segments.from(from).slice(0, -1)
     const minLagMs = config['min.compaction.lag.ms']
     const recent = dirty.find((segment) => minLagMs > 0 && age(segment.largestTimestampMs) < minLagMs)
-    // End the compacted range before the first unflushed record. Otherwise a power failure could lose a key's new value
-    // after its old value was removed. Also end it before any gap left by lost records, because merging the segments
-    // around the gap would hide the loss.
+    // Compaction must not go past:
+    // - the first unflushed record, or a power failure could lose a key's new value after the old value was removed
+    // - a gap left by lost records, or merging the segments on both sides would hide the loss
     const { holeOffset = logEndOffset } = this.#log.gaps
     const safe = Math.min(this.#log.lastStableOffset(), this.#flusher.recoveryPoint, holeOffset)
     const bound = Math.min(safe, segments.active.baseOffset, recent?.baseOffset ?? logEndOffset)
@@ -101,9 +101,9 @@ export class Compaction {
     reader.ensureUnchanged()
     const keysEnd = await this.#readKeys(reader, keys, from, to)
     await this.#copy(reader, { keys, keysEnd, end: to })
-    // Sync the directory before marking this range as compacted. Otherwise a power failure could restore the old
-    // segments but keep the mark. Later compactions would trust the mark, and could drop a tombstone while keeping the
-    // value that it deleted.
+    // Make the segment swap durable before advancing `compactedTo`. Otherwise a power failure could restore the
+    // uncompacted segments, while the log still treats them as compacted. The next compaction could then remove a key's
+    // tombstone but keep its old value.
     await this.#flusher.flushNames()
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd
@@ -141,7 +141,10 @@ export class Compaction {
     return to
   }
 
-  /** Compacts all segments that begin below `keysEnd`, the offset up to which the keys were read. */
+  /**
+   * The second pass of compaction: copies the segments, leaving out obsolete records. The first pass has collected keys
+   * only up to the offset `keysEnd`, so segments that begin at or after it are left alone.
+   */
   async #copy(reader: BatchReader, range: Pick<FilterOptions, 'keys' | 'keysEnd' | 'end'>): Promise<void> {
     const { segments, config, producers, environment } = this.#log
     const old = segments.all.filter(({ baseOffset }) => baseOffset < range.keysEnd)

@@ -12,8 +12,8 @@ export class KeyHash {
   readonly words = new Int32Array(4)
   readonly #secret: Int32Array
   /**
-   * Chaskey XORs the last block of its input with one of two subkeys: `#whole` if the block has the full 16 bytes, and
-   * `#padded` if it is shorter.
+   * The two subkeys of the Chaskey hash function, one of which is XORed into the last block of the input. `#whole` is
+   * for a full 16-byte block, and `#padded` for a shorter one.
    */
   readonly #whole: Int32Array
   readonly #padded: Int32Array
@@ -61,8 +61,8 @@ export class KeyHash {
 }
 
 /**
- * Returns the little-endian 32-bit word at position `at` of `bytes`. The data to hash ends at `end`. From `end` on,
- * this function supplies padding: one byte with the value 1, followed by zeros.
+ * Reads a little-endian 32-bit word at position `at`. Bytes from `end` on are read as the hash's padding: 0x01, then
+ * zeros.
  */
 function wordAt(bytes: Buffer, at: number, end: number): number {
   if (at + 4 <= end) return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)

@@ -21,8 +21,8 @@ export class KeyOffsets {
   readonly #offsets: Float64Array
   readonly #hash: KeyHash
   /**
-   * The log offsets that this table covers are divided into ranges of equal size. For each range, this array counts the
-   * keys whose newest record lies in that range.
+   * The log's offsets are divided into ranges of equal size. For each range, this counts the records that are the
+   * newest for their key.
    */
   readonly #newest: Uint8Array
   #firstOffset = -1
@@ -48,9 +48,8 @@ export class KeyOffsets {
   }
 
   /**
-   * Touches every memory page of the table in advance, with pauses that let other work run. The first access to a page
-   * is slow. Without this step, adding keys could block the event loop, because even a small batch of keys is spread
-   * over many pages.
+   * Warms up the hash table by touching each of its memory pages, with pauses for other work. The first access to a
+   * page is slow. In a cold table, even a small batch of keys would hit enough new pages to block the event loop.
    */
   async usePages(slices: Pick<Slices, 'isOver' | 'rest'>): Promise<void> {
     for (let slot = 0; slot < this.#slots; slot += PAGE_BYTES / (4 * Int32Array.BYTES_PER_ELEMENT)) {
@@ -84,9 +83,8 @@ export class KeyOffsets {
   }
 
   /**
-   * Returns whether the offsets [first, last] may contain the newest record of some key. The check is approximate, and
-   * answers true when in doubt. After a false answer, compaction can drop the records at those offsets without decoding
-   * them. Call it only after the log's keys up to offset `last` have been added to this table.
+   * Returns false if every record in [first, last] is known to be superseded by a newer one with the same key.
+   * Compaction can then drop the range without decoding it. All keys up to offset `last` must already be in this table.
    */
   mayHaveNewest(first: number, last: number): boolean {
     if (this.#firstOffset < 0 || first < this.#firstOffset) return true

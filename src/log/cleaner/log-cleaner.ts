@@ -13,8 +13,8 @@ import { CompactionCancelled } from './batch-reader.ts'
 import type { CompactionPlan } from './compaction.ts'
 
 /**
- * How long the cleaner works before it yields to the event loop, unless compaction has fallen behind. The time is
- * short, because every request that arrives during a compaction may be delayed by this much.
+ * How long the cleaner normally works before it yields to the event loop. This is short, because incoming requests have
+ * to wait meanwhile. The cleaner works longer when it has a backlog.
  */
 const SLICE_MS = 0.25
 /** The number of segments that retention removes without a pause. Each removal takes about half a millisecond. */
@@ -26,8 +26,8 @@ export interface CleanerMetrics {
   dirtyBytes: number
   maxDirtyRatio: number
   /**
-   * For each log directory, the number of logs that cannot be compacted because of damaged records, and their
-   * uncompacted bytes.
+   * Counts the logs that cannot be compacted because they have damaged records, by log directory. `bytes` is the amount
+   * of uncompacted data in those logs.
    */
   readonly uncleanable: Map<string, { partitions: number; bytes: number }>
 }
@@ -42,8 +42,9 @@ export interface LogCleanerOptions {
   /** Returns all logs, including the copies that are being moved to another log directory. */
   logs(): Iterable<Log>
   /**
-   * Returns whether the log is the source or the destination of a move to another log directory. Such a log is not
-   * compacted, because the destination could otherwise receive a record but miss the tombstone that deletes it.
+   * Returns whether the log is the source or the destination of a move between log directories. Such logs are not
+   * compacted. Compaction could remove a tombstone before it is copied, and the deleted record would live on in the
+   * destination.
    */
   isMoving(log: Log): boolean
   /** Writes the checkpoint that says up to which offset each log is compacted. */
@@ -60,9 +61,9 @@ export class LogCleaner {
   readonly #damaged = new WeakSet<Log>()
   metrics = noMetrics()
   /**
-   * How far compaction has fallen behind: the uncompacted bytes of all logs that are due for compaction. One segment's
-   * worth of bytes per log is not counted, because that much becomes due at once whenever a segment is rolled. The
-   * value is updated each time the cleaner searches for a log to compact.
+   * How far compaction has fallen behind: the uncompacted bytes in all logs that are due for compaction. One segment
+   * per log is subtracted, since that much backlog is normal right after a segment roll. Updated whenever the cleaner
+   * looks for a log to compact.
    */
   #backlogBytes = 0
   readonly #passes = new OrderedTasks<'all'>()
@@ -89,9 +90,8 @@ export class LogCleaner {
   }
 
   /**
-   * Compacts the log with the highest dirty ratio, if that ratio is high enough. If that log cannot be compacted, tries
-   * the next log. Afterwards, applies retention to the logs whose cleanup.policy includes `compact`. Retention for
-   * those logs runs in this method so that retention never deletes segments during a compaction.
+   * Compacts the dirtiest log that is due, or the next dirtiest if that fails. Then applies retention to all compacted
+   * topics. Running the two in sequence keeps retention from deleting a segment during a compaction.
    *
    * @returns whether a log was compacted
    */
@@ -213,9 +213,8 @@ export class LogCleaner {
   }
 
   /**
-   * If `compacted` is true, applies retention to the logs whose cleanup.policy includes `compact`. Otherwise applies
-   * retention to all other logs. The two kinds of logs are handled separately, because retention must not run on a log
-   * during a compaction of that log.
+   * Applies retention either to the logs of compacted topics or to all other logs. Compacted topics need a pass of
+   * their own, because retention must not touch a log while it is being compacted.
    */
   async #removeOldSegments(compacted: boolean): Promise<false> {
     const { environment, logger } = this.#options

@@ -18,8 +18,8 @@ export class TransactionTracker {
    */
   readonly #aborted = new Map<number, { readonly transaction: AbortedTxn; hasBatches: boolean }>()
   /**
-   * The ids of the producers for which compaction has seen data of a committed transaction, but not yet its commit
-   * marker. Compaction must keep those markers.
+   * The ids of the producers whose next commit marker must survive compaction, because records of that transaction are
+   * still in the log.
    */
   readonly #committed = new Set<number>()
   readonly #onKept: (transaction: AbortedTxn) => void

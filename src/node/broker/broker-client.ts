@@ -20,8 +20,8 @@ export class BrokerClient {
   readonly #options: BrokerClientOptions
   readonly #pool: PeerPool
   /**
-   * The extra connection pools that `sendAlone` uses to give a request a connection of its own. In each entry, `busy`
-   * holds the ids of the brokers to which `pool` has a request in flight.
+   * Extra connection pools, used to give a request a connection to itself. Each pool has one connection per broker.
+   * `busy` holds the ids of the brokers to which the pool has a request in flight.
    */
   readonly #lanes: { readonly pool: PeerPool; readonly busy: Set<number> }[] = []
   #isClosed = false
@@ -45,9 +45,9 @@ export class BrokerClient {
   }
 
   /**
-   * Like `send`, but for a request that may wait for replicas. A broker answers the requests of a connection in order,
-   * so this request gets a connection to itself and delays no other request. The caller must limit how many such
-   * requests are in flight.
+   * Sends a slow request, such as one that waits for replication, on a connection of its own. Brokers answer in order,
+   * so on a shared connection it would hold up the requests behind it. The caller must limit the number of concurrent
+   * calls.
    */
   async sendAlone<Key extends ApiKey>(
     brokerId: number,

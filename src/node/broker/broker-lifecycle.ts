@@ -12,8 +12,8 @@ import type { ControllerChannel } from '../controller-channel.ts'
 import { registeredFeatures, registeredListeners } from '../registration-fields.ts'
 
 /**
- * The interval between heartbeats until the broker is first unfenced. Apache Kafka uses the same interval, but only
- * until the broker has caught up with the metadata.
+ * The heartbeat interval during startup, until the broker is unfenced. Apache Kafka returns to the normal interval
+ * earlier, as soon as the broker has caught up with the metadata.
  */
 const STARTING_HEARTBEAT_MS = 10
 const FIRST_REGISTRATION_RETRY_MS = 100
@@ -97,8 +97,8 @@ export class BrokerLifecycle {
   /** Error of the last heartbeat. */
   #lastError: number = ErrorCode.NONE
   /**
-   * Whether a controller has answered a heartbeat recently. During a controlled shutdown, this flag is checked and
-   * reset periodically. If a check finds the flag false, the broker stops without waiting for the controller.
+   * Whether a controller has answered a heartbeat since the last check. A controlled shutdown checks this periodically,
+   * so that it does not keep waiting for an unreachable controller.
    */
   #isAnswered = false
   /**
@@ -129,9 +129,9 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Registers the broker with the controller. Rejects if the cluster does not accept the broker. Resolves only when the
-   * registration appears in the broker's metadata image, because an older image may still name this broker as the
-   * leader of partitions that it has lost.
+   * Registers the broker with the controller, and waits until the registration appears in the broker's own metadata.
+   * Until then the metadata is stale, and may wrongly show this broker as a partition's leader. Rejects if the cluster
+   * does not accept the broker.
    */
   async register(listeners: readonly OpenListener[]): Promise<void> {
     this.#state = BROKER_STATE.STARTING
@@ -268,8 +268,8 @@ export class BrokerLifecycle {
           wantFence: !this.#isReady,
           wantShutDown,
           offlineLogDirs: [...this.#options.offlineLogDirs()],
-          // Report null until the broker is first unfenced. The dynamic config cordoned.log.dirs may have changed while
-          // the broker was down, so the broker's value may be stale until it has applied the metadata (KIP-1066).
+          // Send null while the broker is starting. cordoned.log.dirs (KIP-1066) may have been changed during its
+          // downtime, and it learns the current value only by catching up on the metadata.
           cordonedLogDirs: this.#state === BROKER_STATE.STARTING ? null : [...this.#options.cordonedLogDirs()],
         },
         { timeoutMs: config['broker.session.timeout.ms'] / 2 },
@@ -295,15 +295,16 @@ export class BrokerLifecycle {
         this.#onUnfenced?.()
       }
     }
-    // If the shutdown began while this heartbeat was in flight, send the next heartbeat at once, without a timer. A
-    // timer would not keep the process alive, so the process could exit before the heartbeat is sent.
+    // A shutdown may have begun while this heartbeat was in flight. If so, tell the controller with another heartbeat
+    // right away. Do not use a timer for that: the broker's timers do not keep the process alive, so it could exit
+    // first.
     if (this.#state === BROKER_STATE.PENDING_CONTROLLED_SHUTDOWN && !wantedShutDown) void this.#report()
     else this.#timer = this.#options.system.timers.after(this.#nextIntervalMs(tookMs), () => void this.#report())
   }
 
   /**
-   * Logs a warning when the controller refuses a heartbeat, but only if the error differs from the previous one.
-   * Otherwise a running broker that was unregistered would warn at every heartbeat.
+   * Warns that the controller has refused a heartbeat. A repeated error is logged only once, so that a broker whose
+   * registration was removed does not flood the log.
    */
   #logRefusal(errorCode: number): void {
     const isNew = errorCode !== this.#lastError
@@ -314,10 +315,9 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns the delay until the next heartbeat. A running broker subtracts the time that it waited for the last
-   * response (`tookMs`) from the heartbeat interval. The reason is that the controller renews the broker's session when
-   * a heartbeat arrives, but responds only after the quorum has committed earlier records. Without the subtraction, a
-   * pause of the quorum would delay the next heartbeat, and a healthy broker could be fenced.
+   * Returns the delay until the next heartbeat. The time spent waiting for the last response (`tookMs`) normally counts
+   * as part of the interval. Otherwise a slow controller response could delay the next heartbeat enough to get a
+   * healthy broker fenced.
    */
   #nextIntervalMs(tookMs: number): number {
     const normalMs = this.#options.config['broker.heartbeat.interval.ms']

@@ -5,15 +5,15 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { type LocalChanges, NO_CHANGES } from '../../metadata/topics-delta.ts'
 
 /**
- * The number of partitions in one slice of a large metadata change. The slices are applied one after another. A slice
- * that creates 16 logs blocks the event loop for about 10 ms.
+ * A large metadata change is applied this many partitions at a time. Creating 16 logs blocks the event loop for about
+ * 10 ms.
  */
 const SLICE_PARTITIONS = 16
 /** After applying metadata for this long, the broker yields to the event loop, so that requests are served. */
 const TURN_MS = 10
 /**
- * If more than this many metadata images are waiting to be applied, the broker stops yielding to the event loop, so
- * that the backlog does not keep growing.
+ * The broker normally pauses while applying metadata, to serve requests. With more than this many metadata images
+ * queued, it skips the pauses in order to catch up.
  */
 const MAX_WAITING = 1000
 
@@ -23,13 +23,13 @@ export interface BrokerMetadataPublisherOptions {
   readonly nodeId: number
   readonly system: Pick<System, 'clock' | 'timers'>
   /**
-   * Creates, changes and deletes replicas. `configs` names the resources, such as topics, that have changed dynamic
-   * configs.
+   * Creates, updates and deletes this broker's replicas to match the new metadata. `configs` lists the topics and other
+   * resources whose dynamic configs have changed.
    */
   applyToReplicas(changes: LocalChanges, configs: ReadonlySet<string>, image: MetadataImage): void
   /**
-   * If directories of deleted replicas are still waiting to be renamed, returns a promise for the renaming. New
-   * replicas are created only after that promise has settled.
+   * Deleting a replica starts with renaming its directory. Returns a promise for the pending renames, or undefined if
+   * there are none. The creation of new replicas waits for this promise.
    */
   renaming?(): Promise<unknown> | undefined
   /** Called when all changes of a metadata delta have been applied. */
@@ -83,9 +83,9 @@ export class BrokerMetadataPublisher {
   }
 
   /**
-   * Stops applying metadata. Call this method before the logs are closed. It still applies the pending deletions,
-   * because the broker would otherwise mistake the logs of a deleted topic for stray logs at its next start, and keep
-   * them. All other pending changes are applied at the next start.
+   * Stops applying metadata. Call it before the logs are closed. Most pending changes can wait until the next start,
+   * but deletions are carried out now. After a restart, the broker would not know that the topic was deleted, and would
+   * keep its logs as stray logs.
    */
   close(): void {
     this.#isClosed = true

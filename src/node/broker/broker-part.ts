@@ -48,7 +48,7 @@ import { markerPorts } from './transaction-markers.ts'
  * brokers are live.
  */
 const CONTROLLED_SHUTDOWN_MS = { alone: 1000, inCluster: 30_000 }
-/** The maximum time to wait for other brokers to register before creating the topics that were requested at startup. */
+/** Before creating its initial topics, a starting broker waits up to this long for the other brokers to register. */
 const OTHER_BROKERS_MS = 60_000
 
 export interface BrokerPartOptions {
@@ -138,8 +138,8 @@ export class BrokerPart {
     const { quorum, logs, setup } = this.#resources
     const { publisher, lifecycle, server } = this
     const { loader } = quorum
-    // The broker waits until its metadata is up to date and contains the broker's new registration. With older
-    // metadata, the broker could believe that it leads partitions that other brokers lead now.
+    // Catch up on the metadata before hosting any partition. Stale metadata could show this broker as the leader of
+    // partitions that now have another leader.
     await Promise.all([server.open(), caughtUp])
     await lifecycle.register(server.listeners)
     logs.resolveDuplicates((log, dirId) =>
@@ -234,8 +234,8 @@ export class BrokerPart {
   reconfigured(): void {
     const { live, system } = this.#resources
     this.server.reconfigure(live.values)
-    // Send a heartbeat, but not synchronously. A controller in the same process could otherwise publish a new metadata
-    // image while the current image is still being applied.
+    // Defer the heartbeat. If it were sent right now, a controller in the same process could publish a new metadata
+    // image while the current one is still being applied.
     system.timers.soon(() => this.lifecycle.reportNow())
   }
 
@@ -311,8 +311,9 @@ export class BrokerPart {
     const image = this.#placed(log)
     const home = image?.directories[image.replicas.indexOf(live.values['node.id'])]
     if (home === undefined || dirId === undefined) return false
-    // Metadata from before KIP-858 has the placeholder MIGRATING instead of a replica's directory id. MIGRATING matches
-    // any log directory, but only if all are online: an offline directory could hold another copy of the replica.
+    // Metadata written before KIP-858 has the placeholder MIGRATING instead of a replica's directory id. In that case,
+    // assume that the log belongs where it was found. This is safe only when all directories are online, since an
+    // offline one could hold another copy.
     const isComplete = logs.dirs.filter(({ isOnline }) => isOnline).length === setup.dataDirs.length
     return home === dirId || (home === DIRECTORY.MIGRATING && isComplete)
   }

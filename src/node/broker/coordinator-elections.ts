@@ -5,9 +5,8 @@ import type { MetadataDelta } from '../../metadata/delta.ts'
 import type { LocalChanges } from '../../metadata/topics-delta.ts'
 
 /**
- * Each coordinator stores its state in an internal topic. When this broker becomes the leader of a partition of such a
- * topic, this class starts the coordinator for that partition. When the broker loses the leadership, this class stops
- * the coordinator for that partition. This class also tells the group coordinator about created and deleted topics.
+ * Starts and stops coordinators as this broker gains and loses leadership of partitions in their internal topics, such
+ * as `__consumer_offsets`. Also tells the group coordinator when topics are created or deleted.
  */
 export class CoordinatorElections {
   readonly #groups: GroupCoordinator

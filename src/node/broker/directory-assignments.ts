@@ -53,8 +53,8 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Queues a report to the controller for each changed replica whose log directory differs from the directory in the
-   * metadata. Call it after the replica manager has applied the changes.
+   * Tells the controller when a replica is not in the log directory that the metadata says it is in. Only the replicas
+   * in this metadata update are checked. The replica manager must apply the update first.
    */
   apply({ deletes, leaders, followers }: LocalChanges): void {
     const { nodeId, directoryOf } = this.#options
@@ -93,8 +93,8 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Dequeues the `sent` assignments that are already in the metadata image. The controller writes no record for such an
-   * assignment, so waiting for a metadata update would leave the assignment queued forever.
+   * Dequeues the directory assignments that the metadata image already contains. Normally an assignment is dequeued
+   * when a metadata update confirms it, but these change nothing, so no update will come.
    */
   #dropIfInImage(sent: readonly [string, Assignment][]): void {
     const { nodeId, image } = this.#options

@@ -4,7 +4,8 @@ import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/im
 
 /** Returns the object through which the group coordinator looks up topics in the current metadata image. */
 export function topicDirectory(image: () => MetadataImage): TopicDirectory {
-  // Consecutive metadata images share their unchanged objects, so a comparison by identity detects a change.
+  // The topics and brokers as of the last check. A new metadata image reuses the objects that have not changed, so
+  // comparing with `===` detects a change.
   let seen: Partial<Pick<MetadataImage, 'topics' | 'cluster'>> = {}
   let hashes = new WeakMap<TopicImage, bigint>()
   let changes = 0

@@ -8,7 +8,7 @@ import { type MetadataImage, NO_LEADER } from '../../metadata/image.ts'
 import type { TransactionPartitions, TransactionPartitionsRequest } from '../../replica/ports.ts'
 import type { BrokerClient } from './broker-client.ts'
 
-/** The request timeout, which equals the default request.timeout.ms that Apache Kafka's partition leaders use. */
+/** The timeout for requests to a transaction coordinator. It matches Apache Kafka's default request.timeout.ms. */
 const TIMEOUT_MS = 30_000
 /**
  * The maximum number of requests in flight to one broker. Several are allowed because each request is slow: it waits
@@ -40,8 +40,8 @@ export interface TransactionCoordinatorsOptions {
 }
 
 /**
- * Sends AddPartitionsToTxn to transaction coordinators, on behalf of the partition leaders on this broker. While
- * MAX_IN_FLIGHT requests to a coordinator are in flight, further transactions wait, and are then sent together in one
+ * Sends AddPartitionsToTxn to transaction coordinators, on behalf of the partition leaders on this broker. Each
+ * coordinator has a limit on requests in flight. Transactions that queue up behind that limit are batched into one
  * request.
  */
 export class TransactionCoordinators implements TransactionPartitions {
@@ -92,8 +92,8 @@ export class TransactionCoordinators implements TransactionPartitions {
       const response = await this.#options.client.sendAlone(brokerId, API_KEY.ADD_PARTITIONS_TO_TXN, body, TIMEOUT_MS)
       for (const { request, resolve } of batch) resolve(codesFor(request, response))
     } catch (error) {
-      // Apache Kafka before 3.5 does not support the version of AddPartitionsToTxn that brokers send. Such a
-      // coordinator cannot verify that a partition belongs to a transaction.
+      // A coordinator running Apache Kafka older than 3.5 does not accept AddPartitionsToTxn from brokers. It cannot
+      // verify the transaction, so let the write through unverified.
       const isOld = error instanceof ProtocolError && error.code === ErrorCode.UNSUPPORTED_VERSION
       for (const { request, resolve, reject } of batch) {
         if (isOld) resolve(sameFor(request, ErrorCode.NONE))
@@ -104,8 +104,8 @@ export class TransactionCoordinators implements TransactionPartitions {
 }
 
 /**
- * Takes the waiting entries for the next request: at most one entry for each transactional id, because the response
- * identifies a result only by that id.
+ * Takes entries off the queue to send them to the coordinator in one request. The response identifies each result only
+ * by its transactional id, so a second entry with the same id has to wait for a later request.
  */
 function takeBatch(waiting: Waiting[]): Waiting[] {
   const ids = new Set<string>()

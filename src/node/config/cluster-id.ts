@@ -2,9 +2,8 @@ import { createHash } from 'node:crypto'
 import type { BrokerConfig } from './config.ts'
 
 /**
- * Derives a cluster id for a new node when neither CLUSTER_ID nor `storage format` has provided an id. The id is a hash
- * of controller.quorum.voters or controller.quorum.bootstrap.servers, so that nodes which start separately get the same
- * id. Returns undefined if neither of these two keys is set. The node then uses a random id.
+ * Derives a default cluster id by hashing the configured controller addresses, so that separately started nodes agree
+ * on it. Without such addresses it returns undefined, and the node picks a random id.
  */
 export function clusterIdByConfig(config: BrokerConfig): string | undefined {
   const voters = config['controller.quorum.voters']

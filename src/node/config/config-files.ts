@@ -32,13 +32,14 @@ export const readNodeConfig = (path: string): Record<'file' | 'environment', Rec
   )
 
 /**
- * Reads a file that a setting refers to. On failure it throws an Error whose message gives only the reason, so that the
- * caller can put "cannot be read: " in front of it.
+ * Reads a file whose path is given in a setting. If it throws, the message is only the reason, such as "it is a
+ * directory". The caller adds the context.
  */
 export function readReferredFile(path: string): string {
   const stat = statSync(path, { throwIfNoEntry: false })
   if (stat === undefined) throw new Error('there is no such file')
-  // A directory is a likely mistake here, because Docker mounts an empty directory if the file is missing on the host.
+  // Say so if the path is a directory. This is a common mistake with Docker: mounting a file that does not exist on the
+  // host creates an empty directory instead.
   if (!stat.isFile()) throw new Error(stat.isDirectory() ? 'it is a directory' : 'it is not a regular file')
   if (stat.size > MAX_REFERRED_BYTES) throw new Error(`it has more than ${MAX_REFERRED_BYTES} bytes`)
   return decodeTextFile(readFileSync(path), 'latin1')

@@ -182,8 +182,8 @@ function resolveReferences(settings: Map<string, string>, environment: ConfigSou
   for (const [name, value] of provided) {
     const table: ConfigTable = { ...acceptedKeys(), ...brokerConfig }
     const own = LISTENER_PREFIXES.map((prefix) => name.replace(prefix, '')).find((key) => Object.hasOwn(table, key))
-    // A value from a config provider may be a secret. Validate the value now, because the error message of the later
-    // validation in `resolveConfig` would quote the value.
+    // A value from a config provider may be a secret, and the usual validation error would print it. So reject an
+    // invalid value here, without quoting it.
     if (own !== undefined && !parseValue(table, own, value).ok)
       throw new ConfigError(`${name}: the value that the config provider gives is not valid for this key.`)
     settings.set(name, value)

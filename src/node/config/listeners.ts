@@ -72,7 +72,7 @@ function problemOf(
   return undefined
 }
 
-/** Returns what is wrong in the configuration of a node without the controller role. */
+/** Validates the configuration of a broker-only node. Returns an error message, or undefined if it is valid. */
 function problemWithoutController(
   config: BrokerConfig,
   controllers: readonly ListenerSpec[],

@@ -9,9 +9,8 @@ import { isBroker, nodeListeners } from './listeners.ts'
 import { type NodeSetup, type StartOptions, setUp } from './options.ts'
 
 /**
- * When several nodes run on one machine, each node adds ID_STEP to the id of the previous node, and PORT_STEP to the
- * ports of the previous node. The ids in between stay free for nodes on other machines, and the ports in between stay
- * free for other listeners.
+ * Nodes on the same machine get ids such as 1, 1001, 2001 and ports such as 9092, 9192, 9292. The gaps leave room for
+ * the ids of other machines and the ports of other listeners.
  */
 const ID_STEP = 1000
 const PORT_STEP = 100

@@ -56,7 +56,10 @@ export interface NodeSetup {
    */
   readonly dump?: Dump | undefined
   readonly clusterId: string | undefined
-  /** The cluster id for a new node if `clusterId` is not set. The default is a random id. */
+  /**
+   * The cluster id to give a brand-new node when the user has not specified `clusterId`. If this is unset too, the id
+   * is random.
+   */
   readonly freshClusterId?: string | undefined
   readonly dataDirs: readonly string[]
   /** Whether the data directory is temporary. A temporary directory is removed when the node stops. */
@@ -164,8 +167,8 @@ function listenerFlag({ host = 'localhost', port = DEFAULT_PORT }: StartOptions)
 }
 
 /**
- * Throws a ConfigError if a command-line option would replace the configured listeners with a PLAINTEXT listener
- * although one of them uses TLS or SASL.
+ * Prevents a command-line option from silently turning off security. Throws a ConfigError if it would replace a TLS or
+ * SASL listener with a PLAINTEXT one.
  */
 function checkReplacedListeners(option: string, { values }: ResolvedConfig): void {
   const map = values['listener.security.protocol.map']

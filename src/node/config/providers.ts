@@ -1,6 +1,5 @@
-// This file implements Apache Kafka's config providers (KIP-297), which supply config values from files or environment
-// variables. Only static settings may use them, because a dynamic config comes from a client, which must not be able to
-// read a node's files or variables.
+// Config providers (KIP-297) read config values from files or environment variables. They are not allowed in dynamic
+// configs: clients set those, and could use a provider to read the node's files and environment.
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, isAbsolute, join, relative, sep } from 'node:path'
 import { parseJavaProperties } from '../../../protocol/checkpoint/java-properties.ts'
@@ -22,9 +21,8 @@ type Settings = ReadonlyMap<string, string>
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * A config provider. It returns the value that a reference points to.
- *
- * @throws Error if the value is missing. The message gives the reason, but never quotes a value.
+ * A config provider, which resolves a placeholder of the form `${provider:path:key}`.
+ * @throws Error if the value is missing. The message never quotes a value, since it may be a secret.
  */
 type Provider = (
   reference: { readonly path: string; readonly key: string },
@@ -63,11 +61,11 @@ const PROVIDERS: Readonly<Record<string, Provider>> = {
 }
 
 /**
- * Returns the resolved value of each setting that refers to a config provider. A reference that cannot be resolved is
- * an error. Apache Kafka instead keeps the reference as literal text, which could then be used as a password.
- *
- * @param environment variables that take precedence over the environment variables of this process
- * @throws ConfigError if a reference cannot be resolved
+ * Resolves config provider references, such as `${file:/path:key}`, and returns the new values of the settings that had
+ * any.
+ * @param environment overrides for this process's environment variables
+ * @throws ConfigError if a reference cannot be resolved. Apache Kafka leaves it unresolved instead, so the placeholder
+ *   itself can end up as a password.
  */
 export function providedValues(settings: Settings, environment: Environment = {}): Map<string, string> {
   const names = providerNames(settings)
@@ -95,8 +93,8 @@ export const refersToProvider = (text: string, names: readonly string[]): boolea
   names.length > 0 && [...text.matchAll(REFERENCE)].some(([, name]) => names.includes(name!))
 
 /**
- * Returns whether a setting configures a config provider, by giving its class or one of its parameters. Only providers
- * that are supported and listed in config.providers count.
+ * Returns whether a setting, such as config.providers.file.class, belongs to a config provider that is both enabled and
+ * supported.
  */
 export function isProviderSetting(settings: Settings, setting: string): boolean {
   const name = PROVIDER_KEY.exec(setting)?.[1]
@@ -106,8 +104,8 @@ export function isProviderSetting(settings: Settings, setting: string): boolean 
 }
 
 /**
- * Marks a key as sensitive if its value comes from a config provider, so that DescribeConfigs hides the value. Numbers,
- * booleans and enum values are not hidden: such a value cannot be a secret, and clients need to read it.
+ * Marks the settings that come from a config provider as sensitive, so that DescribeConfigs hides their values.
+ * Numbers, booleans and enums stay visible, because they cannot be secrets and clients need them.
  */
 export function withHiddenValues(table: ConfigTable, provided: ReadonlySet<string>): ConfigTable {
   const isFreeText = ({ type, values }: ConfigKey) => ['string', 'list', 'class'].includes(type) && values === undefined

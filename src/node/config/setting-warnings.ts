@@ -63,8 +63,8 @@ export function settingWarnings(
 }
 
 /**
- * Returns whether `name` has the form `listener.name.<listener>.<key>`, where `<key>` is a known key that has no effect
- * when set for a single listener.
+ * Returns whether a per-listener setting (`listener.name.<listener>.<key>`) is one that the broker recognizes but
+ * ignores.
  */
 function isIgnoredForListener(name: string, value: string, keyOf: (name: string) => ConfigKey | undefined): boolean {
   return [LISTENER_PREFIX, OF_LISTENER].some((prefix) => {
@@ -75,7 +75,7 @@ function isIgnoredForListener(name: string, value: string, keyOf: (name: string)
   })
 }
 
-/** Returns the keys among the configs of a topic or a group that have no effect in Odradek. */
+/** Given the config overrides of a topic or group, returns the keys that Odradek accepts but ignores. */
 export const overridesWithoutEffect = (table: ConfigTable, overrides: ReadonlyMap<string, string>): string[] =>
   [...overrides].flatMap(([name, value]) => {
     const key = ownKey(table, name)
@@ -83,9 +83,8 @@ export const overridesWithoutEffect = (table: ConfigTable, overrides: ReadonlyMa
   })
 
 /**
- * Returns the warning for an unknown key. Returns undefined if the key does not look like a typo and may belong to a
- * plug-in or another program.
- *
+ * Returns the warning for an unknown config key. A key that may belong to a plug-in or another program gets a warning
+ * only if it looks like a typo.
  * @param variable the environment variable that sets the key
  */
 function unknownKey(
@@ -105,8 +104,8 @@ function unknownKey(
 }
 
 /**
- * Returns warnings for the entries of a setting such as max.connections.per.ip.overrides that have a host name in place
- * of an IP address. An IPv6 address is recognized by its colon, and an IPv4 address by having only digits and dots.
+ * Returns a warning for each host name in a setting that supports only IP addresses, such as
+ * max.connections.per.ip.overrides.
  */
 function hostNameWarnings(key: string, overrides: string): string[] {
   const names = [...(parseOverrides(overrides)?.keys() ?? [])].filter((host) => !/:|^[\d.]+$/.test(host))
@@ -121,15 +120,18 @@ function isDefault(key: ConfigKey, name: string, value: string): boolean {
   return parsed.ok && key.format(parsed.value) === key.format(key.default)
 }
 
-/** Returns whether the value is a class from outside of Apache Kafka. Such a class may read settings of any name. */
+/**
+ * Returns whether the setting's value is a third-party Java class. Such a plug-in may have settings of its own, which
+ * would explain unknown keys in the configuration.
+ */
 function isPluginClass(name: string, key: ConfigKey | undefined, value: string): boolean {
   const namesClass = key?.type === 'class' || /(\.class(\.name)?|\.reporters|security\.providers)$/.test(name)
   return namesClass && value.trim() !== '' && !value.startsWith('org.apache.kafka.')
 }
 
 /**
- * Returns the known key that the user probably meant by `name`. A misspelling is matched only if it is at most
- * `mostEdits` edits away from that key.
+ * Guesses which config key the user meant by the unknown key `name`.
+ * @param mostEdits the largest edit distance that still counts as a typo
  */
 function intendedKey(known: ConfigTable, name: string, mostEdits: number | undefined): string | undefined {
   const ofVariable = keyOfVariable(name)

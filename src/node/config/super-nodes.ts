@@ -8,8 +8,8 @@ import type { BrokerConfig } from './config.ts'
 import { isBroker, type NodeListeners } from './listeners.ts'
 
 /**
- * Warns if super.users lacks the principal of this node. A node accepts only super users until it has read the ACLs. So
- * nodes that are not super users reject each other and never start.
+ * Warns if this node's principal is missing from super.users. Until a starting node has loaded the ACLs, it admits only
+ * super users. Nodes that are not on the list therefore reject each other and never finish starting.
  */
 export function warnUnlessSuper(
   config: BrokerConfig,
@@ -18,8 +18,8 @@ export function warnUnlessSuper(
 ): void {
   if (config['authorizer.class.name'] === '') return
   const superUsers = superUsersOf(config['super.users'])
-  // With OAUTHBEARER this node does not know its own user name until it gets a token, so the name cannot be looked up
-  // in super.users.
+  // Returns the user name under which this node connects to other nodes on a listener. With OAUTHBEARER the name comes
+  // from a token and is not known yet, so `[]` is returned to skip the super.users check.
   const userAt = (listener: string | undefined, login: OwnCredentials | undefined) =>
     login === undefined ? (tls?.ownUser(listener) ?? ANONYMOUS.name) : (login.user ?? [])
   const users = [

@@ -1,10 +1,10 @@
 import type { BrokerConfig, ResolvedConfig } from './config.ts'
 
 /**
- * Defaults that speed up rebalances on a node that is started for tests. A member of a consumer, share or streams group
- * notices a rebalance only at its next heartbeat, which takes up to 5 seconds with Apache Kafka's defaults. Each array
- * element holds related keys, such as an interval and its minimum. An element applies only if the user has set none of
- * its keys, so that the values stay consistent.
+ * Defaults that speed up rebalances in tests. With Apache Kafka's defaults, a member can take 5 seconds (one heartbeat
+ * interval) to learn of a rebalance.
+ * Each entry groups settings that must be consistent, such as an interval and its minimum. If the user configures one
+ * of these settings, the whole entry is skipped.
  */
 const TEST_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'group.consumer.heartbeat.interval.ms': 200, 'group.consumer.min.heartbeat.interval.ms': 200 },

@@ -5,16 +5,17 @@ import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
 
 const CONNECT_MS = 2000
 /**
- * The initial delay before reconnecting to a broker whose connection has closed. It is short so that a crash, which
- * shows as a refused connection, is detected quickly even if the dying process accepts one more connection.
+ * The initial delay before the controller reconnects to a broker. It is short so that a crash, which shows up as a
+ * refused connection, is detected quickly. This can take two attempts, because a dying process may still accept the
+ * first.
  */
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 30_000
 /** After a connection has lasted this long, the reconnect delay starts again at FIRST_RETRY_MS. */
 const STABLE_MS = 1000
 /**
- * When a broker starts refusing this controller's connections, keep calling `onRefused` for this long. Only the active
- * controller can fence the broker, and this controller may first have to win an election.
+ * How long this controller keeps trying to fence a broker that refuses connections. Only the active controller can
+ * fence, so this allows time to win an election first.
  */
 const REFUSAL_COUNTS_MS = 2000
 
@@ -22,9 +23,8 @@ export interface BrokerWatchOptions {
   readonly system: Pick<System, 'network' | 'timers' | 'clock'>
   readonly nodeId: number
   /**
-   * The name of the inter-broker listener, or undefined if this node does not know it. The controller detects a
-   * broker's crash by connecting to the broker. If the broker has several listeners, the controller connects to this
-   * one. A client listener may be behind a proxy, which would accept connections even after the broker has crashed.
+   * The name of the inter-broker listener, if known. The controller connects to this listener to detect that a broker
+   * has crashed. A client listener is less reliable for that: a proxy in front of it would keep accepting connections.
    */
   readonly listener: string | undefined
   /** Called if a broker's address refuses connections. `askedMs` is the monotonic time at which the attempt began. */
@@ -32,9 +32,9 @@ export interface BrokerWatchOptions {
 }
 
 /**
- * Detects that a broker's process has ended (ADR 11). It keeps an idle connection to each unfenced broker, and
- * reconnects when that connection closes. If the new connection is refused, the process is taken to have ended. Standby
- * controllers watch the brokers too, because the active controller may have been running in the process that ended.
+ * Detects dead broker processes (ADR 11). It keeps an idle connection to each unfenced broker. If the connection closes
+ * and reconnecting is refused, the broker is considered dead. Standby controllers watch too, because the dead process
+ * may also have hosted the active controller.
  */
 export class BrokerWatch {
   readonly #options: BrokerWatchOptions
@@ -85,11 +85,12 @@ class WatchedBroker {
   #pause: Timer | undefined
   #retryMs = FIRST_RETRY_MS
   /**
-   * Whether the broker's address has ever accepted a connection. Until it has, a refused connection does not prove that
-   * the broker has died: a firewall may block the address, or the address may belong to another machine.
+   * Whether this controller has been able to connect to the broker. If an address that used to work refuses
+   * connections, the broker has probably died. An address that never worked may just be firewalled, or lead to another
+   * machine.
    */
   #wasReached = false
-  /** The monotonic time at which the broker first refused a connection since it was last connected. */
+  /** The monotonic time since which the broker has been refusing connections. */
   #refusedSinceMs: number | undefined
   #isClosed = false
 
@@ -127,8 +128,8 @@ class WatchedBroker {
 
   #refused(askedMs: number): void {
     this.#refusedSinceMs ??= askedMs
-    // A refused connection suggests a crash, so `onRefused` tries to fence the broker. If the broker is still not
-    // fenced after REFUSAL_COUNTS_MS, assume that it is alive but unreachable.
+    // A refused connection suggests a crash, so the controller tries to fence the broker. If that has not worked after
+    // a while, give up. The broker is probably alive, and this controller just cannot connect to it.
     if (askedMs - this.#refusedSinceMs > REFUSAL_COUNTS_MS) this.#wasReached = false
     else this.#options.onRefused(this.broker, askedMs)
   }

@@ -111,8 +111,8 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
 }
 
 /**
- * Starts watching for broker processes that have ended. The watch begins only when the metadata image is up to date,
- * because an older image may list a broker at an address that now belongs to another process.
+ * Starts detecting crashed brokers by connecting to their addresses. It begins once this node's metadata is up to date,
+ * because an outdated address may now belong to another process.
  */
 function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role: ControllerRole): BrokerWatch {
   const { values } = setup.config

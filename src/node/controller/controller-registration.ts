@@ -32,8 +32,8 @@ export class ControllerRegistration {
   }
 
   /**
-   * Registers this controller, unless the metadata image already has a registration with the incarnation id of this
-   * process. Must be called with every new image.
+   * Registers this controller if the metadata does not yet show its current incarnation. Call it with every new
+   * metadata image.
    */
   apply({ cluster, features }: MetadataImage): void {
     const { nodeId } = this.#options

@@ -6,9 +6,7 @@ export interface ControllerRoleOptions {
   readonly logger: Logger
   /** Creates the controller for a new term, from the current metadata image. */
   make(): Controller
-  /**
-   * Activates a new controller, which appends the metadata records with which its term as the active controller begins.
-   */
+  /** Makes `controller` the active controller. It then appends the first metadata records of its term. */
   activate(controller: Controller): Promise<void>
   /**
    * Starts the task that rebalances replicas across brokers. It runs until this node stops being the active controller.

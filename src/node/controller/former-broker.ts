@@ -8,10 +8,10 @@ const CONNECT_MS = 500
 const ANSWER_MS = 300
 
 /**
- * Returns whether the process behind a broker's registration has ended. The process has ended if each registered
- * address either refuses connections, or accepts a connection but does not answer. An address accepts without answering
- * when a new process of the same broker has bound the port and is still waiting to register. If an address is
- * unreachable, the result is false.
+ * Returns whether a registered broker's process has ended, by probing its addresses. Each address must either refuse
+ * the connection, or accept it and stay silent. Silence is taken to mean that the broker has restarted: the new process
+ * holds the port, but does not answer until it has registered. An unreachable address proves nothing, so the result is
+ * then false.
  */
 export async function hasEnded(
   system: Pick<System, 'network' | 'timers'>,

@@ -38,7 +38,7 @@ export async function replicaSizes(options: ReplicaSizesOptions): Promise<Replic
   return (topic, index) => bytes.get(`${topic}-${index}`) ?? 0
 }
 
-/** Returns the address to which the DescribeLogDirs request for a broker's replica sizes is sent. */
+/** Chooses the broker address to use for DescribeLogDirs. */
 function addressOf({ endpoints }: BrokerImage, { listener, config }: ReplicaSizesOptions): HostPort | undefined {
   if (listener !== '') return endpoints.find(({ name }) => name === listener)
   // This node is only a controller, and has no TLS or SASL settings for connecting to brokers. So choose one of the

@@ -11,8 +11,8 @@ import type { NodeComponents } from '../node-components.ts'
 import type { NodeTls } from '../tls.ts'
 
 /**
- * Returns the HTTP listener settings for an additional node on this machine. `move` maps each address of the first node
- * to the address that the additional node is to use.
+ * Returns the HTTP listener settings for an extra node on this machine, which cannot listen on the same addresses as
+ * the first node. `config` is the first node's configuration, and `move` picks a replacement for each of its addresses.
  */
 export function movedAdminListeners(config: BrokerConfig, move: (first: HostPort) => string): Record<string, string> {
   const moved = (
@@ -37,8 +37,8 @@ export function problemOfControls(config: BrokerConfig): string | undefined {
 }
 
 /**
- * Returns a warning if ACLs are in use and the HTTP endpoints for tests are enabled without a token. Any local program
- * could then bypass the ACLs through those endpoints.
+ * Returns a warning if the HTTP test endpoints would let any local program bypass the ACLs. That is the case when they
+ * are enabled without a token.
  */
 export function warningOfControls(config: BrokerConfig): string | undefined {
   const isOpen = config['odradek.controls.enable'] && !config['odradek.controls.token']

@@ -8,8 +8,8 @@ import { RequestMetrics } from './requests.ts'
 import { EventLoopIdle } from './saturation.ts'
 
 /**
- * Holds the counters and durations that must be recorded at the moment of an event. All other metrics need no
- * recording: their values are read from the node's components on each request for metrics.
+ * The metrics that must be recorded as events happen, such as request counts and durations. All other metrics are read
+ * from the node's current state on demand.
  */
 export class Measurements implements QuorumTimes {
   readonly requests: RequestMetrics

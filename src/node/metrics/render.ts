@@ -19,7 +19,7 @@ const SAMPLES_PER_STEP = 2000
  */
 let ofProcess: Registry | undefined
 
-/** Returns the metrics in Prometheus' text format, followed by those of the process. */
+/** Renders `metrics` in Prometheus' text format, and appends prom-client's default metrics for the Node.js process. */
 export async function renderMetrics(metrics: readonly Metric[]): Promise<RenderedMetrics> {
   const { collectDefaultMetrics, Registry } = await import('prom-client')
   if (ofProcess === undefined) {

@@ -7,9 +7,9 @@ import type { PartitionImage } from '../../metadata/image.ts'
 export type EpochAnswer = 'newer' | 'notNewer' | 'unknown'
 
 /**
- * Checks whether a partition's leader has been replaced, by asking the followers if they know a newer leader epoch.
- * Resolves once so many followers have said no that a newer leader cannot have acknowledged any write yet. Rejects if a
- * follower knows a newer epoch, or if too few followers answer.
+ * Guards against stale reads from a leader that has been replaced without knowing it. Asks the followers whether they
+ * have seen a newer leader epoch. Resolves once so many say no that no other leader can have committed a write. Rejects
+ * if any says yes, or if too few answer.
  */
 export function confirmEpoch(
   { leader, replicas, isr, elr }: Pick<PartitionImage, 'leader' | 'replicas' | 'isr' | 'elr'>,
@@ -17,11 +17,14 @@ export function confirmEpoch(
   ask: (follower: number) => Promise<EpochAnswer>,
 ): Promise<void> {
   const followers = replicas.filter((id) => id !== leader)
-  // The followers that might know a newer leader epoch than this node. Each is removed when it answers 'notNewer'.
+  // The followers that might know of a newer leader. A follower is removed from this set when it answers that it has
+  // seen no newer leader epoch.
   const unconfirmed = new Set(followers)
   const isEnough = () =>
-    // To acknowledge a write, a newer leader needs `minIsr` replicas that know its epoch. The newer leader must itself
-    // come from the ISR or the eligible leader replicas (ELR).
+    // The followers that have not confirmed the leader epoch might be following a newer leader. In two cases, that
+    // leader cannot have acknowledged a write:
+    // - These followers are too few to satisfy min.insync.replicas.
+    // - None of them could become leader, since none is in the ISR or the eligible leader replicas (ELR).
     unconfirmed.size < Math.min(minIsr, replicas.length) || ![...isr, ...elr].some((id) => unconfirmed.has(id))
   if (isEnough()) return Promise.resolve()
   return new Promise((resolve, reject) => {

@@ -33,9 +33,8 @@ export interface NodeRegistry {
   readonly valueCheck: ValueCheck | undefined
   /**
    * Registers the schemas that were passed in the node's start options.
-   *
-   * @param isComplete true if all brokers of the cluster are running, so that `_schemas` can be created now with all
-   *   its replicas. Otherwise the topic is created by the first write to the registry.
+   * @param isComplete whether all brokers are running. If so, `_schemas` is created right away with all its replicas,
+   *   instead of on the first write.
    * @throws ConfigError if the registry refuses a schema
    */
   prepare(schemas: readonly StartSchema[], isComplete: boolean): Promise<void>

@@ -12,8 +12,8 @@ class SchemaThread implements JobThread {
   readonly #jobs = new OrderedTasks<'all'>()
 
   /**
-   * Queues a job. A job is copied to the thread only when its turn comes, so that waiting jobs hold no copies of stored
-   * schemas.
+   * Runs a job on the worker thread. Jobs are handed over one at a time to save memory, because handing over a job
+   * copies all of its schemas.
    */
   run(job: Job): Promise<Outcome> {
     return this.#jobs.run('all', () => this.#thread.call(job))

@@ -131,9 +131,9 @@ export class NodeSchemasTopic implements SchemasTopic {
   }
 
   /**
-   * Confirms that the leader named in `partition` is still the leader, by asking the followers whether they know a
-   * newer leader epoch. The leader's own answer is not enough, since a leader that was paused or cut off still believes
-   * that it leads.
+   * Confirms that the partition's leader has not been replaced, by asking the followers whether they have seen a newer
+   * leader epoch. Asking the leader is not enough: after a pause or a network partition, it may not know that it was
+   * replaced.
    */
   #confirmEpoch(partition: PartitionImage): Promise<void> {
     return confirmEpoch(partition, this.#config['min.insync.replicas'], async (follower) => {

@@ -18,8 +18,8 @@ export const nodesIn = (dir: string): string[] =>
   namesIn(dir).filter((name) => /^node-\d+$/.test(name) && isFormatted(join(dir, name)))
 
 /**
- * Throws if a single node is given a directory that holds the subdirectories of several nodes. Without this check, the
- * single node would mistake the subdirectory `node-1` for partition 1 of a topic named `node`.
+ * Prevents a single node from starting in the data directory of a multi-node cluster. The node would mistake the
+ * subdirectory `node-1` for partition 1 of a topic named `node`.
  */
 export function refuseShared(dir: string): void {
   const nodes = nodesIn(dir)
@@ -30,8 +30,9 @@ export function refuseShared(dir: string): void {
 }
 
 /**
- * Throws if a cluster is started in a directory that holds the data of a single broker. The cluster would ignore that
- * data, and the single broker could no longer start in the directory.
+ * Throws if the user starts a multi-node cluster in the data directory of a standalone broker. The cluster would ignore
+ * the existing data and add its own `node-N` subdirectories. After that, the standalone broker would refuse to start
+ * there.
  */
 export function refuseSingleNode(dir: string): void {
   if (isFormatted(dir) && nodesIn(dir).length === 0)
@@ -53,9 +54,9 @@ function namesIn(dir: string): string[] {
 }
 
 /**
- * Waits until it is known whether each data directory is locked by a running process. A lock from another machine
- * expires when its file has not changed for some seconds. The caller takes the locks afterwards.
- *
+ * Waits for stale locks on the data directories to expire, so that the caller can lock them. If a lock was taken on
+ * another machine, this node cannot check whether its process is alive. Such a lock expires once its file has gone
+ * unchanged for some seconds.
  * @throws LogDirError if a directory holds the data of a whole local cluster (`node-1`, `node-2`, ...)
  */
 export async function awaitDataDirs(dirs: readonly string[], logger: Logger): Promise<void> {

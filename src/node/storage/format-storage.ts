@@ -18,9 +18,8 @@ import { type BrokerConfig, ConfigError } from '../config/config.ts'
 import { isController, nodeListeners } from '../config/listeners.ts'
 
 /**
- * Matches a cluster id, which has 22 Base64 characters. A strictly encoded UUID ends in one of only four characters.
- * This pattern does not enforce that rule, because many Docker Compose files use the id MkU3OEVBNTcwNTJENDM2Qk, which
- * breaks the rule.
+ * Accepts any 22 Base64 characters as a cluster id. The check is lenient because many Docker Compose files use
+ * MkU3OEVBNTcwNTJENDM2Qk, which is not a correctly encoded UUID (those end in A, Q, g or w).
  */
 const CLUSTER_ID = /^[\w-]{22}$/
 
@@ -114,8 +113,8 @@ function scramUser(text: string, { random }: Pick<System, 'random'>): MetadataRe
 }
 
 /**
- * Returns the voters to write when formatting. Returns undefined if the voters are static, if the node gets them from
- * the log of an existing quorum, or if the node is not a controller.
+ * Returns the initial voters to write when formatting a controller of a new dynamic quorum. Returns undefined for a
+ * static quorum, for a controller that joins an existing quorum, and for a broker-only node.
  */
 function firstVoters(
   system: Pick<System, 'random'>,

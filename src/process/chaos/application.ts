@@ -18,7 +18,7 @@ const KILLED_WITHIN_MS = 5000
  */
 const KEPT_OUTPUT = 10_000
 
-/** Describes an exit of the user's command that `odradek chaos` did not cause. */
+/** Describes how the user's command ended, when it exited without being killed by `odradek chaos`. */
 export interface Exit {
   readonly code: number | null
   readonly signal: string | null
@@ -38,8 +38,8 @@ export class Application implements KillableApplication {
   #isSignalled = false
 
   /**
-   * Stores the command without starting it. `onExit` is called if the command exits, unless `stop` or `kill` was
-   * called.
+   * Sets up the command without starting it. `onExit` is called when the command exits by itself, but not when `stop`
+   * or `kill` ends it.
    */
   constructor(command: readonly string[], variables: Readonly<Record<string, string>>, onExit: (exit: Exit) => void) {
     this.name = command.join(' ')
@@ -77,7 +77,8 @@ export class Application implements KillableApplication {
     // On Windows, cross-spawn detects a missing program only after cmd.exe has exited. It then emits an 'error' event
     // in place of the 'exit' event, so the error is handled as an exit.
     child.on('error', () => exited(1, null))
-    // A daemon that the command has left behind may hold the pipes open. That must not keep this process alive.
+    // The command may leave a daemon behind that holds these pipes open. Unref them, so that this process can still
+    // exit.
     for (const stream of [child.stdout, child.stderr]) (stream as unknown as { unref(): void }).unref()
   }
 

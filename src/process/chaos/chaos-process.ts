@@ -36,10 +36,7 @@ export interface ChaosCommand {
    * by one.
    */
   readonly options: ChaosOptions & { readonly seed: number }
-  /**
-   * The number of random seeds to try. The user's command is tested once with each seed, until a test finds a problem
-   * in the application.
-   */
+  /** How many chaos runs to do, each with a different seed. The series stops at the first run that finds a problem. */
   readonly seeds: number
   readonly killsApplication: boolean
   readonly printsJson: boolean
@@ -77,7 +74,7 @@ export async function runChaos(chaos: ChaosCommand): Promise<void> {
   }
 }
 
-/** One chaos run: it runs the user's command while the cluster suffers the failures that one random seed determines. */
+/** One run of the user's command against a cluster with injected failures. A random seed determines the failures. */
 class Trial {
   readonly #chaos: ChaosCommand
   readonly #prepared: PreparedCluster
@@ -85,8 +82,8 @@ class Trial {
   #exit: Exit | undefined
   #isJudged = false
   /**
-   * A promise that the chaos run awaits. It is normally already resolved. After Ctrl+C it is replaced by a promise that
-   * never settles, so that the run prints nothing more.
+   * Silences the chaos run after Ctrl+C. The run awaits this promise, which is normally already resolved. Ctrl+C
+   * replaces it with one that never settles.
    */
   #unlessInterrupted: Promise<void> = Promise.resolve()
 

@@ -10,8 +10,8 @@ export const CHAOS_TAIL_BYTES = 2 * 1024 * 1024
  */
 const MIN_GROWTH_BYTES = 12 * 1024 * 1024
 /**
- * The fraction by which a large heap may grow before a garbage collection is forced. A large heap takes longer to
- * collect, so it is collected less often.
+ * A garbage collection is forced when memory use has grown by this fraction of the heap size. A large heap, which is
+ * slow to collect, is thus collected less often.
  */
 const HEAP_GROWTH = 0.4
 const CHECK_MS = 200

@@ -37,9 +37,8 @@ const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
 })
 
 /**
- * Returns the process tree of a child on Unix. The tree tracks the child's process group and any groups that the
- * child's descendants create. Each group is remembered while it has members, because a process whose parent has exited
- * can be found only through its group.
+ * Tracks a child process and all its descendants on Unix. It remembers their process groups, because once a process's
+ * parent has exited, the group is the only way to find it.
  */
 function unixTree(pid: number): ProcessTree {
   let groups = new Set([pid])
@@ -82,8 +81,8 @@ function livingProcesses(): LivingProcess[] {
 }
 
 /**
- * Reads /proc/<name>/stat and removes the command name, so that the line begins with the pid, the state, the parent pid
- * and the process group id. Returns an array with that one line, or an empty array if `name` is not a readable process.
+ * Returns the line in /proc/<name>/stat without the command name: `['pid state ppid pgid ...']`. Returns [] if `name`
+ * is not a pid or the file cannot be read.
  */
 function statLine(name: string): string[] {
   if (!/^\d+$/.test(name)) return []

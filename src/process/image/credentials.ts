@@ -82,8 +82,8 @@ function bitnamiStores(environment: Environment, files: ContainerFiles): Setting
 }
 
 /**
- * Returns the settings for TLS client authentication as in Bitnami's Docker image, which requires client certificates
- * unless an environment variable says otherwise.
+ * Translates the environment variables of Bitnami's Docker image into `ssl.client.auth` settings. That image requires
+ * client certificates by default.
  */
 function bitnamiClientAuth(environment: Environment, listeners: readonly string[], files: ContainerFiles): Settings {
   const isBitnami = environment.KAFKA_TLS_TYPE || bitnamiFile('certs/kafka.keystore.jks', files)

@@ -26,8 +26,8 @@ const metaFile = (dir: string): string => posix.join(dir, 'meta.properties')
 export const hasData = (dir: string, files: ContainerFiles): boolean => files.exists(metaFile(dir))
 
 /**
- * Chooses the default data directory. This image's own volume is preferred if it has data. Otherwise a volume that is
- * mounted at the data path of another Kafka image is used, if there is one.
+ * Chooses the container's default data directory. A user coming from another Kafka image may still mount a volume at
+ * that image's data path. That volume is used, unless Odradek's own directory (`own`) already has data.
  */
 export function defaultDataDir(own: string, files: ContainerFiles): { dataDir: string; warnings: string[] } {
   const mounted = OTHER_VOLUMES.find(([mountPoint]) => files.isMountPoint(mountPoint))
@@ -51,8 +51,8 @@ export function defaultDataDir(own: string, files: ContainerFiles): { dataDir: s
 }
 
 /**
- * Throws a ConfigError if a directory holds the data of a broker that ran with ZooKeeper. The topics of such a broker
- * are defined in ZooKeeper, so a KRaft node would treat all the partitions as belonging to no topic.
+ * Throws a ConfigError if a directory holds data from a ZooKeeper-mode broker. The topic definitions for that data are
+ * in ZooKeeper, so a KRaft node would see only stray partitions.
  */
 export function refuseZooKeeperData(dirs: readonly string[], files: ContainerFiles): void {
   const dir = dirs.find((candidate) => isOfZooKeeper(candidate, files))

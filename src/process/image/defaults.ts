@@ -73,8 +73,8 @@ function withDataDir<T extends StartOptions>(options: T, { volume, files, isStar
   const { dataDir, warnings } = given === undefined ? defaultDataDir(volume, files) : { dataDir: given, warnings: [] }
   const dirs = entriesOf(dataDir)
   refuseZooKeeperData(dirs, files)
-  // Testcontainers for Go sets CLUSTER_ID, formats the data directory with a different id, and then runs a start script
-  // of the image. So ignore CLUSTER_ID if a start script has launched the node and the directory is already formatted.
+  // Testcontainers for Go formats the data directory with one cluster id, sets CLUSTER_ID to another, and then runs the
+  // image's start script. So when started by that script, let the id on disk win over CLUSTER_ID.
   const hasOwnId = isStartedByScript && dirs.some((dir) => hasData(dir, files))
   return {
     ...withFallbacks(options, given === undefined ? { 'log.dirs': dataDir } : {}),

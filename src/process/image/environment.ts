@@ -5,7 +5,7 @@
 export const imageVolume = (): string | undefined => process.env.ODRADEK_CONTAINER_DATA || undefined
 
 /**
- * Returns whether the program was started by one of the scripts that imitate the start scripts of other Kafka Docker
- * images.
+ * For compatibility, Odradek's Docker image imitates the start scripts of other Kafka images. Returns whether this
+ * process was started through one of these scripts.
  */
 export const isStartedByScript = (): boolean => process.env.ODRADEK_CONTAINER_SCRIPT === 'true'

@@ -5,16 +5,15 @@ import { entriesOf, type Setting } from './variables.ts'
 export interface DerivedListeners {
   readonly settings: Readonly<Record<string, string>>
   /**
-   * The ports on which the broker must listen in addition to 9092. The broker cannot tell to which container port
-   * Docker forwards clients, so it listens on every likely port.
+   * The ports to listen on in addition to 9092. The broker cannot see Docker's port mapping, so it listens on every
+   * port to which Docker is likely to forward clients.
    */
   readonly extraPorts?: readonly number[]
 }
 
 export function derivedListeners(setting: Setting): DerivedListeners {
-  // Apache Kafka 3.0 removed the settings `port` and `advertised.host.name`. They are read here because users of the
-  // image wurstmeister/kafka still set them. A `port` that is not a number is ignored, because Kubernetes sets the
-  // corresponding variable KAFKA_PORT to a URL.
+  // Users of the wurstmeister/kafka image still set `port` and `advertised.host.name`, although Apache Kafka 3.0
+  // removed both. Ignore a non-numeric port: Kubernetes sets KAFKA_PORT to a URL when there is a service named "kafka".
   const port = /^\d+$/.exec(setting('port') ?? '')?.[0] ?? String(DEFAULT_PORT)
   const host = setting('advertised.host.name')
   const advertised =
@@ -27,8 +26,8 @@ export function derivedListeners(setting: Setting): DerivedListeners {
     const listeners = entries.map((entry) => entry.replace(/:\/\/.*:/, '://:')).join()
     return { settings: { ...settings, listeners } }
   }
-  // The advertised port may be a port inside the container, or a host port that Docker forwards. To cover both cases,
-  // listen on the advertised port, on 9092, and on the port from KAFKA_PORT.
+  // The broker cannot tell whether clients reach the advertised port directly, or Docker forwards it to another port in
+  // the container. So listen on all likely ports: the advertised one, 9092 and KAFKA_PORT.
   const advertisedPort = Number(/:(\d+)$/.exec(entries[0] ?? '')?.[1] ?? 0)
   if (advertisedPort === 0) return { settings: { ...settings, listeners: `PLAINTEXT://:${port}` } }
   const extraPorts = [...new Set([advertisedPort, Number(port)])].filter((one) => one !== DEFAULT_PORT && one !== 0)

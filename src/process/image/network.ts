@@ -10,9 +10,9 @@ import { imageVolume } from './environment.ts'
 import { isSibling } from './siblings.ts'
 
 /**
- * Makes the Docker image's default advertised address depend on the client. A client on the host is told to connect to
- * `localhost`, where the port is published. A client in another container is told the address through which it has
- * reached the broker.
+ * In the Docker image, advertises an address that each client can reach. Clients on the host get `localhost`, where the
+ * port is published. Clients in other containers get the address that they connected to. Has no effect if the user has
+ * configured other advertised addresses.
  */
 export function inContainer(system: System, config: BrokerConfig, logger: Logger): System {
   const hasDefaults = config['advertised.listeners']?.every((entry) => entry.endsWith(DEFAULT_ADDRESS))
@@ -39,7 +39,7 @@ export function inContainer(system: System, config: BrokerConfig, logger: Logger
   }
 }
 
-/** Lets the listener at the default port also accept connections at each of `ports` that can be bound. */
+/** Makes the listener on port 9092 listen on `ports` as well. A port that cannot be bound is skipped with a warning. */
 export function withExtraPorts(system: System, ports: readonly number[], logger: Logger): System {
   if (ports.length === 0) return system
   const { network } = system

@@ -15,9 +15,11 @@ import { imageVolume, isStartedByScript } from './environment.ts'
 export const HEALTH_FILE = '/dev/shm/odradek-listener.json'
 
 export interface HealthTarget extends HostPort {
-  /** Whether the listener answers a client without TLS and credentials. */
+  /** True for a PLAINTEXT listener, which needs neither TLS nor credentials. */
   readonly isOpen: boolean
-  /** The path of the client properties file that --tls or --sasl has written, or undefined if there is none. */
+  /**
+   * The path of client.properties, which is generated when the broker starts with --tls or --sasl. Undefined otherwise.
+   */
   readonly clientProperties: string | undefined
 }
 
@@ -46,9 +48,9 @@ export function noteListener(
 }
 
 /**
- * Returns the Apache Kafka log lines that Testcontainers waits for to learn that a broker is ready. Testcontainers
- * starts Odradek through docker/launch, which imitates the start scripts of Kafka images. If Odradek was started in any
- * other way, the result is empty.
+ * Returns the Apache Kafka log lines that tell Testcontainers that a broker is ready. Testcontainers starts Odradek
+ * through the script docker/launch. If Odradek was started any other way, the lines are not needed and the result is
+ * ''.
  */
 export const awaitedLogLines = (nodeId: number): string =>
   isStartedByScript()

@@ -3,9 +3,9 @@ import { BlockList, isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 
 /**
- * Returns whether an IPv4 address belongs to another container on one of this container's networks. The result is false
- * for a client that connects through a published port. Such a client appears to come from a gateway, from an outside
- * network or, in a rootless container, from the container's own address.
+ * Returns whether an IPv4 address belongs to another container on the same network. Returns false for clients that
+ * connect through a published port. They appear to come from the gateway or from outside the network. In a rootless
+ * container, they appear to come from the container itself.
  */
 export function isSibling(host: string): boolean {
   if (!isIPv4(host)) return false

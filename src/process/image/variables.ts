@@ -11,7 +11,7 @@ export type Setting = (key: string) => string | undefined
 
 const LISTS = new Set(['listeners', 'advertised.listeners', 'controller.quorum.voters'])
 const ZOOKEEPER_AUTHORIZER = /^kafka\.security\.(authorizer\.|auth\.Simple)AclAuthorizer$/
-/** The environment variables whose values the Docker image wurstmeister/kafka runs as shell commands. */
+/** The wurstmeister/kafka Docker image treats these environment variables as shell commands to run. */
 const COMMANDS = ['HOSTNAME_COMMAND', 'PORT_COMMAND', 'BROKER_ID_COMMAND', 'RACK_COMMAND']
 
 export const entriesOf = (list: string): string[] =>

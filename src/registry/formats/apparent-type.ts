@@ -41,8 +41,7 @@ function withoutLeadingComments(text: string): string {
 }
 
 function typeOfJson(json: Json | undefined): SchemaType | undefined {
-  // In `{"type": "array", "items": "int"}`, the value of `items` is a plain string. Avro allows such a type name in
-  // place of a schema, and JSON Schema does not.
+  // Only Avro allows a bare type name as a schema, like the "int" in `{"type": "array", "items": "int"}`.
   if (typeof json === 'string') return 'AVRO'
   if (isList(json)) return json.map(typeOfJson).find((type) => type !== undefined)
   if (!isObject(json)) return undefined

@@ -8,8 +8,8 @@ export * from '../../base/json/value.ts'
 type Failure = JsonOptions['fail']
 
 /**
- * Parses JSON. If the text is invalid, `fail` receives an incomplete message, such as "is not JSON: ...". `fail` must
- * prepend what was being parsed, such as "the schema".
+ * Parses JSON. For invalid text, it throws the error that `fail` builds. `fail` receives a phrase such as "is not JSON:
+ * ...", and must prepend what was being parsed, such as "the schema".
  */
 export const parseJson = (text: string, fail: Failure, options?: Pick<JsonOptions, 'allowsComments' | 'lines'>): Json =>
   parseExactJson(text, { fail, maxDepth: MAX_DEPTH, ...options })

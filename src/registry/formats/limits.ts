@@ -13,14 +13,11 @@ export const MAX_DEPTH = 200
  * type, a field or an enum constant. In JSON Schema, it is a subschema.
  */
 export const MAX_DECLARATIONS = 10_000
-/**
- * The maximum amount of work for one comparison of two schemas, in the small units of work (steps) that `Budget`
- * counts.
- */
+/** The work limit for one comparison of two schemas, in steps (see `Budget`). */
 export const MAX_COMPARISON_STEPS = 200_000
 /**
- * The maximum amount of work for decoding, encoding or validating one value, in the small units of work (steps) that
- * `Budget` counts.
+ * Limits the CPU work of decoding, encoding or validating one value. The unit is one small operation, as counted by
+ * `Budget`.
  */
 export const MAX_VALUE_STEPS = 1_000_000
 /**

@@ -2,8 +2,8 @@
 import { isNumber, type Json, type JsonNumber, SpelledNumber } from './json.ts'
 
 /**
- * The maximum number of digits in a whole number that is converted to a bigint. `fitsDouble` uses the same limit,
- * because `toPrecision` accepts at most 100 digits.
+ * The maximum number of digits when a JSON number is converted to a bigint or compared with a double. `toPrecision`
+ * accepts no more than 100.
  */
 const MAX_DIGITS = 100
 
@@ -83,8 +83,8 @@ export function canonical(number: JsonNumber): JsonNumber {
 }
 
 /**
- * Converts a decoded number to the value that is handed to JavaScript code. A number that a double would round becomes
- * a bigint or a string with its digits.
+ * Converts a parsed JSON number to a plain JavaScript value without losing precision. If it does not fit a double, the
+ * result is a bigint or a string.
  */
 export function forJavaScript(number: JsonNumber): number | bigint | string {
   if (!(number instanceof SpelledNumber)) return number

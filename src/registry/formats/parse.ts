@@ -74,8 +74,8 @@ export function memoryWhenParsed({ type, text, dependencies }: SchemaTexts): num
 }
 
 /**
- * Throws if a schema exceeds the size limit. `when` is a phrase such as " when printed", which the error message puts
- * after the number of bytes.
+ * Throws if a schema exceeds the size limit.
+ * @param when extra words for the error message, such as " when printed"
  */
 export function checkSize(texts: SchemaTexts, when = ''): void {
   const bytes = sizeOf(texts)

@@ -2,9 +2,9 @@ import { parseJson, printJson, withNumbers } from './json.ts'
 import { SchemaError } from './schema.ts'
 
 /**
- * Returns the text that an Avro schema or JSON Schema has after passing through JSON.parse and JSON.stringify: `1.0`
- * becomes `1`, fractions are rounded to doubles, and numeric keys such as "404" move to the front. Older records in
- * `_schemas`, which lack the field `odradekFormat`, store schemas in this form.
+ * Rewrites an Avro or JSON schema as JSON.parse followed by JSON.stringify would: `1.0` becomes `1`, fractions are
+ * rounded to doubles, and numeric keys such as "404" move to the front. Older records in the `_schemas` topic store
+ * their schemas this way. They are the records without an `odradekFormat` field.
  */
 export function roundedText(text: string): string {
   const json = parseJson(text, (problem) => new SchemaError(`the schema ${problem} when printed`))

@@ -21,15 +21,18 @@ export interface SchemaSource {
 }
 
 /**
- * The two ways in which Protobuf serializers count nested messages. A serializer identifies the message type of a
- * record by the type's indexes in the `.proto` file. Each `map` field declares a hidden entry type among the nested
- * messages. Some serializers count these entry types when they compute the indexes, and others do not.
+ * A Protobuf record identifies its message type by position, such as "the second message nested in the first". Each
+ * `map` field adds a hidden nested message for its entries. Some serializers count those hidden messages and others
+ * skip them.
  */
 export const INDEX_COUNTINGS = ['withMapEntries', 'withoutMapEntries'] as const
 export type IndexCounting = (typeof INDEX_COUNTINGS)[number]
 
 export interface PayloadOptions {
-  /** How the producers of a Protobuf schema number its nested messages, or undefined if that is unknown. */
+  /**
+   * A Protobuf payload identifies its message type by index. This says whether the serializer's numbering includes the
+   * hidden types that Protobuf generates for `map` fields. Undefined if that is not known.
+   */
   readonly counting?: IndexCounting | undefined
 }
 
@@ -39,7 +42,9 @@ export interface DecodeOptions extends PayloadOptions {
 }
 
 export interface EncodeOptions extends PayloadOptions {
-  /** The name of a Protobuf message; the first message of the file by default. */
+  /**
+   * The name of the Protobuf message type to encode the value as. The default is the first type in the `.proto` file.
+   */
   readonly message?: string | undefined
 }
 
@@ -52,9 +57,9 @@ export interface Schema {
    */
   readonly text: string
   /**
-   * True if serializers can disagree on the index by which a record names a message type of this Protobuf schema. That
-   * happens if a nested message is declared after a `map` field. Protobuf generates a nested type for each `map` field,
-   * and only some serializers give that type an index (see `IndexCounting`).
+   * True if serializers can disagree on the message indexes of this Protobuf schema. Each `map` field generates a
+   * hidden nested type, which some serializers count and others skip. That shifts the index of any nested message
+   * declared after the field.
    */
   readonly hasShiftedIndexes?: boolean
   /**
@@ -63,14 +68,13 @@ export interface Schema {
    */
   normalText(): string
   /**
-   * Returns a text for comparing this schema with one that another registry implementation has stored. Such a registry
-   * may round number literals (`1.0` becomes `1`) or reorder Protobuf fields. This method works like `normalText`, but
-   * also removes those differences.
+   * Returns a more heavily normalized text, for comparing with schemas stored by other registries. Those registries may
+   * rewrite `1.0` as `1` or reorder Protobuf fields, so this text hides such differences.
    */
   looseText(): string
   /**
-   * Returns the reason why the format's own compiler, such as protoc, would refuse this schema although the registry
-   * can work with it. Returns undefined if there is no such reason.
+   * The registry can parse some schemas that the official compiler, such as protoc, rejects. Returns why the compiler
+   * would reject this schema, or undefined if it would accept it.
    */
   objection?(): string | undefined
   /**
@@ -96,8 +100,8 @@ export interface Schema {
    */
   decode(payload: Buffer, options?: DecodeOptions): Json
   /**
-   * Returns the name of a payload's Protobuf message type. Returns undefined if that type is the first one in the
-   * schema.
+   * Returns the name of a payload's Protobuf message type, or undefined for the default type, which is the first
+   * message in the schema.
    */
   messageOf?(payload: Buffer, options?: PayloadOptions): string | undefined
   /** Encodes a JSON value as a payload of this schema. Throws a ValueError if the value does not fit the schema. */

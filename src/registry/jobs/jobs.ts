@@ -10,18 +10,18 @@ export interface Printed {
   /** The reformatted schema, as the registry writes it to the `_schemas` topic. */
   readonly text: string
   /**
-   * The schema text with its numbers rounded to doubles. Older records in `_schemas` store schemas in this form. See
-   * the function `roundedText`.
+   * The schema text after a round trip through JSON.parse and JSON.stringify, which turns `1.0` into `1`, for example.
+   * Older records in `_schemas` store schemas in this form.
    */
   readonly roundedText: string
-  /** The reason why the schema must not be registered as a new version, or undefined if there is no such reason. */
+  /** If set, the schema must not be registered as a new version, and this text says why. */
   readonly objection: string | undefined
   readonly hasShiftedIndexes: boolean
 }
 
 /**
- * Caches the parsed form of the schema that was most recently checked for compatibility. A transitive compatibility
- * level compares that same schema with many older versions.
+ * The parsed schema from the last compatibility check. It is cached because a level such as BACKWARD_TRANSITIVE checks
+ * the same new schema against many older versions.
  */
 let lastCompared: { readonly texts: SchemaTexts; readonly schema: Schema } | undefined
 
@@ -29,8 +29,8 @@ const JOBS = {
   print({ schema, normalize }: { schema: SchemaTexts; normalize: boolean }): Printed {
     const parsed = parseTexts(schema)
     const text = normalize ? parsed.normalText() : parsed.text
-    // Check the size again, because printing the schema adds indentation and fully qualified names. The printed text is
-    // what the registry stores, so it must be small enough to be parsed again.
+    // The registry stores the reformatted schema, and must be able to parse it later. Indentation and fully qualified
+    // names can make it longer than the original, so check the size again.
     checkSize({ ...schema, text }, ' when printed')
     return {
       text,

@@ -7,8 +7,8 @@ import type { TimeSlicer } from '../time-slicer.ts'
 import { type Job, type JobInput, type JobName, type JobResult, outcomeOf } from './jobs.ts'
 
 /**
- * A job runs on the main thread if its schemas are Avro and together have at most this many bytes. Such a job does not
- * have to load a third-party library, and running the job takes less time than starting a worker thread.
+ * Avro schemas up to this total size are processed on the main thread. Avro needs no third-party library, so a job this
+ * small finishes sooner than a worker thread could start.
  */
 const MAX_SMALL_BYTES = 10_000
 

@@ -25,8 +25,7 @@ export interface Decoded {
   readonly id?: number
   readonly guid?: string
   /**
-   * The name of the value's Protobuf message type. It is undefined for the schema's first message, and for other
-   * formats.
+   * For Protobuf only: the name of the value's message type. Undefined stands for the first message type in the schema.
    */
   readonly message: string | undefined
 }
@@ -92,9 +91,8 @@ export class RecordCodec {
   }
 
   /**
-   * Decodes a key, and returns undefined if the key cannot be decoded. This is not treated as an error, because a key
-   * without a schema can look as if it had a schema id prefix. For example, a small binary integer begins with a zero
-   * byte, just as that prefix does.
+   * Decodes a key with its schema, or returns undefined if that fails. Failures are expected, because plain keys can
+   * look schema-encoded. For example, a small binary integer begins with 0, which is also the magic byte.
    */
   decodeKey(bytes: Buffer | null, headers: readonly RecordHeader[]): Promise<Decoded | undefined> {
     return this.decode(bytes, headers, 'key').catch((error) =>
@@ -112,8 +110,9 @@ export class RecordCodec {
   }
 
   /**
-   * Encodes each record's key and value with a schema, if the record names a subject for that key or value. If a record
-   * cannot be encoded, the error message begins with the record's position in the input.
+   * Encodes keys and values with schemas from the registry. Each is encoded with the latest schema of the subject that
+   * the record specifies for it, or left unchanged if there is no subject. An error message begins with the bad
+   * record's position in the input.
    */
   async encodeRecords(records: readonly PlacedRecord[]): Promise<PlacedRecord[]> {
     const latest = new Map<string, RegisteredSchema>()
@@ -126,8 +125,8 @@ export class RecordCodec {
         try {
           if (!latest.has(subject)) latest.set(subject, await this.#latest(subject))
           const bytes = await this.#encode(latest.get(subject)!, textOf(record[part]), message)
-          // `bytes` begins with a schema id, so remove any header that also gives a schema id for `part`. Otherwise
-          // readers would take the id from the header, and mistake the id in `bytes` for payload.
+          // The encoded bytes start with the schema id, so drop any schema id header. A consumer that sees such a
+          // header expects no id in the bytes, and would misread them.
           record = { ...record, [part]: bytes, headers: record.headers.filter(({ key }) => key !== schemaHeader(part)) }
         } catch (cause) {
           if (!(cause instanceof ValueError)) throw cause
@@ -170,8 +169,8 @@ export class RecordCodec {
       try {
         return encode(text)
       } catch (errorOfString) {
-        // Both attempts to encode the text have failed: first as a JSON value, then as a plain string. If the text is
-        // valid JSON, such as 7, the error of the first attempt is more helpful, so that error is thrown.
+        // Encoding has failed twice: with the text taken as JSON, and taken as a plain string. If the text parses as
+        // JSON, the user probably meant JSON, so report the first error.
         throw json === undefined ? errorOfString : error
       }
     }

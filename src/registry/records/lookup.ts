@@ -2,8 +2,8 @@ import type { IndexCounting, SchemaSource } from '../formats/schema.ts'
 
 export interface StoredSchema extends SchemaSource {
   /**
-   * Whether producers count the types generated for Protobuf `map` fields when they compute message indexes for this
-   * schema. Undefined if the answer is unknown, differs between clients, or makes no difference.
+   * How producers number the schema's Protobuf message types. Each `map` field generates a hidden message type, which
+   * some producers count and others skip. Undefined if the numbering is unknown, varies by client, or does not matter.
    */
   readonly messageIndexes?: IndexCounting | undefined
 }
@@ -22,8 +22,8 @@ export interface SchemaLookup {
   byId(id: number): Found<StoredSchema>
   byGuid(guid: string): Found<StoredSchema>
   /**
-   * Returns a version of a subject. If `version` is a number, a soft-deleted version is returned too, since other
-   * schemas may still refer to that version.
+   * Returns a version of a subject. A soft-deleted version can still be looked up by its number, since other schemas
+   * may refer to it.
    */
   byVersion(subject: string, version: number | 'latest'): Found<RegisteredSchema>
   /** Returns the subjects under which this schema is registered. Deleted versions do not count. */

@@ -32,8 +32,8 @@ class RegistryClientError extends ExpectedError {
 export const subjectPath = (subject: string): string => `/subjects/${encodeURIComponent(subject)}`
 
 /**
- * An HTTP client for any Confluent-compatible schema registry. Its `SchemaLookup` methods cache their results, even the
- * latest version of a subject, so an instance should be used for only one command or one request.
+ * An HTTP client for any Confluent-compatible schema registry. It caches schema lookups forever, so a subject's
+ * "latest" version can go stale. Create a new client for each command or incoming request.
  */
 export class RegistryClient implements SchemaLookup {
   readonly #url: URL

@@ -51,8 +51,8 @@ export class ValueCheck {
   }
 
   /**
-   * Returns whether a topic is in the configured list of names and patterns (such as `shop-*`) to validate. A topic
-   * that begins with an underscore is internal, and must be listed by its full name: even `_*` does not match it.
+   * Returns whether validation is enabled for the topic, by name or by a pattern such as `shop-*`. Patterns never match
+   * internal topics (those with a leading underscore).
    */
   #covers(topic: string): boolean {
     const begins = (prefix: string) => topic.startsWith(prefix) && !topic.startsWith('_')
@@ -89,8 +89,8 @@ export class ValueCheck {
   }
 
   /**
-   * Throws a ValueError unless the record's value is null or fits a schema of the subject. `known` caches the schemas
-   * that have already been found in that subject.
+   * Checks that a record's value was encoded with one of the subject's schemas, and throws a ValueError if not. A null
+   * value always passes. `known` caches which schemas belong to the subject.
    */
   async #check(subject: string, { value, headers }: DecodedRecord, known: Set<string>): Promise<void> {
     if (value === null) return

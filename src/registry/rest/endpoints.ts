@@ -28,8 +28,8 @@ export interface Call {
 /** A route of the REST API, which either reads or changes the registry's state. Its result is sent as JSON. */
 export type Endpoint = Pick<Route, 'method' | 'path'> & {
   /**
-   * How the result is sent, if it is not simply serialized as JSON. With `text`, the result is a string that is sent
-   * unchanged. With `list`, the result is an array that is sent item by item.
+   * Overrides the default JSON serialization of the result: `text` sends a string as it is, and `list` sends an array
+   * item by item.
    */
   readonly form?: 'text' | 'list'
 } & ({ read(state: RegistryState, call: Call): unknown } | { write(call: Call): Decide<unknown> })
@@ -53,8 +53,8 @@ function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Ve
 async function formatted(state: RegistryState, version: Version, { query, jobs, descriptors }: Call): Promise<Version> {
   if (version.schemaType !== 'PROTOBUF' || query.get('format')?.toLowerCase() !== 'serialized') return version
   const schema = descriptors.get(version) ?? (await jobs.run('serialize', { schema: textsIn(state, version) }))
-  // The cache key is the whole `version` object, so count its size too. The cache keeps that object in memory even
-  // after the schema version has been deleted.
+  // The size of this cache entry includes its key, `version`. The cache keeps that object alive even after the registry
+  // has deleted the schema version.
   descriptors.set(version, schema, schema.length + memoryOfVersion(version.stored))
   return { ...version, schema }
 }
@@ -62,8 +62,9 @@ async function formatted(state: RegistryState, version: Version, { query, jobs, 
 type Shown = Registered & Partial<Pick<Version, 'deleted' | 'messageIndexes'>>
 
 /**
- * Returns the JSON of a schema for a response. `messageIndexes` is Odradek's addition to Confluent's API. It says
- * whether producers count the types generated for Protobuf `map` fields when they compute message indexes.
+ * Returns a schema as JSON for a response. The field `messageIndexes` is Odradek's addition to Confluent's API. It
+ * tells a decoder how producers number the schema's Protobuf message types: with or without the hidden types of `map`
+ * fields.
  */
 const schemaJson = (found: Shown): JsonObject => ({ ...contentJson(found), messageIndexes: found.messageIndexes })
 
@@ -120,8 +121,9 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
   })
-  // Protobuf clients differ in how they number message types (see index-counting.ts). Save this client's numbering, so
-  // that its records can be decoded even if it never registers a schema. The response does not wait for the save.
+  // Save how this client numbers Protobuf message types, which is needed to decode its records (see index-counting.ts).
+  // A lookup may be the registry's only chance, since some clients never register a schema. The response does not wait
+  // for the write.
   if (note(state).records.length > 0) call.store.write(note).catch(() => {})
   return versionJson(await formatted(state, found, call))
 }
@@ -135,7 +137,7 @@ async function latestWithMetadata(state: RegistryState, call: Call): Promise<Jso
   return versionJson(await formatted(state, found, call))
 }
 
-/** Checks a schema's compatibility with a subject. Every valid schema is compatible with a subject without versions. */
+/** Checks a schema's compatibility with a subject. If the subject has no versions yet, any valid schema passes. */
 async function checkCompatibility(state: RegistryState, call: Call): Promise<JsonObject> {
   const name = call.path.version === undefined ? undefined : versionOf(call.path.version)
   const subject = subjectIn(state, call)
@@ -146,10 +148,7 @@ async function checkCompatibility(state: RegistryState, call: Call): Promise<Jso
   return { is_compatible: messages.length === 0, ...(flag(call.query, 'verbose') && { messages }) }
 }
 
-/**
- * Wraps `decide`, a function that computes a registry change, so that `json` converts its result to a REST response
- * body.
- */
+/** Wraps a registry operation (`decide`) so that its result is converted to a REST response body. */
 const withResult =
   <T>(decide: Decide<T>, json: (result: T) => unknown): Decide<unknown> =>
   async (state) => {

@@ -81,8 +81,8 @@ function accessOf(config: RegistryConfig): Guard {
 }
 
 /**
- * Converts an error to a JSON response with an `error_code`. A request for an unknown route gets such a response too,
- * with status 404, because clients parse that response to learn which routes a registry supports.
+ * Converts an error to a JSON response with an `error_code`. Even the 404 for an unknown route needs this format,
+ * because clients parse it to detect which routes a registry supports.
  */
 function failure(error: Error, logger: Logger): Reply {
   const reply = (status: number, code: number, message = error.message): Reply => ({

@@ -68,9 +68,8 @@ export class FetchSessionCache {
   }
 
   /**
-   * Looks up the fetch session of a Fetch request, and returns the context in which the request is served. The context
-   * continues an existing session, opens a new session, serves the request without a session, or reports a session
-   * error.
+   * Starts handling a Fetch request: opens, continues or closes its fetch session, as the request asks. Returns the
+   * context for serving the request, which also carries any session error.
    */
   begin(request: SessionRequest): FetchContext {
     const { sessionId, sessionEpoch } = request

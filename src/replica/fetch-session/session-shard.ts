@@ -68,8 +68,8 @@ export class SessionShard {
     let cheapest: Session | undefined
     for (const session of this.sessions.values()) {
       if (idlest === undefined || session.usedMs < idlest.usedMs) idlest = session
-      // A recently created session is protected from eviction, except that a follower (`privileged`) may evict a
-      // consumer's session of any age.
+      // New sessions are protected from eviction. There is one exception: a follower may evict a consumer's session,
+      // however new it is.
       const settled = session.usedMs - session.createdMs > SESSION_IDLE_MS
       if (!settled && !(privileged && !session.privileged)) continue
       if (cheapest === undefined || compareWorth(session, cheapest) < 0) cheapest = session

@@ -26,15 +26,14 @@ export interface SessionRequest {
   partitions: readonly SessionPartition[]
   forgotten: readonly { topic: string; topicId: string; partition: number }[]
   /**
-   * Returns the topic name for a topic id, or '' if this broker does not know the id. The session calls this function
-   * for partitions whose topic id was unknown when they were added to the session.
+   * Returns the name for a topic id, or '' if the id is unknown. The session uses it to retry ids that could not be
+   * resolved earlier.
    */
   nameOf?: ((topicId: string) => string) | undefined
 }
 
 /**
- * The fields of a partition's fetch result that are used to decide whether the partition has changed since the
- * session's last response.
+ * The part of a partition's fetch result that a fetch session needs in order to detect changes since its last response.
  */
 export interface SessionResult {
   topic: string
@@ -68,9 +67,9 @@ export interface FetchContext {
   /** The partitions to fetch. Earlier partitions take priority when the response's size limit is reached. */
   readonly partitions: readonly SessionPartition[]
   /**
-   * Builds the response, and releases the memory of any records that it leaves out. The caller passes one result for
-   * each element of `this.partitions`: first the partitions that the client may read, in their original order, then the
-   * unauthorized ones.
+   * Builds the response, and frees any fetched records that are not sent.
+   * @param results one result for each of `this.partitions`: first the authorized partitions in their original order,
+   *   then the unauthorized ones
    */
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result>
   /**
@@ -113,8 +112,8 @@ export interface Session {
   /** The number of partitions that the session had when it was last used. Smaller sessions are evicted first. */
   size: number
   /**
-   * How many extra partitions this session counts for in the cache's limit, because its long topic names take more
-   * memory.
+   * The session cache limits its memory by counting partitions. Long topic names take extra memory, so the session is
+   * charged this many extra partitions for them.
    */
   nameWeight: number
   /** Epoch expected in the next request. */
@@ -129,9 +128,8 @@ export function keyOf(of: { topic: string; topicId: string; partition: number })
 }
 
 /**
- * Returns the extra cost of a cached partition's topic name. The size of the session cache is measured in partitions,
- * and every 64 characters of a name cost as much as one more partition. Names must be charged for, because a client can
- * send a name of up to 32 kB for a topic that does not exist.
+ * Long topic names count against the session cache's size limit: every 64 characters count as one extra partition.
+ * Otherwise a client could fill memory with made-up names of up to 32 kB each.
  */
 const nameWeightOf = (of: { topic: string; topicId: string }): number =>
   of.topicId === ZERO_UUID ? of.topic.length >>> 6 : 0
@@ -157,7 +155,7 @@ export function cached(partition: SessionPartition, highWatermark: number, logSt
   }
 }
 
-/** Applies the partitions that an incremental request adds, changes and removes. */
+/** Updates the session's partitions from an incremental Fetch request, which can add, change and remove them. */
 export function update(session: Session, request: SessionRequest): void {
   for (const asked of request.partitions) {
     const key = keyOf(asked)
@@ -184,9 +182,9 @@ export function update(session: Session, request: SessionRequest): void {
 }
 
 /**
- * Returns the value that the session stores as the high watermark last sent for a partition. After an error or a
- * diverging epoch the value is -1. Once the partition can be read, its real high watermark differs from -1, so the
- * partition counts as changed and is included in the response.
+ * Returns the high watermark to cache in the fetch session, or -1 after an error or a diverging epoch. Incremental
+ * fetches report only changes. The -1 ensures that the partition looks changed, and is reported, as soon as it
+ * recovers.
  */
 export function sentHighWatermark(result: SessionResult): number {
   return result.errorCode !== ErrorCode.NONE || result.divergingEpoch !== undefined ? -1 : result.highWatermark
@@ -197,8 +195,8 @@ export function hasRecords(result: SessionResult): boolean {
 }
 
 /**
- * Stores a partition's high watermark and log start offset as sent to the client. Returns false if the result has
- * nothing new for the client, so that the response can omit the partition.
+ * Returns whether a partition's result has anything new for the client. If not, the response can omit the partition.
+ * Also remembers the high watermark and log start offset, to compare with the next result.
  */
 export function note(partition: CachedPartition, result: SessionResult): boolean {
   const news =

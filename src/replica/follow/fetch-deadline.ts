@@ -1,8 +1,8 @@
 /** The minimum time that a follower waits for a Fetch response, in addition to the request's max_wait_ms. */
 const MIN_ANSWER_MS = 2000
 /**
- * If a Fetch response arrives later than max_wait_ms, the extra time is multiplied by this factor to compute the next
- * timeout. For example, after a response at max_wait_ms + 1 s, the next timeout is at least max_wait_ms + 4 s.
+ * The factor by which the Fetch timeout adapts to a slow leader. If a response takes max_wait_ms + 1 s, the next
+ * request is given at least max_wait_ms + 4 s.
  */
 const SLOWDOWN = 4
 

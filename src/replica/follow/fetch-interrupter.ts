@@ -1,8 +1,8 @@
 import type { Timer, Timers } from '../../base/time.ts'
 
 /**
- * When a follower starts to replicate another partition, it aborts its pending Fetch request to send one that includes
- * the partition. It first waits this long, since a leader that has records usually answers within this time.
+ * To start replicating a new partition, a follower aborts its pending Fetch and sends a new one. It first gives the
+ * pending Fetch this long to finish, which is usually enough if the leader has records to send.
  */
 const ANSWER_MS = 50
 
@@ -29,8 +29,8 @@ export class FetchInterrupter {
   }
 
   /**
-   * Called when a Fetch request is sent. `mayWait` says whether the leader may hold it to wait for records; only such a
-   * request is ever interrupted.
+   * Called when a Fetch request is sent. `mayWait` is true for a long poll, which the leader may hold until records
+   * arrive. Only long polls are interrupted.
    */
   fetchStarted(mayWait: boolean): void {
     this.#mayInterrupt = mayWait

@@ -25,7 +25,7 @@ type SessionFields = Required<
 export class FetchSessionClient {
   #id = NO_SESSION
   #epoch = INITIAL_EPOCH
-  /** All partitions of the session, as the leader knows them after the last request. */
+  /** The follower's copy of the leader's fetch session: each partition with the fetch parameters last sent for it. */
   #asked: ReadonlyMap<string, AskedPartition> = new Map()
 
   /** Returns the fetch parameters that were most recently sent to the leader for a partition of this session. */

@@ -50,8 +50,8 @@ export class FetcherManager {
   }
 
   /**
-   * Restarts replication for partitions that have a new leader epoch. If a partition has been deleted, or if this
-   * broker is now its leader, its replication is stopped and not started again.
+   * Restarts replication for partitions that have a new leader epoch. Only the partitions that this broker still
+   * follows are fetched again.
    */
   restart(partitions: Iterable<Partition>): void {
     if (this.#closed) return
@@ -115,8 +115,8 @@ export class FetcherManager {
 }
 
 /**
- * Returns whether a replica may fetch from its leader. A replica that has lost records from the middle of its log must
- * not fetch, or it could join the ISR and become leader without those records.
+ * Returns whether a replica may fetch from its leader. A replica that has lost records from the middle of its log is
+ * held back. Otherwise it would catch up, rejoin the ISR, and could become leader with those records still missing.
  */
 const canFetch = ({ state, leader, log }: Partition): boolean =>
   state === 'follower' && leader !== NO_LEADER && log.holeOffset === undefined

@@ -116,9 +116,9 @@ export class Fetcher {
   }
 
   /**
-   * Delays fetching a partition until its pending appends are written to the log file. Records that were fetched from a
-   * former leader may not be written or synced yet. A Fetch request would acknowledge those records too early, since it
-   * acknowledges all records below its fetch offset.
+   * Pauses fetching a partition until its pending appends are written to the log file. Right after a leader change,
+   * records from the old leader may still be waiting to be written or synced. Fetching from the next offset would
+   * wrongly tell the new leader that they are already stored.
    */
   #writeBeforeFetch(state: FetchState): void {
     state.readyAtMs = Number.POSITIVE_INFINITY
@@ -153,7 +153,7 @@ export class Fetcher {
     }
   }
 
-  /** Returns the partitions that can be fetched now, under the same keys as in `#states`. */
+  /** Returns the partitions that can be fetched now. */
   #readyPartitions(nowMs: number): Map<string, AskedPartition> {
     const { traffic } = this.#context
     const maxBytes = this.#context.config['replica.fetch.max.bytes']
@@ -170,15 +170,17 @@ export class Fetcher {
   }
 
   /**
-   * `wanted` holds the partitions that can be fetched now. Returns how long to wait until one of the other partitions
-   * may be ready, or infinity if there are no others.
+   * Returns the time until the next backed-off or throttled partition may be fetched again, or Infinity if there is
+   * none.
+   * @param wanted the partitions that can already be fetched
    */
   #untilReadyMs(wanted: ReadonlyMap<string, AskedPartition>, nowMs: number): number {
     let waitMs = Number.POSITIVE_INFINITY
     if (wanted.size === this.#states.size) return waitMs
     const backoffMs = Math.max(this.#context.config['replica.fetch.backoff.ms'], FIRST_BACKOFF_MS)
     for (const [key, { readyAtMs }] of this.#states) {
-      // If a partition's backoff is over but it is not being fetched, the replication quota is holding it back.
+      // Work out when a partition that was left out of this fetch can be tried again. If it is backing off, that is at
+      // `readyAtMs`. Otherwise the replication quota is throttling it, so check again after `backoffMs`.
       if (!wanted.has(key)) waitMs = Math.min(waitMs, readyAtMs > nowMs ? Math.ceil(readyAtMs - nowMs) : backoffMs)
     }
     return waitMs
@@ -256,8 +258,8 @@ export class Fetcher {
   }
 
   /**
-   * Closes the connection after an error, so that the next request starts a new session. All partitions back off,
-   * unless the request was aborted on purpose to fetch a newly added partition.
+   * Closes the connection and resets the fetch session after a failed fetch, then backs off. The backoff is skipped if
+   * the follower aborted the fetch on purpose, in order to add a partition.
    */
   #connectionLost(error: unknown): void {
     this.#link?.close()
@@ -313,8 +315,8 @@ export class Fetcher {
   }
 
   /**
-   * Returns the fetch state of a partition that a response names. Returns undefined if the partition was removed, or
-   * its fetch offset or leader epoch changed, after the request was sent.
+   * Returns the fetch state to which a partition's response should be applied, or undefined if the response is stale.
+   * It is stale if the partition has since been removed, or has a new fetch offset or leader epoch.
    */
   #stateFor(key: string): FetchState | undefined {
     const state = this.#states.get(key)
@@ -350,10 +352,12 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // A leader makes a follower refetch the whole log if the follower may have missed tombstones or lost its oldest
-    // segments (ADR 14). The Fetch response looks like an ordinary log divergence, so `isRefetched` is only a guess.
+    // Guess whether the leader is making this follower refetch the whole log. It does that if the follower may have
+    // missed tombstones or lost its oldest segments (ADR 14). The follower can only guess, because the Fetch response
+    // looks the same as for a diverged log.
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
-    // Do not report a log divergence if the log is truncated to offset 0 only in order to be refetched.
+    // If the truncation removes records, report that this follower's log has diverged from the leader's. Skip the
+    // report when the leader is just making the follower fetch the whole log again.
     if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
       this.#context.onDivergence?.(partition, truncation.to)
     try {
@@ -447,9 +451,9 @@ const SESSION_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_FETCH_SESSION_EPOCH,
 ])
 /**
- * The errors that a new leader returns until it receives the metadata of its election. Writes with acks=all wait for
- * the followers, so the backoff after these errors starts short and doubles with each retry. Apache Kafka always backs
- * off for replica.fetch.backoff.ms.
+ * The errors that a new leader returns until it learns of its election. The follower retries them with a short
+ * exponential backoff, because acks=all writes are waiting for it to fetch. Apache Kafka always waits the full
+ * replica.fetch.backoff.ms.
  */
 const LEADER_NOT_READY: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_LEADER_EPOCH,

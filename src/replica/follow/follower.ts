@@ -9,9 +9,11 @@ export interface FollowerLog {
   /** The newest leader epoch in the log's leader epoch cache, or -1 if the cache is empty. */
   readonly latestEpoch: LeaderEpoch
   /**
-   * Returns the newest leader epoch in this log that is not newer than `epoch`, and the offset at which the returned
-   * epoch ends. If the log has only newer epochs, the result is `epoch` and the start offset of the log's first epoch.
-   * Both fields of the result are -1 if `epoch` is negative or newer than `latestEpoch`.
+   * Looks up where `epoch` ends in this log, as OffsetForLeaderEpoch does. For example, in a log with the epochs 3 and
+   * 5:
+   * - 3 and 4 both give epoch 3 and its end offset
+   * - 2 gives epoch 2 and the start offset of epoch 3
+   * - 6, or a negative epoch, gives -1 in both fields
    */
   endOffsetForEpoch(epoch: LeaderEpoch): { epoch: LeaderEpoch; endOffset: Offset }
 }

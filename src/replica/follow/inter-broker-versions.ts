@@ -1,6 +1,6 @@
 /**
- * The API versions that brokers use with each other, newest first. Each version is paired with the lowest level of
- * metadata.version at which it is used.
+ * Which API version brokers use with each other depends on metadata.version. Each entry is `[minimum metadata.version,
+ * API version]`, newest first.
  */
 const FETCH = [
   [27, 18],

@@ -33,8 +33,7 @@ export async function leaderRange(
     const start = await ask(SPECIAL_TIMESTAMP.EARLIEST)
     return typeof start === 'number' ? start : { start: start.offset, end: end.offset }
   } catch {
-    // The connection has broken. This function does not reopen the connection, because the next Fetch request will fail
-    // too, and the follower reconnects after that failure.
+    // The connection is broken. There is no need to reconnect here: the follower does so when its next Fetch fails.
     return ErrorCode.NETWORK_EXCEPTION
   }
 }

@@ -43,7 +43,7 @@ export class AlterPartitionManager {
   readonly #items = new Map<string, AlterPartitionItem>()
   #inFlight = false
   #retry: Timer | undefined
-  /** How long to wait before retrying if the next AlterPartition request fails. */
+  /** The current backoff before a failed AlterPartition request is retried. */
   #pauseMs = RETRY_MS
   /** The reason why the last AlterPartition request failed. */
   #reason: string | undefined
@@ -114,7 +114,7 @@ export class AlterPartitionManager {
   }
 
   #settle(item: AlterPartitionItem, answer: PartitionAnswer): void {
-    // The change is removed before `settle` is called, so that `settle` may submit the partition's next change.
+    // Remove this ISR change first, because its `settle` callback may submit the next one for the same partition.
     this.#items.delete(partitionKey(item))
     if (answer.errorCode !== ErrorCode.NONE) item.settle(answer.errorCode as ErrorCode)
     else item.settle({ isr: answer.isr, leaderEpoch: answer.leaderEpoch, partitionEpoch: answer.partitionEpoch })
@@ -150,8 +150,8 @@ function requestOf(brokerId: number, brokerEpoch: number, items: readonly AlterP
 }
 
 /**
- * Builds a partition's entry in the request. The leader recovery state keeps its default, RECOVERED, which is always
- * right for a leader that changes its ISR.
+ * Builds a partition's entry in an AlterPartition request. `leaderRecoveryState` is left at its default, RECOVERED,
+ * because a leader changes its ISR only after it has recovered.
  */
 const entryOf = ({ index, leaderEpoch, partitionEpoch, isr }: AlterPartitionItem) => ({
   partitionIndex: index,

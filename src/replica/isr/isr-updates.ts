@@ -125,10 +125,10 @@ export class IsrUpdates {
       this.#rejected(partition, proposal, outcome)
       return
     }
-    // `commitIsr` can return false even for a successful ISR change, if a metadata update delivered the new ISR first.
+    // `commitIsr` returns false if a metadata update has already delivered the new ISR. The change still counts as a
+    // success.
     const isCommitted = partition.commitIsr(proposal, outcome)
-    // If the leader epoch has changed since the request, this broker cannot use the response, so the metrics count a
-    // failure.
+    // If the leader epoch has changed since the request, the response is stale. Record it as a failure in the metrics.
     if (outcome.leaderEpoch !== partition.leaderEpoch) this.failures += 1
     else if (proposal.kind === 'expand') this.expands += 1
     else this.shrinks += 1

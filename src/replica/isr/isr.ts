@@ -10,7 +10,7 @@ export interface IsrProposal {
   readonly partitionEpoch: PartitionEpoch
 }
 
-/** The state of a partition that the controller returns after accepting a leader's request to change the ISR. */
+/** The controller's answer to an accepted ISR change: the partition's new state. */
 export interface IsrDecision {
   readonly isr: readonly number[]
   readonly leaderEpoch: LeaderEpoch

@@ -27,11 +27,11 @@ export class RemoteReplica {
   logEndOffset: Offset = UNKNOWN_OFFSET
   logStartOffset: Offset = UNKNOWN_OFFSET
   brokerEpoch: BrokerEpoch = -1
-  /** Last time at which the follower had all records that the leader had at that time. */
+  /** The most recent time at which the follower was fully caught up with the leader. */
   lastCaughtUpMs: number
   /**
-   * Identifies the tombstones that the leader had already removed when this follower last fetched with an empty log.
-   * The follower does not need those tombstones, because it had no records to delete.
+   * How far the leader had removed tombstones when this follower began copying into an empty log. The follower does not
+   * need those tombstones, because it never had the records that they delete.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY
@@ -58,8 +58,8 @@ export class RemoteReplica {
   }
 
   /**
-   * Resets the follower's timestamps when this broker is re-elected as leader, and keeps the follower's offsets. For an
-   * ISR member the caller passes the current time as `lastCaughtUpMs`, so that the member counts as caught up.
+   * Called when this broker is re-elected as leader. Resets the timestamps that measure the follower's lag, but keeps
+   * the follower's offsets. Pass the current time for a follower in the ISR, so that it starts the epoch as caught up.
    */
   newEpoch(lastCaughtUpMs: number, epochStartOffset: Offset): void {
     this.lastCaughtUpMs = lastCaughtUpMs

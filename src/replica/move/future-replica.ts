@@ -19,7 +19,7 @@ const COPY_BYTES = 1024 * 1024
  * log in the same way that a follower replicates its leader.
  */
 export class FutureReplica implements FutureCopy, FetchTarget {
-  /** The number of attempts to replace the current log with this copy that failed because a file was still open. */
+  /** How many times an open file has prevented this future replica from replacing the current log. */
   busyAttempts = 0
   readonly partition: Partition
   readonly log: Log
@@ -34,8 +34,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   #stage: 'copying' | 'assigned' | 'ended' = 'copying'
   #state: FetchState<FutureReplica> | undefined
   /**
-   * The lowest offset to which the partition's current log has been truncated since batches were last copied from it.
-   * The copy must be truncated to that offset too.
+   * The offset to which this copy must be truncated, or Infinity if no truncation is pending. It is set when the source
+   * log is truncated during the move. After several truncations it holds the lowest offset.
    */
   #truncatedTo: number
   #hasChanged = true
@@ -48,9 +48,9 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     // The log in the target directory may have a hole, for example because a segment file was removed. If so, copy
     // everything again from the start of the hole.
     this.#truncatedTo = log.holeOffset ?? Number.POSITIVE_INFINITY
-    // When an interrupted move of a compacted log resumes, discard the partial copy in the target directory. During the
-    // interruption, compaction may have removed tombstones or transaction markers from the source log. The copy would
-    // never get those, and would keep deleted or aborted records.
+    // A compacted log is always copied from the beginning, even if an interrupted move has left a partial copy.
+    // Compaction may since have removed tombstones and transaction markers from the source. Without them, the partial
+    // copy would keep deleted or aborted records forever.
     if (isCompacted(log.config)) this.#truncatedTo = 0
   }
 
@@ -118,8 +118,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   }
 
   /**
-   * Whether all records of the partition's current log have been written to the copy's files, though not necessarily
-   * synced. The result is valid only in this turn of the event loop.
+   * Whether all records of the current log have been written to the future log, though not necessarily synced. The
+   * answer is valid only until the next `await`, since new records may then arrive.
    */
   get isCaughtUp(): boolean {
     const { log, partition } = this
@@ -128,15 +128,15 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   }
 
   /**
-   * Truncates the copy where it differs from the current log, and then copies the next batches. Returns the number of
-   * bytes copied.
+   * Does one step of copying a partition to another log directory. First truncates the destination log if it has
+   * diverged from the source, then copies the next batches. Returns the number of bytes copied.
    */
   async copy(): Promise<number> {
     this.#hasChanged = false
     const state = this.#truncateToMatch()
     const source = this.partition.log
-    // If the source log has lost a range of records, copying stops before that range until the source log is repaired.
-    // If copying went on, the loss would go unnoticed in the copy, where it would look like a gap left by compaction.
+    // Do not copy past a hole (lost records) in the source log until it has been repaired. Copying on would hide the
+    // loss, because the new log cannot tell a hole from a normal compaction gap.
     const { holeOffset = Number.POSITIVE_INFINITY } = source
     if (state.fetchOffset >= Math.min(source.writtenEndOffset, holeOffset)) {
       this.#followOffsets()
@@ -180,8 +180,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.#truncatedTo = Number.POSITIVE_INFINITY
     if (this.#state === undefined || this.#state.leaderEpoch !== this.leaderEpoch) this.#state = new FetchState(this)
     while (this.#truncate(this.#state)) {
-      // The loop body is empty because `#truncate` does the work. One call may not be enough: a truncation can leave
-      // the copy ending in an earlier leader epoch, which must then be compared with the current log too.
+      // Truncate the future replica until it matches the current log. This can take several steps, since the logs may
+      // diverge in more than one leader epoch.
     }
     return this.#state
   }

@@ -36,8 +36,8 @@ export interface ReplicaMovesOptions {
   readonly logs: LogManager
   readonly writer: LogWriter
   /**
-   * Called when the copy of a moving replica has advanced its log start offset, or when the move has ended. Waiting
-   * DeleteRecords requests may then be able to complete.
+   * Tells waiting DeleteRecords requests to check again. Called when the future replica's log start offset advances, or
+   * when the move between log directories ends.
    */
   advanced(partition: Partition): void
   /**
@@ -81,8 +81,8 @@ export class ReplicaMoves {
     const { logs } = this.#options
     future.config = partition.config
     const move = new FutureReplica(partition, future, logs.dirOf(future)?.id)
-    // If the metadata already names the target directory, the controller approved the move before this broker
-    // restarted. The move then completes as soon as the copy has caught up.
+    // When a move resumes after a restart, the controller may already have assigned the replica to the target
+    // directory. All that is left then is to finish copying.
     if (move.directory !== undefined && partition.directory === move.directory) move.assigned()
     partition.future = move
     this.#moves.set(partition, move)
@@ -96,7 +96,10 @@ export class ReplicaMoves {
     this.#options.logs.deleteFuture(partition.topic, partition.index)
   }
 
-  /** Continues or ends a partition's move after its leadership, offsets or state changed. */
+  /**
+   * Called when a partition's leadership, offsets or state have changed. If the replica is moving between log
+   * directories, this resumes the copying. The move ends if the replica is now offline or deleted.
+   */
   changed(partition: Partition): void {
     const move = this.#moves.get(partition)
     if (move === undefined) return
@@ -118,8 +121,8 @@ export class ReplicaMoves {
   }
 
   /**
-   * Ends a move that did not complete. If the controller was already told that the replica is in the target directory,
-   * this method assigns the replica back to its old directory, even if the old directory has failed.
+   * Cancels a replica's move to another log directory. If the controller was already told of the new directory, tells
+   * it that the replica is back in the old one. This is done even if the old directory has failed.
    */
   #end(move: FutureReplica): void {
     const { partition, isAssigned } = move
@@ -168,8 +171,8 @@ export class ReplicaMoves {
       await this.#pause(config['replica.fetch.backoff.ms'])
       return
     }
-    // Write pending appends first, so that they can be copied. Otherwise the future replica would never catch up if
-    // records arrive in every turn of the event loop.
+    // Appends are buffered in memory, and can be copied to the new log directory only once they are written. So write
+    // them now. Otherwise, under constant traffic, the copy would always stay one step behind.
     if (this.#isAgreed(move)) writer.flush()
     const { logStartOffset } = move
     const bytes = await move.copy()
@@ -192,8 +195,8 @@ export class ReplicaMoves {
   }
 
   /**
-   * Returns whether a move is allowed to complete. That is the case if the metadata assigns the replica to the target
-   * directory, or if the controller does not track log directories at all.
+   * Returns whether the controller has agreed to a replica's move, by assigning the replica to the target directory. No
+   * agreement is needed if the controller does not track log directories.
    */
   #isAgreed({ partition, directory }: FutureReplica): boolean {
     return directory === undefined || this.#options.reports() === undefined || partition.directory === directory

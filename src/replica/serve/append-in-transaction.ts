@@ -64,10 +64,9 @@ function operationOf(apiVersion: number): TransactionOperation {
 }
 
 /**
- * Asks the transaction coordinator to verify or add the partitions of a write. While the producer's previous
- * transaction is ending, which takes a few milliseconds, the coordinator refuses to add partitions. This function
- * retries after such a refusal, so that the client need not send its records again. The backoff starts short, and
- * doubles up to the configured value.
+ * Asks the transaction coordinator to add the partitions to the transaction, or to verify that they were added. The
+ * coordinator refuses to add them while the producer's previous transaction is still ending. That takes only
+ * milliseconds, so the broker retries instead of making the client resend its records.
  */
 async function verify(manager: ReplicaManager, write: TransactionalWrite): Promise<readonly VerifiedPartition[]> {
   const { config, clock, timers, verifier } = manager

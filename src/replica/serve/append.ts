@@ -82,10 +82,7 @@ export class ProduceOperation implements WriteWaiter {
   readonly #request: AppendRequest
   readonly #results: ProduceResult[] = []
   #appended: Appended[] = []
-  /**
-   * The number of unfinished operations that this request is waiting for. An operation is either a write to a log, or
-   * the validation that a large batch must pass before being written.
-   */
+  /** How many log writes and large-batch validations this request is still waiting for. */
   #unwritten = 0
   readonly #work = new RequestWork()
   #listedErrors = 0
@@ -110,10 +107,7 @@ export class ProduceOperation implements WriteWaiter {
     else this.#setResult(result, entry, position)
   }
 
-  /**
-   * Validates and appends an entry synchronously, whereas `append` may defer that work. Returns NONE if the records
-   * were appended, or else the error code.
-   */
+  /** Validates and appends one partition's records synchronously. Returns the error code, or NONE on success. */
   appendAtOnce(entry: ProduceEntry, position: number): ErrorCode {
     const result = this.#tryAppend(entry, (start) => runSteps(start())) as ProduceResult
     this.#setResult(result, entry, position)
@@ -212,7 +206,7 @@ export class ProduceOperation implements WriteWaiter {
     result.baseOffset = info.firstOffset
     result.logAppendTimeMs = info.logAppendTimeMs
     result.logStartOffset = info.logStartOffset
-    // Nothing was appended if a Produce request of v0 to v2 carried no complete message.
+    // Nothing was appended. This happens if a Produce request of v0 to v2 contains only a truncated message.
     if (info.firstOffset < 0) return result
     this.#manager.onAppend?.(partition, entry.records, info)
     const messages = info.lastOffset - info.firstOffset + 1
@@ -231,7 +225,7 @@ export class ProduceOperation implements WriteWaiter {
     if (partition !== undefined && !WITHOUT_LOG_START.has(code)) result.logStartOffset = partition.log.logStartOffset
     if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.#addCurrentLeader(result)
     if (error instanceof RecordValidationError) {
-      // The number of record errors in a response is limited, but each batch reports at least its first invalid record.
+      // Cap the total number of record errors in the response, but always report at least one for each rejected batch.
       result.recordErrors = error.recordErrors.slice(0, Math.max(REQUEST_LIMITS.recordErrors - this.#listedErrors, 1))
       this.#listedErrors += result.recordErrors.length
     }

@@ -43,8 +43,8 @@ export async function deleteRecords(
 }
 
 /**
- * Raises the log start offset of one partition on this broker, and returns the partition's result. On success it also
- * adds the partition to `deletions`, the list of partitions whose followers must still delete the records.
+ * Handles DeleteRecords for one partition by raising the leader's log start offset. On success, adds the partition to
+ * `deletions`, so that the caller can wait for the followers to do the same.
  */
 function deleteFrom(
   manager: ReplicaManager,

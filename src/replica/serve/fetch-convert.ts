@@ -21,8 +21,8 @@ export function downConvertResult(
   try {
     const converted = downConvert(buffersOf(result.records), magic, { firstOffset: asked.fetchOffset, budget })
     if (converted.length > 0) return { ...result, records: [converted] }
-    // Nothing was converted, for example because the size limit cut off the first batch. Send an incomplete message
-    // with as many bytes as were read. An old client takes that to mean that its fetch size is too small.
+    // Nothing was converted, perhaps because the first batch did not fit in the fetch size. An old client detects that
+    // problem by receiving a truncated message. So send a fake one, with the same size as the data that was read.
     const fillToBytes = bytesOf(result.records)
     return { ...result, records: [downConvert([], magic, { fillToBytes })] }
   } catch (error) {

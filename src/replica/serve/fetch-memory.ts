@@ -1,35 +1,33 @@
 /**
- * The memory limit for the records of all Fetch responses together. Once it is reached, each response is limited to a
- * guaranteed minimum size.
+ * How much memory the records of all Fetch responses may use together. Beyond this limit, fetches are still served, but
+ * with smaller responses.
  */
 export const MAX_FETCHED_BYTES = 128 * 1024 * 1024
 /** A consumer's response may use this fraction of the free memory, so that slow consumers never take all of it. */
 const SHARE_OF_FREE = 1 / 8
 /**
- * The size that a consumer's Fetch response may have even when memory is short. It equals `MAX_BYTES_UNSENT`, the
- * amount of response data that any connection may buffer.
+ * Even when memory is short, a consumer's Fetch response may be this large. A lower limit would gain little, since any
+ * connection is allowed to buffer this much unsent data (`MAX_BYTES_UNSENT`).
  */
 export const MIN_CONSUMER_BYTES = 256 * 1024
 /**
- * The size that a follower's Fetch response may have even when memory is short. It is large because writes with
- * acks=all wait for followers. Memory use stays bounded, since each broker runs a limited number of fetchers. The value
- * equals the default of replica.fetch.response.max.bytes.
+ * A follower's Fetch response may be this large even when memory is short, since slowing down followers would delay
+ * acks=all writes. The value is the default of replica.fetch.response.max.bytes. Total memory use stays bounded,
+ * because each broker runs a limited number of fetchers.
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
- * The size that a response to Fetch v0-2 may have even when memory is short. A smaller limit could cut off a large
- * message, and the client would then wrongly report that its own fetch size is too small.
+ * The lowest size limit for a Fetch v0-2 response when the broker is short of memory. A lower limit could cut a message
+ * in half, and these old clients would then fail with an error that blames their own fetch size.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 
 /**
- * Limits the memory of Fetch responses. Records stay in memory until the client has received them, so a client that
- * requests much and reads slowly could otherwise use up the broker's memory. Records that are sent directly from a file
- * are counted too.
+ * Keeps slow clients from filling the broker's memory with unsent Fetch responses. It limits their total size,
+ * including records that are sent straight from a file.
  *
- * A consumer's response may use only a fraction of the free memory, so most of that memory is left to other clients. A
- * connection has one Fetch response at a time, so the limit per response is also a limit per connection. Clients accept
- * these limits, because the protocol always allows a response to be smaller than requested.
+ * Each consumer connection may take only a fraction of the free memory, so that it cannot crowd out the others. A
+ * response may therefore be smaller than the client asked for, which the protocol allows.
  */
 export class FetchMemory {
   readonly #limit: number
@@ -42,7 +40,7 @@ export class FetchMemory {
     this.#limit = limit
   }
 
-  /** Bytes neither reserved for disk reads nor held by unsent responses. */
+  /** The bytes still available for fetches: the limit minus what disk reads and unsent responses are using. */
   get free(): number {
     return Math.max(0, this.#limit - this.#reading - this.#unsentBytes())
   }

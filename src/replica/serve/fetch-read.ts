@@ -22,7 +22,7 @@ import {
 } from './missed-deletions.ts'
 import { NO_PREFERENCE, preferredReadReplica, REPLICA_SELECTOR } from './preferred-replica.ts'
 
-/** For each feature of Fetch that depends on the request version, the first version that has it. */
+/** The Fetch version that introduced each feature. */
 const SINCE = {
   /** From this Fetch version on, the first batch is returned whole, even if it exceeds the size limits. */
   wholeBatch: 3,
@@ -43,7 +43,7 @@ export const READ_COMMITTED = 1
 
 type Slice = FetchSlice<Buffer | FileRange>
 
-/** The result of one pass over the partitions of a Fetch request, in which each partition is read. */
+/** The result of one attempt to read all the partitions in a Fetch request. */
 export interface ReadOutcome {
   results: FetchPartitionResult[]
   /**
@@ -59,9 +59,8 @@ export interface ReadOutcome {
    */
   isUrgent: boolean
   /**
-   * For each partition that was read from disk, `bytes` is the size of the records read, and `upTo` is the offset up to
-   * which the client was allowed to read. A fetch that waits for min_bytes uses these sizes instead of reading the
-   * records again.
+   * Remembers how many bytes were read from disk for each partition, so that a waiting fetch can check min_bytes
+   * without reading them again. `upTo` is how far the client was allowed to read, such as the high watermark.
    */
   fromDisk: Map<FetchPartition, { bytes: number; upTo: Offset }> | undefined
 }
@@ -89,9 +88,9 @@ export function readBound(partition: Partition, request: FetchRequest): Offset {
 }
 
 /**
- * Returns the point at which the client's log diverges from this broker's log, or undefined if it does not diverge. The
- * check uses the leader epoch of the client's last record, and is skipped if the client sent none. The result is 'out
- * of range' if that epoch is newer than all epochs of this log, or if the fetch offset is below the log start offset.
+ * Uses the fetch's `lastFetchedEpoch` to find where the fetcher's log diverges from this broker's log. Returns
+ * undefined if no divergence is found. Returns 'out of range' if the logs cannot be compared: the epoch is newer than
+ * any in this log, or the fetch offset is below the log start offset.
  */
 export function divergence(
   partition: Pick<Partition, 'log'>,
@@ -245,8 +244,8 @@ class ReadPass {
     const request = this.#request
     const code = partition.check(asked.currentLeaderEpoch, leaderOnly(request))
     if (code !== ErrorCode.NONE || !isFollower(request)) return code
-    // Refuse a follower that this leader's metadata does not list as a replica. Prefer the error UNKNOWN_LEADER_EPOCH,
-    // because the metadata may be outdated.
+    // Refuse a follower that the leader's metadata does not list as a replica. If the follower sent a leader epoch,
+    // answer UNKNOWN_LEADER_EPOCH, which tells it that the leader's metadata may be behind.
     if (partition.leaderState?.remote(request.replicaId) === undefined) {
       return asked.currentLeaderEpoch < 0 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_LEADER_EPOCH
     }
@@ -303,8 +302,8 @@ class ReadPass {
     if (maxBytes === 0 && !minOneBatch) return result
     const failed = (error: unknown): FetchPartitionResult => {
       const code = errorCodeOf(error)
-      // The partition is checked again, because its state may have changed during the failed read. An error from this
-      // check explains the failure better than the error of the read.
+      // Check the partition again, because its state may have changed during the read. An error such as
+      // NOT_LEADER_OR_FOLLOWER explains the failure better than the read error does.
       const unfit = this.#check(partition, asked)
       return this.#refuse(asked, unfit === ErrorCode.NONE ? code : unfit)
     }
@@ -330,15 +329,14 @@ class ReadPass {
       this.#manager.fetchMemory.take(maxBytes)
       const { truncations } = partition
       const arrived = (slice: Slice): FetchPartitionResult => {
-        // Discard the records if the log was truncated during the read. This broker may have become a follower and
-        // refilled the same offsets with a new leader's records. The checks made before the read do not cover those
-        // records.
+        // The log was truncated during the read, so discard the result. The same offsets may now hold different
+        // records, replicated from a new leader, and those may not even be committed.
         if (partition.truncations !== truncations) {
           giveBack(slice.records)
           return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
         }
-        // Remember the size of this read, so that a fetch that waits for min_bytes need not read again to count the
-        // bytes. Skip this if max_bytes or low memory limited the read, because the count would be too low.
+        // Remember the size of this read, so that a fetch waiting for min_bytes need not read the disk again. Skip this
+        // if max_bytes or low memory cut the read short, since more bytes may be available.
         if (slice.bytes < maxBytes || maxBytes === asked.partitionMaxBytes) {
           this.#outcome.fromDisk ??= new Map()
           this.#outcome.fromDisk.set(asked, { bytes: slice.bytes, upTo })
@@ -356,9 +354,9 @@ class ReadPass {
   }
 
   /**
-   * Checks whether compaction may have removed tombstones or transaction markers that the fetching follower has not
-   * seen (ADR 14). Returns undefined if the records are safe to send. Otherwise it returns a result to send instead,
-   * normally with a diverging epoch that makes the follower empty its log and copy it again.
+   * Checks whether compaction may have removed tombstones or transaction markers before this follower fetched them (ADR
+   * 14). If so, returns a result with a diverging epoch, which makes the follower copy the log from scratch. Returns
+   * undefined if the records are safe to send.
    */
   #checkDeletions(
     partition: Partition,
@@ -367,8 +365,9 @@ class ReadPass {
     empty: FetchPartitionResult,
   ): FetchPartitionResult | undefined {
     if (!this.#mayMissDeletions(partition, asked)) return undefined
-    // `missesDeletions` needs the batches in memory. They may still be on disk if `#mayMissDeletions` was false when
-    // the log read began. In that case send nothing, and let the follower fetch again.
+    // To tell whether the follower has missed tombstones, the leader must inspect the batches in memory. If the read
+    // began before that check became necessary, it may have returned file ranges instead. In that case, send nothing
+    // and let the follower fetch again.
     if (records.some(isFileRange)) return empty
     return missesDeletions(asked, buffersOf(records))
       ? { ...empty, divergingEpoch: divergenceAtStart(asked) }
@@ -395,9 +394,8 @@ class ReadPass {
 }
 
 /**
- * Speeds up a response to a follower. Records that are sent directly from a segment file (file ranges) normally go
- * through the thread pool while other clients are active. A range that is marked as urgent avoids that delay if its
- * bytes are in the page cache.
+ * Keeps replication fast by marking the records of a follower's fetch as urgent. Urgent records that are in the page
+ * cache are sent at once, without waiting for the thread pool.
  */
 function markUrgent(records: FetchPartitionResult['records']): void {
   for (const part of records) if (isFileRange(part)) part.isUrgent = true

@@ -130,9 +130,8 @@ class ParkedFetch implements DelayedOperation<Partition> {
   }
 
   /**
-   * Checks the partition at index `place` of the request, and returns whether the waiting fetch should be answered now.
-   * For example, it returns true if the partition has an error, or if the partition's new bytes bring the total up to
-   * min_bytes.
+   * Checks whether one partition gives a reason to answer the waiting fetch now, such as an error or enough new data to
+   * reach min_bytes. `place` is the partition's index in the request.
    */
   #isEnough(place: number): boolean {
     const partition = this.#partitions[place]!
@@ -162,8 +161,8 @@ class ParkedFetch implements DelayedOperation<Partition> {
       upTo,
       minOneBatch: false,
     })
-    // `log.read` returns a promise if it needs the disk. Reading the disk just to count bytes is too costly, so answer
-    // the fetch now.
+    // `log.read` returns a promise when it has to go to disk. Waiting for disk reads just to check min_bytes is too
+    // costly, so answer the fetch now.
     if (slice instanceof Promise) {
       slice.catch(() => {})
       return true

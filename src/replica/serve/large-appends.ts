@@ -23,8 +23,8 @@ export class RequestWork {
   /** The bytes that validation has processed so far. Compressed records count with their decompressed size. */
   bytes = 0
   /**
-   * Called after each piece of validation work that was deferred to a later turn of the event loop. `durationMs` is the
-   * time that this work took.
+   * Validating a request's batches may continue in later turns of the event loop. This callback reports the time spent
+   * in each of them.
    */
   onLaterWork: ((durationMs: number) => void) | undefined
 }
@@ -33,8 +33,8 @@ export class RequestWork {
 export class UnfinishedCheck {
   readonly start: () => Check
   /**
-   * True if the batch proved too large to validate in one go. False if its validation was postponed because the broker
-   * was busy validating other batches.
+   * Why the validation was postponed: true if the batch is too large to validate in one go, false if the broker was
+   * just busy with other batches.
    */
   readonly isLarge: boolean
 
@@ -95,7 +95,8 @@ export class LargeAppends {
   }
 
   finish({ start, isLarge }: UnfinishedCheck, request: RequestWork): Promise<CheckedRecords> {
-    // Each request submits only one batch at a time, so that requests take turns.
+    // Validate the batches of each request one after another, so that a request with many batches cannot crowd out
+    // other requests.
     return this.#queues.run(request, async () => {
       const checked = isLarge ? undefined : await this.#queues.run('waiting', () => this.#attemptLater(start, request))
       // Only one large batch is validated at a time, which bounds the memory for decompression.
@@ -132,7 +133,10 @@ export class LargeAppends {
     }
   }
 
-  /** Tries to validate a batch at once. Returns undefined if that needs more than one turn of the event loop. */
+  /**
+   * Tries to validate a batch synchronously. Gives up and returns undefined if that would block the event loop for too
+   * long.
+   */
   #attempt(start: () => Check, request: RequestWork): CheckedRecords | undefined {
     if (this.#turn === undefined) {
       this.#turn = { bytes: 0, ms: 0 }

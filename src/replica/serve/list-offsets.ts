@@ -154,8 +154,9 @@ async function search(request: ListOffsetsRequest, entry: ListOffsetsEntry, part
 }
 
 /**
- * Throws if this broker is a new leader and the high watermark has not yet reached the first offset of the current
- * leader epoch. A consumer could otherwise see the partition's latest offset go backwards.
+ * Refuses a consumer's request while a new leader's high watermark may still trail that of the old leader. Answering
+ * could make the latest offset appear to go backwards. The risk ends once the high watermark reaches the start of the
+ * new leader epoch.
  */
 function refuseIfUnsettled(request: ListOffsetsRequest, partition: Partition): void {
   if (request.replicaId !== -1 || partition.knowsLatest) return
@@ -164,9 +165,9 @@ function refuseIfUnsettled(request: ListOffsetsRequest, partition: Partition): v
 }
 
 /**
- * Answers ListOffsets v0. Returns the base offsets of up to `maxNumOffsets` segments that were last modified at or
- * before the requested timestamp, newest first. The log end offset is treated as the base offset of a segment created
- * just now. For consumers, the offsets are capped at the high watermark.
+ * Answers ListOffsets v0, which returns segment boundaries rather than the offset of a record. The result lists the
+ * base offsets of segments last modified at or before the timestamp, newest first. The log end offset is treated as the
+ * start of a segment created just now. Consumers get no offset above the high watermark.
  */
 function oldStyle(
   manager: ReplicaManager,

@@ -8,8 +8,9 @@ import type { Partition } from '../partition.ts'
 import type { FetchPartition } from '../types.ts'
 
 /**
- * If a follower's log is empty, notes that the follower does not need the tombstones that compaction has removed so
- * far: it has no old records to delete. Call this function before reading records for the follower.
+ * A follower that starts from an empty log has no stale values, so it does not need the tombstones that compaction has
+ * already removed. This function detects such a follower, and remembers how far tombstone removal had got. Call it
+ * before reading records for the follower.
  */
 export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: number, asked: FetchPartition): void {
   if (asked.fetchOffset > Math.max(0, asked.logStartOffset)) return
@@ -17,7 +18,10 @@ export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: nu
   if (remote !== undefined) remote.copyBeganAt = log.purge
 }
 
-/** Returns whether a follower fetches from offsets at which compaction may have removed tombstones or markers. */
+/**
+ * Returns whether a follower may miss tombstones or transaction markers, because compaction removed them before it
+ * could fetch them.
+ */
 export function mayMissDeletions(
   { leaderState, log }: Partition,
   replicaId: number,
@@ -28,17 +32,17 @@ export function mayMissDeletions(
 }
 
 /**
- * Returns whether the records that were read for a follower may lack a tombstone or transaction marker that it needs.
- * Call it only if `mayMissDeletions` has returned true.
+ * Returns whether the records read for a follower have gaps in their offsets. A gap may be a tombstone or transaction
+ * marker that compaction removed before the follower copied it. Call this only if `mayMissDeletions` has returned true.
  */
 export function missesDeletions({ fetchOffset }: FetchPartition, records: readonly Buffer[]): boolean {
   return hasGaps(batches(records.length === 1 ? records[0]! : Buffer.concat(records)), fetchOffset)
 }
 
 /**
- * Returns whether a follower outside of the ISR has lost the first segments of its log. The sign of such a loss is a
- * log start offset above the leader's. Returns false if cleanup.policy includes `delete`, because retention could have
- * removed those segments.
+ * Returns whether a follower outside the ISR has lost its oldest segments. The leader assumes so if the follower's log
+ * starts at a higher offset than its own. The check is skipped for topics with the `delete` cleanup policy, where
+ * retention could explain the difference.
  */
 export function lacksLogStart(
   { leaderState, log, elr }: Partition,
@@ -49,7 +53,10 @@ export function lacksLogStart(
   return leaderState?.remote(replicaId) !== undefined && ![...leaderState.maximalIsr, ...elr].includes(replicaId)
 }
 
-/** Returns the diverging epoch that makes an Odradek or Apache Kafka follower truncate its whole log (KIP-595). */
+/**
+ * Returns a `divergingEpoch` for a Fetch response (KIP-595), saying that the logs diverge at offset 0. The follower
+ * then truncates its whole log, whether it runs Odradek or Apache Kafka.
+ */
 export const divergenceAtStart = ({ lastFetchedEpoch }: FetchPartition) => ({
   epoch: Math.max(0, lastFetchedEpoch),
   endOffset: 0,

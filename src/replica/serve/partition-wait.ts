@@ -2,7 +2,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Partition } from '../partition.ts'
 import type { DelayedOperation, Purgatory } from './purgatory.ts'
 
-/** One partition of a request, whose result is not final yet. */
+/** A partition that a request is still waiting for, and its provisional result. */
 export interface PendingEntry {
   readonly partition: Partition
   readonly result: { errorCode: ErrorCode }

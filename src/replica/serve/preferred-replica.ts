@@ -15,9 +15,9 @@ export const REPLICA_SELECTOR = {
 } as const
 
 /**
- * Returns the follower from which a consumer should read. That is the most caught-up ISR member that is in the
- * consumer's rack and has the fetch offset. Returns NO_PREFERENCE if there is no such follower, or if the leader itself
- * is in the consumer's rack.
+ * Picks the follower that a consumer should read from. Candidates must be in the consumer's rack, be in the ISR, and
+ * have the fetch offset. The most caught-up candidate wins. Returns NO_PREFERENCE if there is no candidate, or if the
+ * leader itself is in the consumer's rack.
  */
 export function preferredReadReplica(
   partition: Partition,

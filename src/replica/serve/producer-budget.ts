@@ -4,18 +4,14 @@ import type { Clock } from '../../base/time.ts'
 import type { Partition } from '../partition.ts'
 
 /**
- * The heap size divided by this value is the maximum number of producer states. One state (one producer in one
- * partition) takes up to 600 bytes, so the limit lets the states use about 60% of the heap.
+ * The broker allows one producer state (one producer in one partition) per this many bytes of heap. A state takes up to
+ * 600 bytes, so the states can fill about 60% of the heap.
  */
 export const HEAP_BYTES_PER_PRODUCER = 1024
-/**
- * The number of appends between two counts of the broker's producers. Counting is expensive, because it visits every
- * partition.
- */
+/** The broker recounts its producers only once per this many appends, because counting has to visit every partition. */
 const APPENDS_PER_COUNT = 1000
 /**
- * While the broker is at its limit on producers, it counts them again at this interval, since some of them may have
- * expired.
+ * How often to recount the producers while the broker is at its producer limit. Some may have expired and made room.
  */
 const RECOUNT_MS = 1000
 
@@ -48,8 +44,8 @@ export class ProducerBudget {
   }
 
   /**
-   * Returns the error message if a client's batch would exceed the limit on producers. Returns undefined if the limit
-   * is not reached, or if the batch does not add a new producer to the partition.
+   * Enforces the limit on the number of producers. Once the limit is reached, this returns an error message for any
+   * batch whose producer is new to the partition. Undefined means that the batch is allowed.
    */
   refusalOf(partition: Partition, records: Buffer): string | undefined {
     const isDue = this.#refusal !== undefined && this.#options.clock.monotonicMs() - this.#countedMs >= RECOUNT_MS

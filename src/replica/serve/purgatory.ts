@@ -29,10 +29,10 @@ interface Parked<Key> {
 }
 
 /**
- * Holds delayed operations, like Kafka's DelayedOperationPurgatory. An operation watches keys, which here are
- * partitions, and is checked whenever one of them changes. A completed operation leaves all watch lists at once, so the
- * settings `*.purgatory.purge.interval.requests` have no effect. Invariant: an operation is in the watch list of each
- * of its keys from `park` until it completes or expires, and no watch list is empty.
+ * Holds delayed operations, like Kafka's DelayedOperationPurgatory. Each partition (`Key`) has a watch list of
+ * operations, which are checked whenever the partition changes.
+ * Unlike in Kafka, finished operations and empty watch lists are removed immediately. The
+ * `*.purgatory.purge.interval.requests` settings therefore have no effect.
  */
 export class Purgatory<Key> {
   readonly #timers: Timers
@@ -63,8 +63,8 @@ export class Purgatory<Key> {
   }
 
   /**
-   * Makes an incomplete operation wait for a change of one of `keys`. The caller must have found the operation
-   * incomplete in the same turn of the event loop, or a change could be missed.
+   * Parks an operation until it completes or times out. It is tried again whenever one of `keys` changes. Do not await
+   * between trying the operation and parking it, or a change could be missed.
    */
   park(operation: DelayedOperation<Key>, keys: readonly Key[], timeoutMs: number): void {
     assert(keys.length > 0, 'a parked operation needs at least one key')
@@ -85,7 +85,7 @@ export class Purgatory<Key> {
     })
   }
 
-  /** Checks the operations that watch `key`. Returns the number that completed. */
+  /** Tries to complete the delayed operations that are waiting on `key`. Returns how many have completed. */
   check(key: Key): number {
     const watchers = this.#watchers.get(key)
     if (watchers === undefined) return 0

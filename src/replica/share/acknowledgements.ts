@@ -22,8 +22,8 @@ export const failure = (errorCode: ErrorCode, message = errorMessage(errorCode))
 const invalidState = (message: string): Failure => failure(ErrorCode.INVALID_RECORD_STATE, message)
 
 /**
- * Returns whether the acknowledgement batches of a request are well-formed. `isRenewal` is the request's flag that
- * announces lock renewals (KIP-1222). The acknowledge type RENEW is allowed only if that flag is true.
+ * Returns whether a request's acknowledgement batches are well-formed. They may use the type RENEW only if the request
+ * is flagged as a lock renewal (`isRenewal`, KIP-1222).
  */
 export function isWellFormed(batches: readonly AcknowledgementBatch[], isRenewal: boolean): boolean {
   const highest = isRenewal ? ACKNOWLEDGE_TYPE.RENEW : ACKNOWLEDGE_TYPE.REJECT

@@ -12,7 +12,10 @@ export interface LogBatch extends OffsetRange {
 export interface Demand {
   readonly memberId: string
   readonly maxRecords: number
-  /** The preferred number of records in each acquired offset range of the response. */
+  /**
+   * A ShareFetch response lists the acquired records as offset ranges. This is the preferred number of records per
+   * range.
+   */
   readonly batchSize: number
   /** Whether `maxRecords` is exact (KIP-1206). Otherwise the member also gets the rest of the last batch. */
   readonly isStrict: boolean
@@ -57,8 +60,8 @@ export function acquire(
 }
 
 /**
- * Archives the records in a range that are available or have never been delivered. The change is not sent to the share
- * coordinator. It becomes durable when the share partition's start offset is next stored.
+ * Marks the available records in the range as archived, so that they will not be delivered. The share coordinator is
+ * not told now. The change becomes durable when the share partition's start offset is next stored.
  */
 function archive(records: InFlightRecords, range: OffsetRange): void {
   if (range.lastOffset < range.firstOffset) return
@@ -75,8 +78,8 @@ class Acquisition {
   readonly #lockedUntilMs: number
   #count = 0
   /**
-   * Records that were first delivered together form a set, which is also redelivered together. This field holds the
-   * offset range of the most recently acquired set.
+   * Records that were first delivered together are also redelivered together. To keep them together, this remembers the
+   * original delivery of the records acquired last.
    */
   #delivery: OffsetRange | undefined
 
@@ -128,9 +131,9 @@ class Acquisition {
   }
 
   /**
-   * Acquires records that have repeatedly failed delivery, without mixing them with other records. The number of
-   * records delivered together is halved after each failure. A record with only one delivery attempt left is delivered
-   * alone.
+   * Acquires records whose delivery has failed repeatedly. To isolate the record that causes the failures, they are
+   * delivered apart from other records, in groups that halve after each failure. On its last attempt, a record is
+   * delivered alone.
    */
   #takeSuspects(first: Run, available: readonly Run[], maxCount: number): void {
     const isLastAttempt = (run: Run) => this.#deliveryLimit > 2 && run.deliveryCount >= this.#deliveryLimit - 1

@@ -16,9 +16,7 @@ const MAX_BATCH_BYTES = 4 * 1024 * 1024
  * that batch decompresses to more than this limit, the dead-letter record is written without key and value.
  */
 const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024
-/**
- * The most bytes that a record in a dead-letter topic needs in addition to its key, its value and its header values.
- */
+/** An upper bound on the size of a dead-letter record in bytes, not counting its key, value and header values. */
 const RECORD_OVERHEAD = 200
 
 interface Source {

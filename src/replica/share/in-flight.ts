@@ -19,8 +19,8 @@ export interface Run {
   firstOffset: number
   lastOffset: number
   /**
-   * The delivery state of the records in this offset range. Only `InFlightRecords.setState` changes this field and
-   * `pending`.
+   * The delivery state of the records in this offset range. Change this field and `pending` only through
+   * `InFlightRecords.setState`.
    */
   readonly deliveryState: number
   deliveryCount: number
@@ -36,9 +36,8 @@ export interface Run {
    */
   readonly pending: number | undefined
   /**
-   * The offsets that were handed to a consumer together when these records were first delivered. For example, if
-   * offsets 0-9 were delivered and this object now covers only 5-9, `delivery` is still 0-9. Two `Run` objects come
-   * from the same delivery if their `delivery` fields are identical (`===`).
+   * The offset range in which these records were first delivered. For example, if a consumer received 0-9, and that
+   * range is later split into 0-4 and 5-9, both halves share the same 0-9 object.
    */
   delivery: OffsetRange
 }
@@ -50,10 +49,9 @@ export const isAvailable = (run: Run): boolean => run.deliveryState === AVAILABL
 const stateOf = (run: Run): number => run.pending ?? run.deliveryState
 
 /**
- * Tracks the delivery state of a share partition's records, from the first unfinished record to the last delivered
- * record. KIP-932 calls these bounds the share-partition start offset and end offset. The state is kept as runs, which
- * are ranges of consecutive offsets in the same state. The runs are sorted, and cover the offsets from `startOffset` to
- * before `endOffset` without gaps.
+ * Tracks the delivery state of a share partition's in-flight records (KIP-932). These are the records from the oldest
+ * unfinished one through the newest delivered one.
+ * The states are stored as sorted ranges of offsets ("runs"), which cover [startOffset, endOffset) without gaps.
  */
 export class InFlightRecords {
   #runs: Run[] = []
@@ -101,8 +99,8 @@ export class InFlightRecords {
   }
 
   setState(run: Run, deliveryState: number, pending?: number): void {
-    // Update the number of in-flight records per delivery state. Records below the start offset are not counted. The
-    // start offset can move past `run` while the state of `run` is being written to the share coordinator.
+    // The counts per delivery state include only records from the start offset onwards. The start offset may have moved
+    // past `run` during a write to the share coordinator.
     const size = run.lastOffset < this.#startOffset ? 0 : sizeOf(run)
     this.#count(stateOf(run), -size)
     Object.assign(run, { deliveryState, pending })
@@ -110,8 +108,8 @@ export class InFlightRecords {
   }
 
   /**
-   * Returns the lowest offset that can be acquired. Returns undefined if the group has at least `maxLocks` records in
-   * flight and none of them is available.
+   * Returns the lowest offset that a share consumer can acquire, or undefined if there is none. When `maxLocks` records
+   * are in flight, they can still be redelivered, but no new records are handed out.
    */
   nextOffset(maxLocks: number): number | undefined {
     const available = this.countOf(AVAILABLE) > 0 ? this.#runs.find(isAvailable) : undefined
@@ -143,8 +141,9 @@ export class InFlightRecords {
   }
 
   /**
-   * Returns the runs (consecutive offsets in the same delivery state) inside a range, after splitting those that cross
-   * its ends. Runs whose state is being written to the share coordinator are left out.
+   * Returns the runs inside `range`, so that their state can be changed. A run is a sequence of offsets with the same
+   * delivery state. A run that crosses a boundary of `range` is split first. Runs with a pending write to the share
+   * coordinator are left out.
    */
   isolate(range: OffsetRange): Run[] {
     this.split(this.cutsFor([range]))
@@ -152,8 +151,9 @@ export class InFlightRecords {
   }
 
   /**
-   * Returns the offsets at which runs (consecutive offsets in the same delivery state) must be split, so that no run
-   * crosses an end of the given sorted ranges.
+   * Consecutive offsets with the same delivery state are stored as one run. To change the state of `ranges`, the runs
+   * must first be split where those ranges begin and end. This returns the split points: for the range 3-5 in the run
+   * 0-9, they are 3 and 6. `ranges` must be sorted.
    */
   cutsFor(ranges: readonly OffsetRange[]): number[] {
     const cuts: number[] = []
@@ -217,10 +217,7 @@ export class InFlightRecords {
     this.advance()
   }
 
-  /**
-   * Returns the state to store in the share coordinator: the start offset, the number of tracked records that are
-   * acknowledged or archived, and the delivery state of each offset range in `changed`.
-   */
+  /** Builds an update for the share coordinator to store. Only the offset ranges in `changed` are included. */
   progress(changed: readonly Run[]): Progress {
     return {
       startOffset: this.#startOffset,

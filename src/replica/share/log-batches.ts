@@ -50,7 +50,8 @@ export class LogBatches {
     for (const buffer of buffersOf(records)) {
       this.#lent.push(buffer)
       for (const view of batches(buffer)) {
-        // A compressed message with magic 0 or 1 does not state its first offset.
+        // In the old message formats (magic 0 and 1), a compressed batch has no base offset. Assume that it starts at
+        // the current read offset.
         const firstOffset = view.magic === 2 ? view.baseOffset : this.nextOffset
         this.batches.push({ firstOffset, lastOffset: view.lastOffset, isAborted: aborted?.has(view) ?? false, view })
         this.nextOffset = view.nextOffset

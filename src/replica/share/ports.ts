@@ -7,16 +7,16 @@ import type { ReplicaManager } from '../replica-manager.ts'
 export interface ShareSettings {
   readonly lockMs: number
   /**
-   * The setting share.partition.max.record.locks, which limits the records in flight in a partition. The limit applies
-   * to the whole offset range from the share partition's start offset to the last delivered record.
+   * share.partition.max.record.locks: the maximum number of records in flight per partition. Every offset from the
+   * share partition's start offset to the last delivered record is in flight, even if it is no longer locked.
    */
   readonly maxLocks: number
   readonly deliveryLimit: number
   readonly mayRenew: boolean
   readonly isReadCommitted: boolean
   /**
-   * Where the group starts to read a partition that it has never read. A number makes it start at the first record that
-   * is at most that many milliseconds old.
+   * Where the group starts in a partition that it has not read before. A number is a duration in milliseconds: 60,000
+   * starts with the records of the last minute.
    */
   readonly start: 'earliest' | 'latest' | number
   /** The name of the group's dead-letter topic, or '' if it has none. */

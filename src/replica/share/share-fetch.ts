@@ -10,9 +10,8 @@ import { SharePartition } from './share-partition.ts'
 import type { ShareSession } from './share-sessions.ts'
 
 /**
- * A share fetch estimates how many bytes to read from the log: the number of wanted records times the average record
- * size. The estimate is raised to at least this value, so that an average that is too low does not cause many small
- * reads.
+ * The minimum size of a log read for a share fetch. The read size is estimated from the average record size, and a low
+ * estimate would otherwise cause many small reads.
  */
 const MIN_READ_BYTES = 16 * 1024
 
@@ -23,8 +22,8 @@ export interface ShareFetchOptions {
   readonly maxRecords: number
   readonly batchSize: number
   /**
-   * Whether `maxRecords` is a strict limit (KIP-1206). If it is not, the member may get more records, so that it gets
-   * the whole of the last batch.
+   * If true, the member gets at most `maxRecords` records (KIP-1206). If false, the count may be rounded up to the end
+   * of a batch.
    */
   readonly isStrict: boolean
 }
@@ -99,8 +98,8 @@ export class ShareFetch {
   }
 
   /**
-   * Returns whether a partition has failed since the fetch began. Only such new failures end the fetch early.
-   * Responding at once to an older failure would make the client retry in a tight loop.
+   * Returns whether a partition has failed since this fetch began. Only such failures end the fetch early. If older
+   * failures did too, the client would retry in a tight loop.
    */
   readonly #isNewFailure = (result: SharedRecords, place: number): boolean =>
     result.failure !== undefined && this.#shares[place] instanceof SharePartition
@@ -135,8 +134,8 @@ export class ShareFetch {
   }
 
   /**
-   * Tries to reserve a partition for this fetch, so that new records wake only one waiting fetch. Returns false if the
-   * partition has no new records or is already reserved.
+   * Several fetches may be waiting for one partition, but only one should read its new records. This claims the
+   * partition for this fetch. Returns false if another fetch has claimed it, or if there is nothing new to read.
    */
   #startReading(share: SharePartition): boolean {
     const readable = share.reader === undefined ? this.#readable(share) : undefined
@@ -164,8 +163,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // The read was limited to the bytes needed to reach min_bytes. If it left records unread, enough bytes are
-      // available.
+      // The read asked for just enough bytes to reach min_bytes. If it stopped before the last readable record, the
+      // partition has enough data.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false
@@ -222,8 +221,8 @@ export class ShareFetch {
   }
 
   /**
-   * Reads the records before `endOffset`, within the byte limits of the fetch. A log read takes a size instead of an
-   * end offset, so the size of the wanted records is estimated.
+   * Reads the records before `endOffset`, within the byte limits of the fetch. The log is read by size, not by end
+   * offset, so this method estimates how many bytes it needs.
    */
   async #read(share: SharePartition, read: LogBatches, endOffset: number): Promise<void> {
     const { fetchMemory } = this.#context.replicas
@@ -234,8 +233,8 @@ export class ShareFetch {
       if (!(await read.read(Math.max(1, Math.min(guess, room - read.bytes)), this.#settings.isReadCommitted))) break
       share.bytesPerRecord = read.bytes / (read.nextOffset - read.batches[0]!.firstOffset)
     }
-    // Batches that do not fit into `room` are dropped. If the response is still empty, one batch is kept whatever its
-    // size, because the first batch of a response may exceed the request's maximum response size (KIP-74).
+    // Drop the batches that do not fit into `room`. The first batch of a response is always kept, however large, so
+    // that the consumer can make progress (KIP-74).
     const fewest = this.#bytes === 0 ? 1 : 0
     while (read.bytes > room && read.batches.length > fewest) read.bytes -= read.batches.pop()!.view.sizeInBytes
   }

@@ -25,21 +25,22 @@ const CLIENT_ERRORS: ReadonlyMap<number, ErrorCode> = new Map<number, ErrorCode>
 const failureOf = ({ errorCode, errorMessage }: StateResult): Failure =>
   failure(CLIENT_ERRORS.get(errorCode) ?? ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage)
 
-/** The callbacks through which a share partition reaches the object that manages all share partitions of the broker. */
+/** What a share partition needs from the broker's share partition manager. */
 export interface SharePartitionOwner {
   /** Called whenever `isIdle` may have become true. */
   onIdle(share: SharePartition): void
   /**
-   * Returns how many runs (ranges of consecutive offsets in the same delivery state) all share partitions of this
-   * broker track together.
+   * Returns the total number of runs in this broker's share partitions. A run is a range of consecutive offsets in the
+   * same delivery state.
    */
   runCount(): number
 }
 
 /**
- * The state of one share group in one partition, on the partition's leader and for one leader epoch (KIP-932). It locks
- * records for members, and tells the share coordinator how their deliveries ended. Locks are not stored, so the next
- * leader delivers all unfinished records again.
+ * Tracks the delivery of one partition's records to one share group (KIP-932). An instance lives on the partition's
+ * leader, for one leader epoch.
+ * It locks records while members process them, and reports the outcomes to the share coordinator. The locks are only in
+ * memory, so a new leader redelivers all unfinished records.
  */
 export class SharePartition {
   readonly key: ShareKey
@@ -118,8 +119,8 @@ export class SharePartition {
     if (typeof startOffset !== 'number') return this.end(startOffset)
     if (this.ended) return
     const records = new InFlightRecords(startOffset, stored.stateBatches)
-    // With share.auto.offset.reset `latest` or `by_duration`, store a newly computed start offset at once. Without this
-    // write, the next leader would compute a later start offset, and skip records.
+    // With share.auto.offset.reset `latest` or `by_duration`, the start offset depends on when it is computed. Store it
+    // at once, or the next leader would compute a later offset and skip records.
     const problem = stored.startOffset < 0 && start !== 'earliest' ? await this.#write(records, []) : undefined
     if (problem) return this.#endLoading(problem)
     this.#records = records
@@ -143,9 +144,10 @@ export class SharePartition {
   }
 
   /**
-   * Asks the share coordinator whether the group's offsets have been reset since this share partition was loaded. If
-   * so, stops serving the share partition, because its state is outdated. No records are delivered during the check.
-   * Only an empty group can be reset, but the share session of a removed member can keep this object in memory.
+   * Checks with the share coordinator whether the group's offsets have been reset, and if so stops serving this share
+   * partition. Deliveries pause during the check.
+   * A reset requires an empty group, but a former member's share session can keep the outdated state in memory even
+   * then.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return
@@ -228,9 +230,9 @@ export class SharePartition {
   }
 
   /**
-   * Returns whether the delivery state has room for `added` more offset ranges. The number of ranges is limited per
-   * share partition and per broker. If room is short, adjacent ranges of acknowledged or archived records are merged
-   * first.
+   * Returns whether the delivery state can grow by `added` offset ranges. Each share partition and each broker may
+   * track only a limited number of ranges. To make room, this merges adjacent ranges of acknowledged or archived
+   * records.
    */
   #makeRoom(records: InFlightRecords, added: number): boolean {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
@@ -272,8 +274,8 @@ export class SharePartition {
     this.#writes--
     if (result.errorCode === ErrorCode.NONE) return undefined
     const problem = failureOf(result)
-    // These errors mean that another leader has taken over the stored state, or that the stored state has been reset or
-    // deleted. This share partition then stops serving, and the next fetch loads the state again.
+    // These errors mean that the in-memory state is stale: another broker leads the partition now, or the share
+    // coordinator has reset or deleted its copy. Stop serving, so that the next fetch reloads the state.
     const isOutdated =
       problem.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ||
       result.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||
@@ -290,7 +292,10 @@ export class SharePartition {
     this.#owner.onIdle(this)
   }
 
-  /** Copies records to the dead-letter topic, and archives them even if that fails (KIP-1191). */
+  /**
+   * Copies records to the dead-letter topic, and then marks them as archived (KIP-1191). They are archived even if the
+   * copying fails.
+   */
   async #archive(records: InFlightRecords): Promise<void> {
     const runs = records.runs.filter(isArchiving)
     this.#isArchiving = true
@@ -302,7 +307,10 @@ export class SharePartition {
     this.#changed(records)
   }
 
-  /** Makes sure that the lock timer fires no later than `dueMs`. One timer serves all locks of the share partition. */
+  /**
+   * Schedules a check for expired record locks at `dueMs` at the latest. All locks of the share partition use the same
+   * timer.
+   */
   #watchLock(dueMs: number): void {
     if (this.#ended || (this.#lockTimer && this.#lockTimer.dueMs <= dueMs)) return
     const { clock, timers } = this.#context

@@ -49,16 +49,16 @@ export class SharePartitions {
     partitions: readonly SessionPartition[],
     options: ShareFetchOptions,
   ): Promise<SharedRecords[]> {
-    // A share partition whose state has failed to load stops serving, but still counts towards MAX_SHARE_PARTITIONS. At
-    // that limit, the share partitions that have stopped serving are dropped to make room for new ones.
+    // Share partitions that failed to load still count towards the limit. When the limit is reached, drop them to make
+    // room.
     if (this.#size >= MAX_SHARE_PARTITIONS && partitions.some(({ isUnreported }) => isUnreported)) this.dropEnded()
     const shares = partitions.map((id) => this.#loaded(session.groupId, id))
     return new ShareFetch(this.context, session, shares, options).run()
   }
 
   /**
-   * Applies a member's acknowledgements. `isRenewal` is the request's flag `isRenewAck`. Acknowledgements that renew
-   * record locks are allowed only if that flag is set (KIP-1222).
+   * Applies a member's acknowledgements.
+   * @param isRenewal the request's IsRenewAck flag, which must be set to renew record locks (KIP-1222)
    */
   async acknowledge(
     { groupId, memberId }: ShareSession,
@@ -78,10 +78,7 @@ export class SharePartitions {
     this.#groups.get(groupId)?.get(idOf(id))?.unacquire(memberId, acquiredRecords)
   }
 
-  /**
-   * Forgets the share partitions that have ended, which means that they have stopped serving, for example because their
-   * leader has changed.
-   */
+  /** Forgets the share partitions that this broker no longer serves, for example after a leader change. */
   dropEnded(): void {
     for (const share of this.all()) if (share.ended) this.#drop(share)
   }
@@ -131,9 +128,9 @@ export class SharePartitions {
   }
 
   /**
-   * Drops an idle share partition whose group has no session. An administrator may reset the offsets of a group without
-   * members, which would make the state in memory stale. After the drop, the next fetch loads the state from the share
-   * coordinator again.
+   * Unloads an idle share partition once its group has no share sessions left. An administrator may then reset the
+   * group's offsets, which would make the state in memory stale. The next fetch reloads the state from the share
+   * coordinator.
    */
   #maybeDrop(share: SharePartition): void {
     if (share.isIdle && !this.sessions.hasGroup(share.key.groupId)) this.#drop(share)

@@ -23,8 +23,8 @@ export class ShareSession {
   readonly connection: ClientConnection
   readonly partitions = new Map<string, SessionPartition>()
   /**
-   * The ids of the partitions in which the member has acquired records, in the format of `idOf`. A session that
-   * replaces an earlier session of the member inherits this set.
+   * The partitions in which the member has acquired records, as ids made by `idOf`. If the member replaces this session
+   * with a new one, the set carries over.
    */
   readonly acquiredIn: Set<string>
   /** The epoch that the next request must have. */
@@ -66,7 +66,7 @@ export class ShareSessions {
     return this.#groups.has(groupId)
   }
 
-  /** Opens a session. It replaces an earlier session of the member, and the member keeps its record locks. */
+  /** Opens a share session, replacing any that the member already has. The member keeps the records it has acquired. */
   open(groupId: string, memberId: string, connection: ClientConnection): ShareSession | ErrorCode {
     if (connection.isOpen === false) return ErrorCode.SHARE_SESSION_NOT_FOUND
     const members = this.#groups.get(groupId) ?? new Map<string, ShareSession>()
@@ -120,8 +120,7 @@ export class ShareSessions {
     }
     const fits =
       partitions.size <= Math.min(SESSION_LIMITS.partitionsOfSession, SESSION_LIMITS.partitionsOfBroker - ofOthers)
-    // If the session has too many partitions, empty it now. Otherwise its partitions would count towards the
-    // broker-wide partition limit until the session is closed.
+    // Empty an oversized session right away, so that its partitions stop counting towards the broker-wide limit.
     if (!fits) partitions.clear()
     this.#partitionCount = ofOthers + partitions.size
     if (!fits) return undefined

@@ -15,13 +15,13 @@ export async function firstOffsetOf(
 ): Promise<number | Failure> {
   const named = { earliest: SPECIAL_TIMESTAMP.EARLIEST, latest: SPECIAL_TIMESTAMP.LATEST }
   const timestamp = typeof start === 'number' ? Math.max(0, Math.round(replicas.clock.wallMs() - start)) : named[start]
-  // A numeric `start` is a maximum record age in milliseconds. If all records are older, the group begins at the high
-  // watermark.
+  // A group can be configured to start at a time, such as one hour ago. If no record is that recent, it starts at the
+  // high watermark.
   const { highWatermark } = partition
   const entry = { topic: partition.topic, partition: partition.index, currentLeaderEpoch: -1, timestamp }
   const { errorCode, offset } = (await replicas.listOffsets(AS_CONSUMER, [entry]))[0]!
   if (errorCode === ErrorCode.NONE) return offset < 0 ? highWatermark : offset
-  // A new leader may not know its high watermark yet. Share consumers do not retry OFFSET_NOT_AVAILABLE, so they get
-  // NOT_LEADER_OR_FOLLOWER.
+  // A new leader returns OFFSET_NOT_AVAILABLE until its high watermark has caught up. Share consumers would not retry
+  // that error, so replace it with one that they do retry.
   return failure(errorCode === ErrorCode.OFFSET_NOT_AVAILABLE ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode)
 }

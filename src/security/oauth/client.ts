@@ -7,8 +7,8 @@ import { OAUTHBEARER, type TokenCredentials, type TokenOrigin } from './settings
 import { unsecuredToken } from './unsecured.ts'
 
 /**
- * The fraction of a token's lifetime during which the token is reused for logins. It is small enough that a connection
- * gets a new token when it re-authenticates.
+ * A cached token is reused for logins until this fraction of its lifetime has passed. A connection that
+ * re-authenticates near the token's expiry therefore gets a new token.
  */
 const REUSED_PART = 0.5
 /**

@@ -20,8 +20,8 @@ export interface KeySourcePorts {
 /** How long an authentication waits for the issuer's signing keys to be refreshed before it uses the cached keys. */
 const MAX_REFRESH_WAIT_MS = 1000
 /**
- * The minimum time between two reloads of the key set that are caused by unknown key ids. It is needed because any
- * client can send such ids.
+ * A token with an unknown key id triggers a reload of the key set. Any client can send such tokens, so these reloads
+ * are at least this far apart.
  */
 const UNKNOWN_KEY_INTERVAL_MS = 5000
 const FILE_REFRESH_MS = 1000
@@ -54,8 +54,8 @@ export class KeySource<Keys> {
     if (clock.monotonicMs() >= this.#nextReadMs) {
       const reading = this.#read()
       await new Promise<void>((resolve) => {
-        // If the last attempt to load the signing keys failed, use the cached keys instead of waiting for the new
-        // attempt.
+        // If the last refresh of the keys failed, this one may fail too. So let the login use the cached keys instead
+        // of waiting.
         const waitMs = this.#failures === 0 ? MAX_REFRESH_WAIT_MS : 0
         const timer = this.#keys === undefined ? undefined : timers.after(waitMs, resolve)
         void reading.then(resolve).then(() => timer?.cancel())
@@ -95,8 +95,8 @@ export class KeySource<Keys> {
       this.#nextReadMs = clock.monotonicMs() + (url.protocol === 'file:' ? FILE_REFRESH_MS : refreshMs)
     } catch (error) {
       this.#problem = `the keys at ${urlForLog(url)} cannot be read: ${(error as Error).message}`
-      // A failed load is logged here only if older keys stay in use. If there are no keys, every login is refused, and
-      // the log message of each refusal already says why the load failed.
+      // Logins keep working with the old keys, so a failed refresh would go unnoticed without this warning. If there
+      // are no keys yet, no warning is needed: every login fails, and the reason is logged then.
       if (this.#keys !== undefined && this.#failures === 0) logger.warn(`${this.#problem}; the old keys stay in use`)
       this.#nextReadMs = clock.monotonicMs() + Math.min(maxBackoffMs, backoffMs * 2 ** Math.min(this.#failures++, 30))
     }
@@ -106,7 +106,7 @@ export class KeySource<Keys> {
     try {
       return this.#parse(JSON.parse(text))
     } catch (cause) {
-      // The error gets a fixed message, because the message of JSON.parse quotes the text, which may be a private key.
+      // Do not reuse the error message of JSON.parse. It quotes the input, which could be a private key.
       throw new Error('it is not a JSON Web Key Set such as {"keys":[...]}', { cause })
     }
   }

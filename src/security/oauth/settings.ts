@@ -40,10 +40,9 @@ export type AcceptedTokens =
   | { readonly kind: 'custom'; readonly validate: TokenValidator }
 
 /**
- * Returns which tokens a listener accepts. Unsigned tokens are accepted only if the configuration names the validator
- * class for unsigned tokens. Apache Kafka is less strict: it also accepts unsigned tokens if no validator class is
- * configured, even when the URL of a key set is configured.
- *
+ * Returns which OAuth tokens a listener accepts. Unsigned tokens must be enabled explicitly, by configuring the
+ * unsecured validator class. Apache Kafka is less strict: it uses that validator by default, even when a JWKS URL is
+ * set.
  * @throws SaslConfigError if the OAuth settings are incomplete or invalid
  */
 export function acceptedTokens(

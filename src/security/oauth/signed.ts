@@ -12,9 +12,9 @@ type Keys = ReturnType<typeof createLocalJWKSet>
 const PRIVATE_MEMBERS = ['d', 'p', 'q', 'dp', 'dq', 'qi', 'oth']
 
 /**
- * Parses a JSON Web Key Set, and strips each key down to what is needed to verify signatures. The keys are stripped
- * because the Web Crypto API refuses to verify with a private key, or with a key whose `key_ops` include `sign`. Real
- * key sets contain both kinds of key, and Apache Kafka accepts both.
+ * Parses a JSON Web Key Set into verify-only public keys, as Web Crypto requires. Real key sets sometimes include
+ * private key fields or the `sign` operation. Apache Kafka tolerates both, so this function strips them instead of
+ * failing.
  */
 function keysIn(json: unknown): Keys {
   const keys = (json as { keys: Record<string, unknown>[] }).keys.map(({ key_ops: operations, ...key }) => ({

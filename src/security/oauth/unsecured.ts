@@ -36,8 +36,8 @@ function expiryOf({ exp, iat }: Claims, nowMs: number, skewMs: number): number {
 }
 
 /**
- * Returns the token claims that the JAAS options of OAuthBearerLoginModule specify. In an option that holds a list, the
- * first character is the separator of the items.
+ * Builds a token's claims from the JAAS options of OAuthBearerLoginModule. A list value starts with its own separator,
+ * as in `|read|write`.
  */
 export function unsecuredClaims(options: JaasOptions): Claims {
   const claims = [...options].flatMap(([option, text]) => {

@@ -96,10 +96,11 @@ export function peerCheck(trusted: Certificates = [], role: keyof typeof USAGE):
 }
 
 /**
- * Returns an error message if an issuer in the peer's certificate chain is not a CA. Returns undefined if all issuers
- * are CAs, or if the peer's own certificate is in the trust store. This check is needed because OpenSSL accepts a
- * trusted certificate without the basicConstraints extension as an issuer, provided that the certificate's key usage
- * has keyCertSign. Without this check, the holder of such a certificate could impersonate any principal.
+ * Checks that every issuer in the peer's chain is a CA, and returns an error message if not. A peer whose own
+ * certificate is in the trust store needs no check.
+ *
+ * OpenSSL is too lenient here. It lets a trusted certificate act as a CA even without basicConstraints, as long as it
+ * has the keyCertSign usage. Its owner could then issue certificates for any principal.
  */
 function problemOfIssuers(chain: Certificates, trusted: Certificates): string | undefined {
   if (isAmong(trusted, chain[0]!)) return undefined

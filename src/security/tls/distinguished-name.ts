@@ -23,7 +23,7 @@ export const subjectOf = (certificate: Buffer): string => nameText(signedFields(
 /** Returns the distinguished name of a certificate's issuer, in the same format that `subjectOf` uses. */
 export const issuerOf = (certificate: Buffer): string => nameText(signedFields(certificate).issuer)
 
-/** Returns the fields of a certificate that Node does not show (RFC 5280, section 4.1). */
+/** Parses the certificate fields that Node's X509Certificate does not expose (RFC 5280, section 4.1). */
 export function signedFields(certificate: Buffer) {
   const fields = fieldsOf(fieldsOf(readValue(certificate))[0])
   // A certificate of version 1 has no version field, and no extensions.

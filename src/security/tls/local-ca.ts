@@ -18,8 +18,8 @@ export interface CertificateRequest {
 }
 
 /**
- * The validity dates of a generated certificate do not depend on the current time. The certificate therefore stays
- * valid when a test fakes the clock, and when the certificate is kept on disk for years.
+ * Generated certificates are valid from 2020 to 2100. With fixed dates, they keep working under a test's fake clock, or
+ * after years on disk.
  */
 const NOT_BEFORE = der(TAG.UTC_TIME, Buffer.from('200101000000Z'))
 const NOT_AFTER = der(TAG.GENERALIZED_TIME, Buffer.from('21000101000000Z'))
@@ -39,8 +39,8 @@ const OID = {
 } as const
 const TRUE = der(TAG.BOOLEAN, Buffer.of(0xff))
 /**
- * The key usages as ASN.1 bit strings, which begin with their count of unused bits. A CA gets keyCertSign and cRLSign,
- * and other certificates get digitalSignature.
+ * The values of the X.509 key usage extension: keyCertSign and cRLSign for a CA, and digitalSignature for other
+ * certificates. Each is an ASN.1 bit string, whose first byte is the number of unused bits.
  */
 const KEY_USAGE = { ca: Buffer.of(1, 0x06), other: Buffer.of(7, 0x80) }
 const [DNS_NAME, IP_ADDRESS] = [TAG.IMPLICIT + 2, TAG.IMPLICIT + 7]

@@ -209,8 +209,8 @@ function pkcs12Key(hash: string, password: Buffer, salt: Buffer, iterations: num
   while (key.length < checkedLength(length)) {
     const digest = repeatedHash(hash, Buffer.concat([Buffer.alloc(blockBytes, purpose), input]), iterations)
     key = Buffer.concat([key, digest])
-    // As RFC 7292 prescribes, the digest is repeated until it fills one block. The repeated digest plus 1 is then added
-    // to each block of the input. For this addition, blocks are treated as big-endian numbers.
+    // Update each block of the input as RFC 7292 prescribes: block = block + addend + 1, as big-endian numbers. The
+    // addend is the digest, repeated to fill a block.
     const addend = inBlocks(digest)
     for (let at = input.length - 1, carry = 0; at >= 0; at--) {
       const sum = input[at]! + addend[at % blockBytes]! + ((at + 1) % blockBytes === 0 ? 1 : carry)

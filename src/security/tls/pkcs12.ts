@@ -1,7 +1,6 @@
-// This file reads PKCS12 stores (RFC 7292). Node's TLS option `pfx` is not used, because it gives no access to the
-// certificates in a store. That option also cannot read trust stores, or stores that Java 8 has written. Existing
-// libraries are not used, because they decode certificates and encode them again, which can break the signatures of the
-// certificates.
+// Reads PKCS12 stores (RFC 7292). The ready-made alternatives fall short:
+// - Node's `pfx` option does not expose the certificates, and cannot read trust stores or stores written by Java 8.
+// - Existing libraries re-encode the certificates, which can break their signatures.
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { type DerValue, fieldsOf, integerOf, octetsOf, oidOf, readValue } from './der.ts'
 import { decrypt, decryptKey, isMacValid } from './password-ciphers.ts'
@@ -46,14 +45,15 @@ export function readPkcs12(bytes: Buffer, access: StoreAccess): StoreContent {
   const keys = bags.filter(({ type }) => type === OID.keyBag || type === OID.shroudedKeyBag)
   const certificates = bags.filter(({ type }) => type === OID.certBag)
   if (access.kind === 'truststore') {
-    // If a trust store has a key entry, Java trusts the key's own certificate, but not its issuers.
+    // A trust store may also contain a private key with a certificate chain. Like Java, trust only the key's own
+    // certificate, not the rest of the chain.
     const trusted = certificates.filter(({ hasKeyId, isTrusted }) => keys.length === 0 || hasKeyId || isTrusted)
     return { identities: [], trusted: trusted.map(certificateOf) }
   }
   const parsed = certificates.map((bag) => ({ ...bag, certificate: certificateOf(bag) }))
   const identities = keys.map((bag) => {
-    // `identityIn` takes the first certificate that matches the private key, so sort by preference. Certificates stored
-    // with a different key get rank 1. Certificates imported as trusted get rank 2, because they may be outdated.
+    // Several certificates may match the private key. Prefer those stored with this key (0), then those stored with
+    // another key (1). Certificates imported as trusted come last (2), since they may be outdated.
     const rank = (other: Bag) => (other.isTrusted ? 2 : other.hasKeyId && other.alias !== bag.alias ? 1 : 0)
     const ordered = parsed.toSorted((one, other) => rank(one) - rank(other)).map(({ certificate }) => certificate)
     return identityIn(ordered, keyOf(bag, access), keyName(bag.alias))

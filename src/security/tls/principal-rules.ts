@@ -54,7 +54,8 @@ function expand(replacement: string, { groups, named }: JavaMatch): string {
   return replacement.replace(/\\(.)|\$\{(\w+)\}|\$(\d+)/g, (token, sign, name, digits) => {
     if (sign !== undefined) return sign
     if (name !== undefined) return named(name) ?? ''
-    // As in Java, $12 means group 1 followed by the digit 2 if there is no group 12.
+    // As in Java, take as many digits as still name an existing group. With only three groups, `$12` means group 1
+    // followed by a literal "2".
     for (let count = digits.length; count > 0; count--) {
       const group = Number(digits.slice(0, count))
       if (group < groups.length) return (groups[group] ?? '') + digits.slice(count)

@@ -3,7 +3,7 @@ import type { TlsConfig } from './config.ts'
 import { TlsConfigError } from './tls-config-error.ts'
 
 const VERSIONS: readonly TlsVersion[] = ['TLSv1.2', 'TLSv1.3']
-/** Java accepts these names in ssl.enabled.protocols, but does not negotiate these versions. */
+/** Obsolete protocol versions. Java tolerates them in ssl.enabled.protocols, but never uses them. */
 const DISABLED_VERSIONS = ['TLSv1.1', 'TLSv1', 'SSLv3', 'SSLv2Hello']
 
 /** The cipher suites of TLS 1.3, which have the same names in Java and in OpenSSL. */
@@ -11,8 +11,8 @@ const SUITES_OF_1_3 = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_
 const SUITE_OF_1_2 =
   /^TLS_(ECDHE_ECDSA|ECDHE_RSA|DHE_RSA|RSA)_WITH_(AES_128_GCM_SHA256|AES_256_GCM_SHA384|AES_(?:128|256)_CBC_SHA(?:256|384)?|CHACHA20_POLY1305_SHA256)$/
 /**
- * Matches the Java cipher suites that OpenSSL does not offer. They are skipped instead of refused, because they appear
- * in lists copied from Java's defaults.
+ * Matches the Java cipher suites that OpenSSL does not offer. Users often copy Java's default list into their
+ * configuration, so these names are ignored rather than reported as errors.
  */
 const UNUSED_SUITE =
   /^(SSL_|TLS_(ECDH_|DHE_DSS_|DH_anon_|EMPTY_RENEGOTIATION_INFO_SCSV$)|TLS_\w+_WITH_(3DES|RC4|NULL)_)/

@@ -6,10 +6,9 @@ import type { Stores } from './stores.ts'
 import { TlsConfigError } from './tls-config-error.ts'
 
 /**
- * Parses the TLS settings. For each configuration key, a value under `prefix + key` takes precedence over one under
- * `key`, which takes precedence over the default. An empty value unsets a key that has no default.
- *
- * @param texts the unparsed settings, which may contain secrets such as passwords
+ * Parses the TLS settings. A key with `prefix` overrides the same key without it. For keys that have no default, an
+ * empty value means unset.
+ * @param texts the unparsed settings, which may contain passwords
  * @throws TlsConfigError if a setting is invalid
  */
 export function tlsSettings(texts: ReadonlyMap<string, string>, prefix = ''): TlsConfig {

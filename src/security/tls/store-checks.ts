@@ -21,8 +21,8 @@ export function problemOfKeyType({ identities: [identity] }: Stores): string | u
 }
 
 /**
- * Returns whether a peer's trust store accepts the first certificate in the key store of `ours`. Returns true if `ours`
- * has no certificate, or if the peer has no trust store.
+ * Returns whether a peer's trust store accepts the first certificate chain in the local key store. Also returns true if
+ * there is nothing to compare: there is no local certificate, or the peer has no trust store.
  */
 export function isTrustedBy(ours: Stores, { trusted }: Stores): boolean {
   const chain = ours.identities[0]?.chain
@@ -31,8 +31,8 @@ export function isTrustedBy(ours: Stores, { trusted }: Stores): boolean {
 }
 
 /**
- * Checks by Apache Kafka's rules (KIP-978) whether new stores may replace the key store and trust store of a running
- * listener. Returns an error message if they may not, and otherwise undefined.
+ * Checks whether a running listener may switch to a new key store and trust store. Returns the reason if not. The rules
+ * are those of Apache Kafka (KIP-978).
  */
 export function problemOfChange(before: Stores, after: Stores, config: TlsConfig): string | undefined {
   if (before.trusted === undefined && after.trusted !== undefined)

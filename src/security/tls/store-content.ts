@@ -1,5 +1,5 @@
-// This file has the types and helpers that the readers of PEM, PKCS12 and JKS stores share. The readers and the helpers
-// throw errors whose messages are sentence fragments, because the caller puts "<store> cannot be read: " in front.
+// Types and helpers for reading PEM, PKCS12 and JKS stores. Their error messages are worded to follow "<store> cannot
+// be read: ".
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 
 /** A private key and its certificate chain. The certificates are sent to peers exactly as they are stored. */
@@ -20,10 +20,7 @@ export interface StoreContent {
 }
 
 export interface StoreAccess {
-  /**
-   * The kind of store. The private keys in a trust store are not decrypted, so their passwords need not match
-   * `password` or `keyPassword`.
-   */
+  /** The kind of store. Private keys in a trust store are never decrypted, so their passwords do not matter. */
   readonly kind: 'keystore' | 'truststore'
   readonly password: string | null
   readonly keyPassword: string | null
@@ -66,7 +63,7 @@ export function identityIn(certificates: readonly X509Certificate[], key: KeyObj
   return {
     name,
     key,
-    // A certificate is usually followed by its issuers, so search the certificates after index `at` first.
+    // A store usually lists a certificate's issuers right after it, so look there first.
     chain: chainFrom(certificates[at]!, [...certificates.slice(at + 1), ...certificates.slice(0, at)]),
   }
 }

@@ -18,8 +18,8 @@ export function readStore(bytes: Buffer, access: StoreAccess): StoreContent {
   const magic = bytes.toString('hex', 0, 4)
   if (magic === JCEKS_MAGIC) throw new Error('it is a JCEKS store; convert it to PKCS12 with keytool -importkeystore')
   if (magic === JKS_MAGIC) return unlessDamaged('JKS', () => readJks(bytes, access))
-  // A PKCS12 store begins with the ASN.1 tag for a sequence. A text file that begins with "0" has the same first byte,
-  // so also check that the second byte is not ASCII.
+  // A PKCS12 store begins with the ASN.1 SEQUENCE tag, 0x30. That is also the character "0", so rule out a text file by
+  // requiring a non-ASCII second byte.
   if (bytes[0] === TAG.SEQUENCE && bytes[1]! >= 0x80) return unlessDamaged('PKCS12', () => readDer(bytes, access))
   if (bytes.toString('latin1').replaceAll('\0', '').includes('-----BEGIN '))
     return readPem(decodeTextFile(bytes, 'latin1'), access)

@@ -25,8 +25,8 @@ const STORE_CONTENT = /-----BEGIN |\0|^(MI|\/u3\+7Q)[A-Za-z\d+/]{100}/
 
 export interface Stores {
   /**
-   * The private keys in the key store that can sign, with their certificates. TLS uses the first. The list is empty if
-   * there is no key store.
+   * The key store's signing keys, each with its certificates. TLS uses the first. The list is empty if there is no key
+   * store.
    */
   readonly identities: readonly Identity[]
   /** The certificates of the trust store, or undefined if there is no trust store. */

@@ -58,8 +58,8 @@ t.test('writes of any size arrive in order, and a buffer may be changed once its
 t.test(
   'bytes that the operating system does not accept at once are queued, and later writes are sent after them',
   async (t) => {
-    // Also test a write with more buffers than one writev call accepts. Skip it on Windows, where SocketWriter never
-    // calls writev itself. Windows is tested under Wine, which refuses that many buffers.
+    // Also test a write with too many buffers for one writev call. This case is skipped on Windows: SocketWriter does
+    // not call writev there, and the Windows tests run under Wine, which rejects such a write.
     const many = process.platform === 'win32' ? [] : [Array(3000).fill(CONTENT.subarray(0, 333))]
     for (const chunks of [[CONTENT], [CONTENT.subarray(1), CONTENT], ...many]) {
       const { writer, received } = await connected(Number.POSITIVE_INFINITY)

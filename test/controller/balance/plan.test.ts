@@ -211,9 +211,8 @@ t.test(
         const moves = planRebalance(view)
         const two = unevenness(after(view, moves))
         const all = moves.flatMap(copied)
-        // `share` is the number of replicas that should be copied to the new brokers. Each of the three racks had
-        // `size` brokers and has gained one more. A rack holds one replica of each of the `count` partitions, and
-        // should spread these replicas evenly over its brokers.
+        // The number of replicas that should move to the three new brokers. Each rack holds `count` replicas and now
+        // has `size + 1` brokers, so its new broker should get `count / (size + 1)`.
         const share = 3 * Math.floor(count / (size + 1))
         return Math.max(one.replicas, one.leaders, two.replicas, two.leaders) <= 1 && all.length === share
       }),

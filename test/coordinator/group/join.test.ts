@@ -320,7 +320,7 @@ t.test(
     const g = await Harness.start()
     const [leader, lost, last] = (await g.stable('a', 'b', 'c')).ids as [string, string, string]
     const parked = [g.join(3, { memberId: leader }), g.join(3, { memberId: lost })]
-    // This loop advances the clock by more than the session timeout, so that a session that began before the loop would
+    // Keep the rebalance going for longer than the session timeout. The members that are waiting in JoinGroup must not
     // expire.
     for (const _ of [1, 2, 3]) {
       t.match(await g.now(g.heartbeat(3, { memberId: last })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })

@@ -349,7 +349,8 @@ t.test(
 t.test('deleting a topic deletes its offsets in all groups', async (t) => {
   let g = await Harness.start()
   const topics = [...orders(commitOf(0, 1), commitOf(1, 1)), { name: 'payments', partitions: [commitOf(0, 1)] }]
-  // If a commit specifies a retention time, its stored record has no topic id.
+  // Setting `retentionTimeMs` makes the coordinator store these offsets without topic ids. When the topic is deleted,
+  // the coordinator has to find them by topic name.
   await codesOf(g, 4, { groupId: 'one', topics, retentionTimeMs: 60_000 })
   await codesOf(g, 10, { groupId: 'two', topics: [{ topicId: ORDERS_ID, partitions: [commitOf(2, 1)] }] })
   g = await g.restart()

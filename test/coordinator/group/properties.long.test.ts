@@ -87,9 +87,7 @@ class TestClients {
     await g.time.settle()
   }
 
-  /**
-   * Advances the clock without sending requests, so that the pending requests that only wait for a timer are answered.
-   */
+  /** Lets `ms` pass with no new requests, so that timers fire and waiting requests get their responses. */
   async rest(ms: number): Promise<void> {
     this.#release()
     this.g.log.failNext = undefined

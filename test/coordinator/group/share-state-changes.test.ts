@@ -5,9 +5,8 @@ import { keysOf, StateChanges } from '../../../src/coordinator/group/share/state
 import { NO_STATE_PARTITIONS } from '../../../src/coordinator/group/share/state-partitions.ts'
 
 /**
- * Initializes a share group's state while the share coordinator for partition 1 of the topic `jobs` is unavailable.
- * Returns the partitions that the group records as initialized. `unit` says whether the group records each partition
- * separately, or only whole topics.
+ * Initializes a share group's state for two topics, with a failure for partition 1 of `jobs`. Returns the partitions
+ * that end up marked as initialized. `unit` says whether success is tracked per partition or per topic.
  */
 async function initialized(unit: 'partition' | 'topic') {
   const initialize = async ({ topicId, partition }: ShareKey) =>

@@ -46,8 +46,8 @@ t.test(
         const timeline = new Timeline()
         const map = new TimelineMap<string, number>(timeline)
         /**
-         * The expected content of `map` before each uncommitted batch of changes, oldest batch first. A revert must
-         * reset `map` to `befores[0]`.
+         * A snapshot of the expected map contents at the start of each uncommitted batch, oldest first. Reverting
+         * undoes all uncommitted batches, so it must restore the first snapshot.
          */
         const befores: Map<string, number>[] = []
         let now = new Map<string, number>()

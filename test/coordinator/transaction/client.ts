@@ -35,8 +35,8 @@ export class Client {
   }
 
   /**
-   * Takes one step towards the action `what`. If the client has no producer id yet, or has an unfinished EndTxn, it
-   * sends InitProducerId or repeats the EndTxn instead. Does nothing while a request is in flight.
+   * Makes the client write, commit or abort. If the client first needs a producer id or has an EndTxn to retry, it does
+   * that instead. Does nothing while a request is in flight.
    */
   async act(what: 'write' | 'commit' | 'abort', partition: number): Promise<void> {
     if (this.#isBusy) return

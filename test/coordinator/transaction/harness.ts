@@ -26,8 +26,8 @@ export interface HarnessOptions {
   producerIds?: ProducerIds
   transactionVersion?: number
   /**
-   * The leader epoch of partition 0 of `__transaction_state`, which stores all transactional ids. It is undefined if
-   * the coordinator does not lead that partition.
+   * The leader epoch of `__transaction_state-0`, the only partition of that topic that these tests use. Undefined means
+   * that the coordinator is not its leader.
    */
   leaderEpoch?: number | undefined
 }
@@ -194,7 +194,10 @@ export class Harness {
       .flatMap(({ key, value }) => codec.decode(key!, value) ?? [])
   }
 
-  /** Writes a record as another coordinator would, so that the next coordinator loads it. */
+  /**
+   * Writes a record straight to the transaction log, bypassing the coordinator. It takes effect the next time a
+   * coordinator loads the log.
+   */
   append(record: TransactionRecord): void {
     const { key, value } = transactionRecordCodec(() => this.transactionVersion).encode(record)
     void this.log.append(0, buildBatch({ records: [{ key, value, timestamp: this.time.wallMs() }], codec: 0 }))
@@ -202,7 +205,7 @@ export class Harness {
 
   /**
    * Runs all pending work without advancing the clock, and returns the response. Appends stay uncommitted while the
-   * log's `isHeld` is set.
+   * test holds back the log's commits (`isHeld`).
    */
   async #settled<T>(response: Promise<T>): Promise<T> {
     await this.time.settle()

@@ -109,12 +109,12 @@ async function commitInDoubt(
 ): Promise<void> {
   const { log, partitions } = world
   log.isHeld = true
-  // A faulty coordinator might send commit markers before its decision to commit is replicated, and lose the decision
-  // in a failover. One data partition is made unreachable, so that such a bug leaves a half-committed transaction.
+  // A buggy coordinator might send commit markers before its decision is replicated, and then lose the decision in a
+  // failover. To expose that bug, keep one partition from getting its marker: the transaction would end up half
+  // committed.
   partitions[partition]!.isReachable = false
-  // Another producer writes first, so that the coordinator's log has a record of another transaction ahead of the
-  // EndTxn record. The call of `log.commit()` below commits that earlier record, and leaves the EndTxn record
-  // uncommitted.
+  // The test needs the coordinator's high watermark to advance, but stop short of the PrepareCommit record. So have
+  // another producer put a record into the log ahead of it.
   void clients[(who + 1) % CLIENTS]!.act('write', (partition + 1) % partitions.length)
   await world.time.settle()
   void clients[who]!.act('commit', partition)
@@ -139,8 +139,8 @@ const statesOf = (world: World) => IDS.map((id) => world.coordinator.describe(id
  */
 async function checkFencing(world: World, state: TransactionDescription): Promise<void> {
   const { transactionalId, producerId } = state
-  // Skip the epoch just below the current one. The coordinator may accept it, because a producer can retry the request
-  // that bumped its epoch.
+  // Check that old epochs are fenced. Skip the one just below the current epoch, since a producer may still use it to
+  // retry the request that bumped the epoch.
   for (let producerEpoch = 0; producerEpoch < state.producerEpoch - 1; producerEpoch++) {
     const request = { transactionalId, producerId, producerEpoch, clientVersion: world.serverVersion }
     const partitions = [{ topic: 'orders', partition: 0 }]

@@ -109,8 +109,8 @@ export class TranscriptPlayer {
   }
 
   /**
-   * Stores the producer id and epoch of a response, if it has them, for the producer called `name`. Returns the
-   * response formatted as a line of text.
+   * Formats a response as a transcript line. If the response assigns a producer id and epoch, also remembers them under
+   * `name`.
    */
   #keep(name: string, { errorCode, ...producer }: { errorCode: ErrorCode } & Producer): string {
     if (producer.producerId === -1) return errorName(errorCode)

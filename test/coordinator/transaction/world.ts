@@ -53,7 +53,7 @@ class ReplicatedLog {
     this.commit()
   }
 
-  /** Moves the high watermark to the end of the log once. */
+  /** Commits everything appended so far, by moving the high watermark to the end of the log. */
   commit(): void {
     if (this.#waiting.length === 0) return
     this.#committed = this.#batches.length
@@ -76,10 +76,7 @@ class ReplicatedLog {
   }
 }
 
-/**
- * Tracks one transaction of a client. `told` is the outcome that the client was told. `outcomes` says for each record
- * of the transaction whether the record is committed, aborted or still open in its partition.
- */
+/** One transaction, seen from both sides: what the client was told, and what really became of each record. */
 export interface ClientTransaction {
   /** The outcome of this transaction, as the coordinator reported it to the client. */
   told: 'commit' | 'abort' | undefined
@@ -90,8 +87,8 @@ interface ProducerState {
   epoch: number
   coordinatorEpoch: number
   /**
-   * The producer's records for which no transaction marker has been written yet. Each entry has the record's
-   * transaction, and the record's index in that transaction's `outcomes` array.
+   * The producer's records that are still waiting for a transaction marker. `index` is the record's position within its
+   * transaction.
    */
   readonly open: { transaction: ClientTransaction; index: number }[]
 }

@@ -149,8 +149,8 @@ class Workload {
   }
 
   /**
-   * Reads the log as a read_committed consumer. Throws if it finds a record that was never committed, or if the latest
-   * record of a key is missing. Only an expired tombstone may be missing.
+   * Reads the log as a read_committed consumer, and checks the result. It must hold only committed records, including
+   * the latest record of every key. Expired tombstones may be gone.
    */
   check(): void {
     const { log, time } = this.w

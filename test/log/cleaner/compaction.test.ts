@@ -358,8 +358,8 @@ t.test('compaction leaves the log of a follower unchanged if a replicated batch 
   put(w, 'a=1 a=2')
   const records = [{ timestamp: NOW_MS, key: Buffer.from('a'), value: null }]
   const header = buildBatch({ baseOffset: 2, leaderEpoch: 0, records }).subarray(0, BatchField.RECORDS)
-  // The batch ends with an empty skippable zstd frame. Because of this extra frame, the broker decompresses the batch
-  // with the WebAssembly decoder instead of Node's own zstd, on every version of Node.
+  // Append an empty skippable zstd frame to force the use of the WebAssembly decoder. The broker uses Node's native
+  // zstd only for data with a single frame.
   const batch = Buffer.concat([header, ODD_ZSTD_FRAME, Buffer.from('502a4d1800000000', 'hex')])
   batch.writeInt32BE(batch.length - 12, BatchField.LENGTH)
   batch.writeInt16BE(Codec.ZSTD, BatchField.ATTRIBUTES)

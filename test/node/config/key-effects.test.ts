@@ -21,7 +21,10 @@ const CHECKS = /(broker-values|group-config)\.ts$/
  */
 const COMMANDS = /^cli[\\/]kafka-tools/
 
-/** All source code, without comments and without the definitions in the config tables. */
+/**
+ * The source text in which to look for uses of each config key. Comments and the keys' own definitions are stripped,
+ * since they are not uses.
+ */
 const code = readdirSync('src', { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.ts') && !CHECKS.test(file) && !COMMANDS.test(file))
   .map((file) => readFileSync(`src/${file}`, 'utf8'))

@@ -11,8 +11,9 @@ const ENDPOINTS = [
 ]
 
 /**
- * Returns the port to which `replicaSizes` connects, or 0 if it does not connect. To reveal the port, a fake broker
- * reports the port number as the size of a partition.
+ * Returns the port that the controller connects to when it asks a broker for replica sizes, or 0 if it does not
+ * connect. To get that number back to the test, the fake broker answers with the port number in place of a partition
+ * size.
  */
 async function sizeSeenBy(listener: string, configured: string | null): Promise<number> {
   const cluster = clusterOf(1)

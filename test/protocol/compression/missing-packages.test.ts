@@ -58,8 +58,8 @@ t.test('the WebAssembly fallbacks of snappy and lz4 give the same results as the
   const putBack = withPackageLoader(onlyWasm)
   t.teardown(putBack)
   const written = codecs.map((codec, index) => {
-    // The compressed data is overwritten to make it invalid. For LZ4 the damage starts at byte 19, where the frame
-    // stores the distance of its first back-reference.
+    // Corrupt the compressed data. For LZ4, start at byte 19, so that the first back-reference gets an invalid
+    // distance.
     const damaged = Buffer.from(native[index]!).fill(0xff, codec === Codec.LZ4 ? 19 : 24, 40)
     t.throws(() => decompress(codec, damaged), { code: ErrorCode.UNKNOWN_SERVER_ERROR })
     t.ok(decompress(codec, native[index]!).equals(data))

@@ -45,8 +45,8 @@ const snappyHeader = (version: string) => `82534e4150505900${version}${version}`
 const snappyBlock = compress(Codec.SNAPPY, SMALL).subarray(16)
 const emptyMembers = (count: number): Buffer => Buffer.concat(Array(count).fill(gzipSync('')))
 /**
- * Wraps `plain` in a zstd frame with one uncompressed block. The header states the content size, and has `window` as
- * its window descriptor, the byte that encodes the size of the decoder's window.
+ * Wraps `plain` in a zstd frame with a declared content size and one uncompressed block. `window` is the header byte
+ * for the window size, in hex.
  */
 const zstdFrame = (window: string, plain: Buffer): Buffer =>
   join('28b52ffd80', window, int32(plain.length), int32((plain.length << 3) | 1).subarray(0, 3), plain)

@@ -75,9 +75,8 @@ t.test(
   'the native zstd decoder and the WebAssembly decoder return the same bytes or the same error for a frame with one flipped bit',
   options,
   async (t) => {
-    // This test damages zstd frames by flipping single bits, and expects both decoders to agree. The decoders are known
-    // to disagree about damaged Huffman-coded data. So the frames use compression level -2: at negative levels, libzstd
-    // does not use Huffman coding.
+    // The native and WebAssembly decoders are known to disagree about corrupt Huffman-coded data. So compress at level
+    // -2, which uses no Huffman coding.
     for (const frame of [framesOf(textOf(1000), -2)[1]!, framesOf(textOf(20_000), -2)[0]!]) {
       const inHeaders = Array.from({ length: 56 }, (_, bit) => 32 + bit)
       const anywhere = Array.from({ length: 40 }, () => random.below(8 * frame.length))

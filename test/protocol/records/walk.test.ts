@@ -30,9 +30,9 @@ function withRecordBytes(batch: Buffer, codec: Codec, recordBytes: Buffer): Batc
 }
 
 /**
- * Compresses a batch's records as a series of zstd frames whose uncompressed lengths cycle through `sizes`. The
- * decompressor returns each frame as a separate chunk of data, and reuses the memory of one chunk for the next. A test
- * can thus use `sizes` to split a record across chunks.
+ * Compresses a batch so that it decompresses in chunks of the given sizes, repeating `sizes` as needed. Tests use this
+ * to split a record across chunks. Each chunk is a separate zstd frame, and the decompressor overwrites one chunk with
+ * the next.
  */
 function inPieces(batch: Buffer, sizes: readonly number[], body = batch.subarray(BatchField.RECORDS)): BatchView {
   const frames = [compress(Codec.ZSTD, Buffer.alloc(0))]

@@ -98,7 +98,7 @@ t.test(
 )
 
 t.test('partitions are assigned to fetchers with Java’s hash codes, as in Apache Kafka', (t) => {
-  // The String.hashCode() of this text is -2147483648.
+  // An edge case: in Java, this name hashes to Integer.MIN_VALUE, which Math.abs leaves negative.
   t.equal(fetcherIndex('polygenelubricants', 0, 7), 0)
   t.equal(fetcherIndex('a', 0, 4), (31 * 97) % 4)
   t.equal(fetcherIndex('a', 3, 4), (31 * 97 + 3) % 4)

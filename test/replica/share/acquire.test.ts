@@ -31,8 +31,8 @@ const step = fc.record({
   isStrict: fc.boolean(),
   batchesRead: fc.integer({ min: 1, max: 4 }),
   /**
-   * The next states of the locked records, in the order in which the records were acquired. The consumer accepts a
-   * record (ACKNOWLEDGED), releases the record (AVAILABLE), or leaves the record locked (ACQUIRED).
+   * What the consumer does with each record that it has acquired, in order: accept it (ACKNOWLEDGED), release it
+   * (AVAILABLE), or keep it locked (ACQUIRED).
    */
   outcomes: fc.array(fc.constantFrom(ACKNOWLEDGED, AVAILABLE, ACQUIRED), { maxLength: 8 }),
 })

@@ -6,7 +6,9 @@ import { type CertificateRequest, type KeyAndCertificate, makeCertificate } from
 
 const LOOPBACK = ['localhost', '127.0.0.1', '::1']
 
-/** Returns a CA whose certificates can be written to PEM stores in `dir`. */
+/**
+ * Creates a certificate authority for tests, with helpers that issue certificates and save them as PEM files in `dir`.
+ */
 export function testCa(dir: string, name = 'ca') {
   const ca = makeCertificate({ name, isCa: true })
   const write = (file: string, text: string) => {

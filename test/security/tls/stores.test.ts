@@ -17,9 +17,8 @@ import { unusualCertificate } from './certificates.ts'
 type Texts = Record<string, string>
 
 /**
- * Returns the path of a store that was made with Java 17's keytool or with openssl. Most of the stores were made in the
- * way that compat/security/store-matrix.js makes its stores. The password of the stores is `changeit`. The key in
- * ec.jks has the password `keypass`.
+ * Returns the path of a sample store. The samples were made with Java 17's keytool or with openssl, mostly as in
+ * compat/security/store-matrix.js. Their password is `changeit`. The key in ec.jks has its own password, `keypass`.
  */
 const made = (name: string) => resolve('test/security/tls/stores', name)
 const settings = (texts: Texts) =>

@@ -10,8 +10,8 @@ interface CommittedBatch {
 }
 
 /**
- * Remembers the committed batches of a replicated log. Each batch is taken from the first replica that reports the
- * batch as committed. Once a batch is remembered, no replica may have a different batch at the same offset.
+ * The reference copy of a log's committed batches, against which all replicas are checked. The first replica to commit
+ * an offset determines which batch the others must have there.
  */
 export class CommittedLog {
   readonly name: string
@@ -26,12 +26,12 @@ export class CommittedLog {
    */
   readonly #agreed = new WeakMap<Log, number>()
   /**
-   * The checker that compares the replicas of a compacted partition, whose batches may differ. It is undefined if the
-   * partition is not compacted.
+   * The checker that is used if the partition is compacted. Replicas compact independently of each other, so they
+   * cannot be compared batch by batch.
    */
   readonly compacted: CompactedLog | undefined
 
-  /** If `isCompacted` is true, a replica may lack any record that is not the newest of its key. */
+  /** With `isCompacted`, replicas are only required to keep the newest record of each key. */
   constructor(name: string, isCompacted = false) {
     this.name = name
     this.compacted = isCompacted ? new CompactedLog(name) : undefined

@@ -5,7 +5,7 @@ import type { Log } from '../../../src/log/log.ts'
 import { AbortedTransactions } from '../transactions/aborted-transactions.ts'
 import { must } from '../violation.ts'
 
-/** The interval between two checks of a replica's contents, measured in committed offsets. */
+/** How often a replica's contents are checked, measured in committed offsets. */
 const COMPARE_EVERY = 25
 
 interface Write {
@@ -16,9 +16,9 @@ interface Write {
 }
 
 /**
- * Holds all committed records of a compacted partition, as they were before any compaction. Replicas compact at
- * different times, so their batches differ. Even so, a read_committed consumer that reads any replica to its end must
- * get the same latest value for each key.
+ * An uncompacted copy of a partition's committed records, against which the replicas are checked. Replicas compact at
+ * different times, so their batches may differ. But every replica must give a read_committed consumer the same latest
+ * value for each key.
  */
 export class CompactedLog {
   readonly #name: string
@@ -37,8 +37,8 @@ export class CompactedLog {
   }
 
   /**
-   * Copies newly committed records from a replica's log into this checker's own list of records. From time to time,
-   * also checks that the replica serves the same latest value for each key as that list.
+   * Adds a replica's newly committed records to the checker's reference copy of the log. Periodically checks that the
+   * replica and the copy agree on each key's latest value.
    */
   verify(replica: string, log: Log, committed: number): void {
     if (committed < this.#end) return
@@ -57,12 +57,13 @@ export class CompactedLog {
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
     const stable = stableWithout([])
-    // After a replica loads a producer snapshot, it may treat a transaction as ended even though the transaction's
-    // marker is above the high watermark. Apache Kafka does the same.
+    // Collect the transaction markers above the high watermark. They should not affect the last stable offset yet, but
+    // they can if the replica has loaded a producer snapshot. Apache Kafka behaves the same way, so the check below
+    // allows it.
     const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
-      // Accept a range of last stable offsets. The lower bound assumes that only markers below the high watermark end a
-      // transaction. The upper bound assumes that every written marker does.
+      // The replica's last stable offset may be higher than expected, because the replica may already have applied
+      // transaction markers that lie above the high watermark.
       log.lastStableOffset() >= stable && log.lastStableOffset() <= stableWithout(markers.map((one) => one.producerId)),
       'a replica has other open transactions',
       () => `${this.#name}: ${replica} is stable up to ${log.lastStableOffset()} instead of ${stable}`,

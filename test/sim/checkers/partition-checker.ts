@@ -12,7 +12,7 @@ interface Seen {
   leaderEpoch: number
   isLeader: boolean
   highWatermark: number
-  /** The partition's ISR. When only the ISR has changed, a leader is checked again, but a follower is not. */
+  /** The ISR as the checker last saw it. An ISR change triggers a new check of the leader, but not of the followers. */
   isr: readonly number[]
 }
 
@@ -38,8 +38,8 @@ export class PartitionChecker implements Checker {
   /** The last epoch in which a node led a partition, keyed by node and partition. */
   readonly #led = new Map<string, number>()
   /**
-   * The leader epoch in which a node left a partition's ISR after a power loss. There is one entry per node, power loss
-   * and partition.
+   * The leader epoch in which a node left a partition's ISR after a power loss. Each power loss of a node gets its own
+   * entry for each partition.
    */
   readonly #left = new Map<string, number>()
 
@@ -84,8 +84,8 @@ export class PartitionChecker implements Checker {
     this.#world.trace.note(node.host, `leads ${topic}-${index} in epoch ${leaderEpoch}`, { isr, end: log.logEndOffset })
     this.#leaders.claim(`${topicId}-${index}`, leaderEpoch, node.id, node.host)
     const key = `${node.host} ${topicId}-${index}`
-    // Check the leader's log only in an epoch that is new for this node. A restarted node may briefly act as leader of
-    // an old epoch while it replays metadata, but it serves no clients then.
+    // Skip epochs that are not new for this node. While a restarted node replays metadata, it briefly leads in its old
+    // epochs again. It serves no clients then, so its log need not be checked.
     if (leaderEpoch <= (this.#led.get(key) ?? -1)) return
     this.#led.set(key, leaderEpoch)
     const end = committed.endBefore(leaderEpoch)
@@ -100,8 +100,8 @@ export class PartitionChecker implements Checker {
   }
 
   /**
-   * Checks that each member of the leader's ISR has all records below the leader's high watermark. A member that the
-   * newest metadata no longer lists in the ISR is skipped, because the leader may not know of that change yet.
+   * Checks that every in-sync replica has all records below the leader's high watermark. The leader's view of the ISR
+   * can be stale, so replicas that the controller has already removed are skipped.
    */
   #compareIsr(leader: SimNode, partition: Partition, committed: CommittedLog): void {
     const { topicId, index, isr, highWatermark } = partition
@@ -115,9 +115,8 @@ export class PartitionChecker implements Checker {
   }
 
   /**
-   * Returns whether a member of the ISR is allowed to lack records. A node may lack records after a power loss, because
-   * the node stays in the ISR until the controller notices the failure. Once the node has left the ISR, the node must
-   * have all records when it rejoins.
+   * Returns whether a node may be missing records although it is in the ISR. That is allowed after a power failure,
+   * until the controller notices and removes the node from the ISR.
    */
   #mayLack({ unclean, host, id, powerLosses }: SimNode, { topicId, index, isr, leaderEpoch }: Partition): boolean {
     if (!unclean) return false

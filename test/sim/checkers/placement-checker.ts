@@ -6,10 +6,9 @@ import { must } from '../violation.ts'
 import type { Checker, World } from '../world.ts'
 
 /**
- * Checks that a node keeps each partition in only one log directory. Also checks that a node does not set aside a
- * correctly placed replica by giving the replica's folder the suffix `-stray`. A replica is correctly placed if its
- * folder is in the log directory that the metadata assigns to the replica. The checks assume that topic names are not
- * reused.
+ * Checks that a node never keeps a partition in two log directories. Also checks that a node never discards a valid
+ * replica by renaming its folder with the suffix `-stray`. Valid means that the metadata assigns the replica to that
+ * log directory. The checks assume that topic names are not reused.
  */
 export class PlacementChecker implements Checker {
   /** For each node, how many times it had booted when its log directories were last checked. */
@@ -49,8 +48,8 @@ export class PlacementChecker implements Checker {
 
   #checkRename(node: SimNode, from: string, to: string): void {
     const name = parseDirName(path.posix.basename(to))
-    // Renaming an empty log to `-stray` is always allowed. A power loss just after the log was created can erase its
-    // topic id, and the node then cannot recognize the log.
+    // It is not a bug if a node renames an empty log to `-stray`. A power loss can erase the topic id of a brand-new
+    // log, and the restarted node then cannot tell which topic the log belongs to.
     if (name?.kind !== 'stray' || !holdsRecords(node, from)) return
     const partition = node.components?.loader.image.topics.byName.get(name.topic)?.partitions.get(name.partition)
     const home = partition?.directories[partition.replicas.indexOf(node.id)]

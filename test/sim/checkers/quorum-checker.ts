@@ -65,8 +65,8 @@ export class QuorumChecker implements Checker {
   #mayHave({ id, directoryId }: Voter, end: number): boolean {
     const node = this.#world.nodes.find((one) => one.id === id)
     if (node === undefined) return false
-    // A voter's directory id (KIP-853) may name a disk that the node has lost. The records on that disk still count
-    // towards the majority for a commit, because a Fetch request sent before the loss may reach the leader afterwards.
+    // The voter may have acknowledged records just before it lost its disk, and the leader is right to commit them. So
+    // the records on the lost disk still count towards the majority.
     if (directoryId === node.lostDirectoryId) return node.lostMetadataEnd >= end
     if (directoryId === ZERO_UUID && node.lostMetadataEnd >= end) return true
     const isItsDisk = directoryId === ZERO_UUID || directoryId === node.directoryId

@@ -93,8 +93,8 @@ async function recover(
 const losePower = (disk: MemoryDisk, random: SeededRandom): void => disk.losePower((limit) => random.below(limit))
 
 /**
- * Tests that the files written by log recovery survive a power failure. Restarts the recovered logs cleanly, rolls and
- * flushes them, and then simulates the power failure. Returns the reopened logs.
+ * Crashes a second time, to test that the repairs made after the first crash are durable. It restarts the logs cleanly,
+ * rolls and flushes them, and then simulates a power failure. Returns the reopened logs.
  */
 async function crashAgain(
   recovered: LogManager,

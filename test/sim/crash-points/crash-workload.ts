@@ -43,10 +43,7 @@ class WrittenPartition {
   readonly #config: TopicConfig
   readonly records = new Map<number, WrittenRecord>()
   readonly outcomes = new Map<number, Outcome>()
-  /**
-   * Maps each producer id to the number that identifies that producer's open transaction. The workload numbers its
-   * transactions consecutively.
-   */
+  /** The serial number of each producer's open transaction, by producer id. */
   readonly open = new Map<number, number>()
   durable = 0
   start = 0
@@ -133,8 +130,8 @@ export class CrashWorkload {
     // Producer 0 writes without transactions.
     const transaction = producerId === 0 ? undefined : (partition.open.get(producerId) ?? ++this.#transactions)
     const log = partition.log(this.#logs)
-    // After a truncation, the log may know this producer only from a transaction marker, which has no sequence number.
-    // The producer then starts again at sequence 0.
+    // Continue after the producer's last sequence number in the log, or start at 0 if there is none. A truncation can
+    // leave a producer with only a transaction marker, and markers have no sequence number.
     const baseSequence = (log.producers.producers.get(producerId)?.lastSequence ?? -1) + 1
     const batch = buildBatch({
       ...(transaction !== undefined && { producerId, producerEpoch: 0, baseSequence, isTransactional: true }),

@@ -30,10 +30,9 @@ export interface Expectation {
 const textOf = ({ key, value }: Pick<WrittenRecord, 'key' | 'value'>): string => `${key}=${value}`
 
 /**
- * Checks the contents of a log that was recovered after a crash. The crash interrupted an operation of the workload, so
- * the function gets two expectations. `before` describes the log at the start of that operation, and `after` describes
- * the log at the end of that operation. A record must be in the log if both expectations require the record.
- *
+ * Checks a log that was recovered after a crash. The crash interrupted an operation, which may or may not have taken
+ * effect. So there are two expected states, `before` and `after` the operation. The log must have every record that is
+ * durable in both.
  * @throws Violation
  */
 export function checkRecovered(
@@ -102,8 +101,7 @@ function checkAborted(log: Log): void {
 }
 
 /**
- * Checks that an uncompacted log has no offset gaps up to its end offset. The check is skipped if the log has already
- * detected a gap and reports it in `holeOffset`.
+ * Checks that an uncompacted log has not silently lost offsets. If the log itself reports a gap, the check is skipped.
  */
 function checkGaps(log: Log): void {
   if (log.holeOffset !== undefined) return
@@ -127,7 +125,10 @@ function checkAll(found: ReadonlyMap<number, string>, required: readonly [number
   }
 }
 
-/** Checks that a compacted log has, for each key, the last committed record or a later record. */
+/**
+ * Checks that compaction has not lost the latest value of any key. The log must still have the key's last committed
+ * record, or a newer one.
+ */
 function checkNewest(
   log: Log,
   found: ReadonlyMap<number, string>,

@@ -4,11 +4,12 @@ import { type FaultScript, leads, quorumOf } from './script-context.ts'
 const OBSERVE_MS = 3000
 
 /**
- * Reproduces figure 8 of the Raft paper. Leader A is killed with a record that no other voter has. Leader B is then
- * killed with a record of a later epoch that no other voter has. A leads again, replicates its old record to a
- * majority, and is killed. B, whose log has the later epoch, leads again and overwrites A's record. So a record of an
- * earlier epoch is not committed merely because a majority has it: a leader must first commit a record of its own
- * epoch.
+ * Reproduces figure 8 of the Raft paper, in which a record is lost although a majority has it:
+ * 1. Leader A appends a record, and is killed before replicating it.
+ * 2. The same happens to leader B, in a later epoch.
+ * 3. A leads again, replicates its old record to a majority, and is killed.
+ * 4. B wins the election thanks to its later epoch, and overwrites A's record.
+ * This is why a leader must commit a record of its own epoch before it treats older records as committed.
  */
 export const figureEight: FaultScript = function* (context) {
   const roles = context.pickQuorum()

@@ -3,7 +3,10 @@ import { AIMS, crashAtDiskOperation } from '../disk-crashes.ts'
 import { type SimNode, STOP_LIMIT_MS } from '../sim-node.ts'
 import { compactedReplicaOf, type FaultScript } from './script-context.ts'
 
-/** The script waits until compaction has advanced this many offsets beyond the log end of the absent replica. */
+/**
+ * The follower stays offline until compaction on another replica is more than this many offsets past the follower's log
+ * end.
+ */
 const OFFSETS_MISSED = 10
 
 /**
@@ -25,8 +28,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const end = compactedReplicaOf(absent)!.log.logEndOffset
   absent.kill('written')
   yield () => (compactedReplicaOf(restarted)?.log.compactedTo ?? 0) > end + OFFSETS_MISSED
-  // Restart the next leader, so that it forgets which tombstones compaction has removed. Without that knowledge, it
-  // must make the node `absent` refetch the whole log (ADR 14).
+  // Restart the node that will lead next, so that it forgets which tombstones compaction has removed. To be safe, it
+  // will then make the offline follower refetch the whole log on its return (ADR 14).
   restarted.kill('written')
   restarted.boot()
   yield () => restarted.state === 'starting'
@@ -35,8 +38,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const onCrash = () => {
     hasCrashed = true
   }
-  // Force an election by pausing the leader. Do not restart it: it will lead again later, and must still know which
-  // tombstones compaction has removed.
+  // Force an election by pausing the leader rather than restarting it. This node leads again later in the script, and
+  // must then still remember which tombstones it has removed. A restart would erase that memory.
   leader.pause()
   crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
   absent.boot()
@@ -45,8 +48,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   yield () => hasCrashed || isInSync(absent)
   if (!hasCrashed) return
   yield () => isInSync(leader)
-  // The node `absent` now has a half-deleted log. The node `restarted` would make it refetch everything, leaving
-  // nothing to test. So stop `restarted`, to let another node lead.
+  // The follower has crashed with its log half deleted. Under the current leader, it would refetch the whole log, which
+  // would hide any recovery bug. So stop this leader and let the original one take over.
   restarted.stop(STOP_LIMIT_MS)
   yield () => compactedReplicaOf(leader)?.isLeader === true
   absent.boot()

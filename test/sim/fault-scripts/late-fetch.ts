@@ -3,13 +3,13 @@ import type { SimNode } from '../sim-node.ts'
 import type { FaultScript, ScriptContext } from './script-context.ts'
 
 /**
- * How long the script waits for the follower to send its next Fetch request. The value exceeds the longest time for
- * which the leader holds a follower's fetch while waiting for records.
+ * How long to wait for the follower's next Fetch. This must exceed the fetch's maximum wait time, since the previous
+ * Fetch may still be long-polling at the leader.
  */
 const FETCH_WAIT_MS = 700
 /**
- * How much time the script allows a restarted follower to become eligible for the ISR again. This time is in addition
- * to broker.session.timeout.ms, which must pass before the follower can register again.
+ * A restarted follower cannot register until its old broker session has expired. After that, the script gives it this
+ * long to become eligible for the ISR.
  */
 const RETURN_MS = 3000
 
@@ -48,9 +48,9 @@ interface Roles {
 }
 
 /**
- * Picks a partition, its leader and an in-sync follower. The script will restart the follower and delay the follower's
- * messages to the leader. Meanwhile the follower must register with the active controller without delay, so neither
- * node may be the active controller.
+ * Picks a partition, its leader and an in-sync follower. The script restarts the follower and delays its messages to
+ * the leader. Neither of the two may be the active controller, or these faults would also hold up the follower's new
+ * registration.
  */
 function pickPartition({ world, random }: ScriptContext): Roles | undefined {
   const roles: Roles[] = []

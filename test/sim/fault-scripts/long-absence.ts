@@ -2,8 +2,8 @@ import type { SimNode } from '../sim-node.ts'
 import { compactedReplicaOf, type FaultScript } from './script-context.ts'
 
 /**
- * How long the replica stays away. It is long enough for the leader to compact twice, with more than
- * delete.retention.ms in between.
+ * How long the replica stays offline. The leader needs this time to remove tombstones, which takes two compactions at
+ * least delete.retention.ms apart.
  */
 const ABSENCE_MS = 18_000
 
@@ -21,9 +21,8 @@ export const longAbsence: FaultScript = function* (context) {
   if (random.below(2) === 0) absent.kill('written')
   else context.cut(absent, ...world.nodes.filter((node) => node !== absent))
   yield context.after(ABSENCE_MS)
-  // Sometimes the current leader is killed and restarted, so that the partition gets a new leader before the absent
-  // replica returns. The new leader does not know which tombstones and transaction markers the former leader has
-  // removed.
+  // Half of the time, force a leader change before the absent replica returns. This is the harder case, because the new
+  // leader does not know which tombstones and transaction markers the old leader has compacted away.
   const former = leader()
   if (former !== undefined && former !== absent && random.below(2) === 0) yield* restart(former)
   world.network.healAll()

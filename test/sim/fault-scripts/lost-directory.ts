@@ -16,7 +16,8 @@ export const lostDirectory: FaultScript = function* (context) {
   if (roles === undefined) return
   const { holder, others, partition, dir } = roles
   context.cut(holder, ...others)
-  // The other replicas are killed and restarted, so that they stop being eligible leader replicas (KIP-966).
+  // Kill and restart the other replicas, so that they cannot be elected. A broker that shuts down uncleanly is no
+  // longer an eligible leader replica (KIP-966).
   for (const other of others) {
     const before = epochOf(context, other)
     other.kill('written')
@@ -48,8 +49,8 @@ interface Roles {
 }
 
 /**
- * Picks a partition for the script. None of its replicas is on the active controller's node, because the script must
- * not disconnect that node.
+ * Picks a partition that has no replica on the active controller's node. The script disconnects replicas, and the
+ * controller must stay reachable.
  */
 function pickReplicas(context: ScriptContext): Roles | undefined {
   const { world, random, controller } = context

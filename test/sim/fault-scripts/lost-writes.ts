@@ -3,9 +3,12 @@ import type { SimNode } from '../sim-node.ts'
 import type { FaultScript, ScriptContext } from './script-context.ts'
 
 /**
- * This script uses a partition with the leader L and the followers A and B. First A is killed. Then B loses power,
- * which destroys its unsynced records, and restarts. Before B has fetched again, L is killed. Although B was in the ISR
- * until its restart, it must not become leader (KIP-966), because only L has all committed records.
+ * Tests that a replica which has lost committed records is not elected leader (KIP-966). With leader L and followers A
+ * and B:
+ * 1. A is killed.
+ * 2. B loses its unsynced records in a power failure, and restarts.
+ * 3. L is killed before B can fetch again.
+ * B was recently in the ISR, but only L has all committed records.
  */
 export const lostWrites: FaultScript = function* (context) {
   const roles = pickReplicas(context)
@@ -59,9 +62,9 @@ function pickReplicas(context: ScriptContext): Roles | undefined {
 }
 
 /**
- * Returns whether each partition on `restarted` has an in-sync replica on a node other than `restarted` and `third`.
- * The script kills those two nodes. A partition without such a replica could be left with no eligible leader replica.
- * The controller would then elect the last known leader, which may have lost records.
+ * Returns whether both nodes can be killed without losing data. For that, each partition on `restarted` needs an
+ * in-sync replica on a node that stays up. Otherwise the partition could be left with no eligible leader replica. The
+ * controller would then elect the last known leader, which may have lost records.
  */
 function hasOtherCopies({ controller }: ScriptContext, restarted: SimNode, third: SimNode): boolean {
   const topics = controller?.components?.loader.image.topics.byId

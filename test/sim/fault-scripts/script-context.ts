@@ -14,7 +14,7 @@ export type Condition = () => boolean
 /** A sequence of faults that is unlikely to occur at random. Each fault waits for the effect of the previous fault. */
 export type FaultScript = (context: ScriptContext) => Generator<Condition, void>
 
-/** Number of voters for which the scripts are written: two of them are a majority. */
+/** The fault scripts assume a controller quorum of this size, in which any two voters form a majority. */
 const VOTERS = 3
 
 export class ScriptContext {

@@ -23,10 +23,9 @@ export class Deliveries {
   readonly #records = new Map<string, RecordState>()
 
   /**
-   * Checks a record that a member has just acquired. The record must not exceed the delivery limit, and must not have
-   * been accepted or rejected before.
-   *
-   * @param askedMs when the member sent its ShareFetch request, or undefined if the broker may no longer be the leader
+   * Asserts that a newly acquired record is within the delivery limit, and has not already been accepted or rejected.
+   * @param askedMs when the ShareFetch was sent. Only acknowledgements confirmed by then are checked. Pass undefined to
+   *   skip that check if the broker may be a stale leader.
    */
   acquired(delivery: Delivery, askedMs: number | undefined): void {
     const state = this.#stateOf(delivery)
@@ -35,8 +34,8 @@ export class Deliveries {
     must(count <= DELIVERY_LIMIT, 'a record is delivered too often', () => `${name} exceeds ${DELIVERY_LIMIT}`)
     state.highestCount = Math.max(state.highestCount, count)
     const { committed } = state
-    // The broker must respect an acknowledgement that was confirmed before the ShareFetch request was sent. A broker
-    // that may no longer be the leader is exempt, because the acknowledgement may have gone to the new leader.
+    // The remaining checks assume that the broker knew of the record's acknowledgement. That is certain only if it was
+    // confirmed before this ShareFetch was sent, and the broker was still the leader.
     if (committed === undefined || askedMs === undefined || askedMs < committed.atMs) return
     const earlier = () => `${name} was acknowledged as ${JSON.stringify(committed)}`
     must(committed.type === ACKNOWLEDGEMENT.RELEASE, 'a finished record returns', earlier)
@@ -60,8 +59,8 @@ export class Deliveries {
   checkFinished(partition: number, offset: number): void {
     const { mayBeFinished, highestCount } = this.#stateOf({ partition, offset })
     must(
-      // Members may see fewer deliveries than the broker counts, because responses can be lost. So assume that a record
-      // has reached DELIVERY_LIMIT once members have seen a delivery count of half that limit.
+      // The group may give up on a record after DELIVERY_LIMIT deliveries. The test misses some deliveries because
+      // responses get lost, so seeing half that many is enough.
       mayBeFinished || highestCount >= DELIVERY_LIMIT / 2,
       'a share group skips a record',
       () =>

@@ -42,25 +42,22 @@ export class SimulatedGroup {
   }
 
   /**
-   * Returns the reasons why the group's assignment is not final yet. It is final when the partitions or tasks are all
-   * assigned, and are spread over the members.
+   * Describes what is still wrong with the group's assignment. Returns [] once all partitions or tasks are assigned and
+   * spread over the members.
    */
   unsettled(): string[] {
     const { protocol, items } = this.#options
     const owned = this.#members.map(({ active }) => active)
     const isComplete = new Set(owned.flat()).size === items
     const busy = owned.filter(({ length }) => length > 0).length
-    // In a share group, every member must have an assignment. In other groups, the range assignor may leave members
-    // idle if there are more members than partitions per topic.
+    // Check that enough members have an assignment. In a share group, every member must have one. Other groups may have
+    // idle members: with two partitions per topic, the range assignor uses only two members.
     const isSpread =
       busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]
   }
 
-  /**
-   * Keeps one member of the group running: starts a new client process whenever the previous member has left the group
-   * or was killed.
-   */
+  /** Keeps one slot in the group filled. Whenever its member leaves or is killed, a new client process takes over. */
   async #occupy(place: number): Promise<void> {
     const { protocol, newClient, work } = this.#options
     const random = this.#world.random.fork()

@@ -45,8 +45,8 @@ export class Member {
   #assigned = NOTHING
   #owned = NOTHING
   /**
-   * The owned partitions or tasks, as last reported to the coordinator. The field is undefined if the last heartbeat
-   * may not have reached the coordinator.
+   * The partitions or tasks that this member listed as owned in its last heartbeat. Undefined if that heartbeat may not
+   * have reached the coordinator.
    */
   #reported: Assignment | undefined
   #leaseEndMs = 0

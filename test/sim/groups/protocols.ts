@@ -44,8 +44,8 @@ interface HeartbeatAnswer {
 export interface GroupProtocol {
   readonly groupId: string
   /**
-   * True if the group gives each partition or active task to at most one member. The simulation uses static members
-   * only in groups for which this field is true.
+   * True if the group assigns each partition (or active task) to only one member at a time. Only these groups are
+   * simulated with static members.
    */
   readonly isExclusive: boolean
   readonly topics: readonly string[]

@@ -81,10 +81,7 @@ export class ShareConsumer {
     return fetched.every(({ errorCode }) => errorCode === ErrorCode.NONE)
   }
 
-  /**
-   * Returns whether a broker is the partition's leader according to the cluster's newest metadata, and has already
-   * applied that leadership locally.
-   */
+  /** Returns whether a broker is the partition's current leader, and has already applied the metadata that says so. */
   #leads(brokerId: number, partition: number): boolean {
     const { nodes, newestImage } = this.#world
     const { loader, broker } = nodes.find(({ id }) => id === brokerId)!.components ?? {}

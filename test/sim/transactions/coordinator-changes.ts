@@ -7,10 +7,9 @@ import type { Checker, World } from '../world.ts'
 const SETTLED_AFTER_MS = 5000
 
 /**
- * Tracks which brokers each node believes to be the coordinators. The coordinators are the partition leaders of the
- * internal topic that is passed to the constructor. A node that was cut off from the cluster may still act as a
- * coordinator, or send requests to a former coordinator. Such a node may reject producers that got a newer epoch from
- * the current coordinator.
+ * Tracks each node's view of which brokers are the coordinators, that is, the partition leaders of an internal topic. A
+ * node that was cut off may have a stale view. Requests can then reach a former coordinator, which may reject a valid
+ * producer because it does not know the producer's new epoch.
  */
 export class CoordinatorChanges implements Checker {
   readonly #world: World
@@ -46,8 +45,8 @@ export class CoordinatorChanges implements Checker {
   }
 
   /**
-   * Returns whether a node has missed a change of coordinators, and so may still answer as a coordinator although it
-   * was replaced.
+   * Returns whether the node has yet to learn that a coordinator has moved. Until it does, it may wrongly believe that
+   * it is still the coordinator.
    */
   isOutdated({ host }: HostPort): boolean {
     const partitions = this.#topicOn(this.#world.nodes.find((node) => node.host === host)!)?.partitions

@@ -44,9 +44,9 @@ export async function fetchOffset(
   const { errorCode, position, epoch } = await process.askCoordinator('group', groupId, async (address) => {
     const body = { groups, requireStable: true }
     const answer = await process.client.request(address, API_KEY.OFFSET_FETCH, body, { version: 9 })
-    // As in Apache Kafka, a former coordinator that was paused or cut off may return an outdated committed offset. Real
-    // consumers avoid this by joining the group first. This client joins no group. It asks the simulator instead
-    // whether the coordinator is outdated, and then retries as if it had got NOT_COORDINATOR.
+    // A replaced coordinator can return a stale offset, here as in Apache Kafka. A real consumer avoids that by joining
+    // the group first. This test client never joins, so it asks the simulator whether the coordinator has been
+    // replaced.
     if (coordinators.isOutdated(address)) return { errorCode: ErrorCode.NOT_COORDINATOR, ...NOTHING }
     const group = answer.groups[0]!
     // The response has no topics if it reports an error for the whole group.

@@ -47,8 +47,8 @@ export interface TransactionWorkloadOptions {
   readonly partitions: readonly TopicPartition[]
   readonly newClient: (name: string) => ClusterClient
   /**
-   * If true, there is only one transactional producer. It uses the shortest of the simulation's transaction timeouts,
-   * so that abandoned transactions end soon.
+   * If true, runs a single transactional producer with a short transaction timeout, so that abandoned transactions end
+   * soon.
    */
   readonly isBrief?: boolean
 }

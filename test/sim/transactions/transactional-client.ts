@@ -54,15 +54,15 @@ const FENCED: ReadonlySet<number> = new Set<ErrorCode>([
 ])
 const NOT_A_CAUSE: ReadonlySet<number> = new Set<ErrorCode>([ErrorCode.NONE, ErrorCode.OPERATION_NOT_ATTEMPTED])
 /**
- * The tolerance for deciding whether a transaction may have timed out. It covers the difference between the clocks of
- * two coordinators, and the time that a request takes to reach a coordinator.
+ * The client cannot know exactly when its transaction times out. This margin allows for network delay, and for clock
+ * skew between coordinators.
  */
 const TIMEOUT_TOLERANCE_MS = 5000
 const MAX_TRIES = 20
 
 /**
- * A simulated transactional producer. It sends the same requests as a real client with the same protocol versions. It
- * also checks that it is fenced only if it may have been replaced or its transaction may have timed out.
+ * A simulated transactional producer that sends the same requests as a real client. It fails the simulation if it is
+ * fenced without a reason. The valid reasons are a newer producer with its transactional id, and a transaction timeout.
  */
 export class TransactionalClient {
   readonly #process: ClientProcess
@@ -99,8 +99,10 @@ export class TransactionalClient {
       return this.#process.client.request(address, API_KEY.INIT_PRODUCER_ID, body, { version: versions.initProducerId })
     })
     if (answer.errorCode !== ErrorCode.NONE) {
-      // A request to bump the epoch may be refused if the producer has been fenced. A retry may also be refused,
-      // because it may reach a new coordinator that cannot tell that the request is a retry.
+      // A request to bump the epoch may legitimately fail in two cases:
+      // - The producer has been fenced.
+      // - The request is a retry. The first attempt may already have bumped the epoch. A new coordinator cannot
+      //   recognize the retry, and would reject the old epoch.
       const isExpected = body.producerId !== -1n && (tries > 1 || mayBeFenced())
       this.#check(isExpected, 'InitProducerId', answer.errorCode)
       throw new FencedError(errorName(answer.errorCode as ErrorCode))
@@ -172,8 +174,8 @@ export class TransactionalClient {
     this.#process.note(`${how} ${transaction.name}: ${errorName(answer.errorCode as ErrorCode)}`)
     if (answer.errorCode !== ErrorCode.NONE) {
       this.#check(this.#mayBeFenced() && FENCED.has(answer.errorCode), 'EndTxn', answer.errorCode)
-      // The transaction is known to be aborted only if the first EndTxn request was rejected. If the request was
-      // retried, an earlier attempt may have committed the transaction.
+      // EndTxn failed because the producer is fenced. If that was the only attempt, the transaction is aborted.
+      // Otherwise the outcome is unknown, since an earlier attempt may have committed the transaction.
       if (tries === 1) transaction.end('aborted')
       throw new FencedError(errorName(answer.errorCode as ErrorCode))
     }
@@ -224,8 +226,8 @@ export class TransactionalClient {
   }
 
   /**
-   * Throws an AbortableError for a legitimate fencing error, and fails the simulation for any other error. Fencing is
-   * legitimate if the producer may have been replaced, or if its transaction may have timed out.
+   * Throws for an error code from the broker. Fencing is expected if the producer was replaced or its transaction timed
+   * out. If either may have happened, a fencing error becomes an AbortableError. Everything else fails the simulation.
    */
   #fail(what: string, code: number): never {
     this.#check(this.#mayBeFenced() && FENCED.has(code), what, code)

@@ -10,14 +10,14 @@ export interface ProcessContext {
   readonly process: ClientProcess
   /** The number of processes that were started with this transactional id before this process. */
   readonly generation: number
-  /** The process must call this function when its first InitProducerId request has succeeded. */
+  /** The simulated producer must call this after its first successful InitProducerId request. */
   readonly onInit: () => void
   /**
-   * Whether another producer process may have taken the transactional id. Even a process that started earlier can take
-   * the id, if its InitProducerId request was delayed.
+   * Whether this producer may have been fenced by another process with the same transactional id. That can even be an
+   * older process, whose InitProducerId arrived late.
    */
   readonly isReplaced: () => boolean
-  /** Whether the process should begin no further transaction. */
+  /** Returns true once the simulated producer should stop starting new transactions. */
   readonly isStopped: () => boolean
 }
 
@@ -27,8 +27,8 @@ export interface TransactionalIdOptions {
 }
 
 /**
- * Runs a series of client processes that use the same transactional id. Some are killed in the middle of a transaction
- * before the next process starts. Others keep running until they are fenced, as after a long pause.
+ * Runs a series of client processes with the same transactional id. Some are killed mid-transaction before their
+ * successor starts. Others live on as zombies until they are fenced, like a process that wakes up from a long pause.
  */
 export class TransactionalId {
   readonly #world: World
@@ -36,8 +36,8 @@ export class TransactionalId {
   #isStopped = false
   #generation = 0
   /**
-   * The client processes that are still waiting for the response to their first InitProducerId request. Each process is
-   * identified by a number, which counts up from 0 in the order in which the processes were started.
+   * The client processes still waiting for their first InitProducerId response. Processes are numbered from 0 in start
+   * order.
    */
   readonly #starting = new Set<number>()
   /** Processes that have not ended. */
@@ -53,8 +53,8 @@ export class TransactionalId {
   }
 
   /**
-   * Stops the client processes from beginning new transactions. Some processes are killed at once, so that their
-   * transaction stays open.
+   * Tells the simulated producers to begin no more transactions. About a third of them are killed instead, to test
+   * transactions that are left open.
    */
   stop(): void {
     this.#isStopped = true

@@ -16,9 +16,8 @@ interface Fault {
 }
 
 /**
- * The injectable faults for which the page has an on/off switch. Each entry holds the switch's label, the broker's
- * description of the fault, and the fault itself. A switch is shown as on if the broker's list of injected faults
- * contains that description.
+ * The faults that the user can switch on and off on this page, as [label, description, fault]. The description must
+ * match the broker's wording, because the page uses it to recognize an active fault.
  */
 const COMMON_FAULTS = [
   ['Writes fail', 'Produce: NOT_ENOUGH_REPLICAS', { api: 'Produce', error: 'NOT_ENOUGH_REPLICAS' }],

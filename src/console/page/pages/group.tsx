@@ -15,8 +15,8 @@ import { SkipRecord } from './group-skip.tsx'
 const SHOWN_EVENTS = 50
 
 /**
- * The page asks for the age of a group's unread records at most once in this interval, because each such request needs
- * one fetch per partition.
+ * The minimum interval between requests for the age of a group's unread records. These requests are expensive: they
+ * need one fetch per partition.
  */
 const LEAST_AGES_MS = 5000
 

@@ -65,7 +65,8 @@ export const Unchecked = ({ unchecked }: { unchecked: readonly string[] }) =>
   unchecked.length > 0 ? <p class="notice idle">{unchecked.map(sentence).join(' ')}</p> : null
 
 /**
- * Capitalizes the first word of a message, unless that word contains digits or punctuation, as a network address does.
+ * Capitalizes a message that starts with a plain word. One that starts with something like `localhost:9092` is left
+ * alone.
  */
 const capitalized = (message: string): string => message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
 

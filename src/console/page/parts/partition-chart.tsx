@@ -32,7 +32,7 @@ function roleIn({ leader, isr, logEnds }: PartitionSample, replica: number, plac
   return isr.includes(replica) ? 'synced' : 'behind'
 }
 
-/** Returns the samples whose state, as `stateOf` describes it, differs from that of the previous sample. */
+/** Returns the samples at which the result of `stateOf` changes. */
 const changesOf = (samples: readonly PartitionSample[], stateOf: (sample: PartitionSample) => string) =>
   samples.filter((sample, index) => index === 0 || stateOf(sample) !== stateOf(samples[index - 1]!))
 

@@ -16,8 +16,8 @@ const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
 const series = new Map<string, Sample[]>()
 
 /**
- * Adds the samples in `past` and the new sample `value` to the plot `id`. Returns all samples of that plot. Samples are
- * kept in the browser, so they survive the failure of a broker.
+ * Adds new samples to a plot, and returns all of its samples. They are kept in the browser, so that the plot's history
+ * survives a broker failure.
  */
 function sampled(
   id: string,

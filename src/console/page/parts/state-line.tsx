@@ -7,14 +7,14 @@ import { fresh, type Loaded, reloadAll, useAbout, useLoad } from '../api.ts'
 import { counted, duration, nodesText } from '../format.ts'
 import { Status } from './status.tsx'
 
-/** The longest pause between two loads of the cluster's state. It applies even if the cluster is slow to answer. */
+/** The longest delay before the page polls the cluster's state again. */
 export const MOST_STATE_MS = 2500
 /**
  * The shortest pause between two loads of the findings (the detected problems). Computing them is expensive for the
  * brokers.
  */
 const LEAST_FINDINGS_MS = 5000
-/** The page reports that the broker's clock is ahead of the real time only if it is ahead by more than this. */
+/** How far the broker's clock must be ahead of real time before the page points it out. */
 export const NOTICEABLE_MS = 5000
 /**
  * The status line describes at most this many disk or partition problems. If there are more, it shows only their count.
@@ -47,8 +47,8 @@ export function useWatch(): Watched {
 }
 
 /**
- * Returns whether the cluster is known to be healthy: its loaded state is current, all checks ran, and none found a
- * problem.
+ * Returns whether the cluster is known to be healthy: the page's data is up to date, and every health check ran and
+ * passed.
  */
 export function isWell(loaded: Loaded<State>): boolean {
   const state = fresh(loaded)
@@ -59,8 +59,8 @@ export const lacksController = (state: State | undefined): boolean =>
   state?.troubles.some(({ kind }) => kind === 'no-quorum') ?? false
 
 /**
- * Returns the message to show in place of an empty list. If ACLs may be hiding items from the user, the message
- * mentions the ACLs. In all other cases, the message is the `otherwise` argument.
+ * Returns the text to show in place of an empty list. That is normally `otherwise`. A user who is restricted by ACLs is
+ * told that the ACLs may be hiding items.
  */
 export function useEmptyText(nouns: string, otherwise: string): string {
   const { user } = useAbout()

@@ -9,8 +9,8 @@ import { subjectOf } from './subjects.tsx'
 export type Part = 'key' | 'value'
 
 /**
- * The label of each format. A format determines how the text of a key or value is turned into bytes. Besides those
- * listed here, there is the format `subject:NAME`, which encodes the text with the schema of that registry subject.
+ * The ways to turn a typed-in key or value into bytes, with their labels. In addition, each schema registry subject is
+ * available as the format `subject:NAME`.
  */
 export const FORMATS = { text: 'Text, not encoded', base64: 'Bytes in Base64' }
 
@@ -29,10 +29,7 @@ export interface DraftPart {
 
 export interface Draft extends Readonly<Record<Part, DraftPart>> {
   readonly headers: string
-  /**
-   * The headers of the edited record that cannot be represented as a `name=value` line in the dialog. They are written
-   * back unchanged.
-   */
+  /** Headers that the dialog cannot show as `name=value` lines. They are copied unchanged from the original record. */
   readonly keptHeaders: ShownRecord['headers']
   readonly partition?: string | undefined
   readonly acks?: string | undefined
@@ -50,14 +47,14 @@ export function emptyDraft(topic: string, subjects: readonly string[]): Draft {
   return { key: empty('key'), value: empty('value'), headers: '', keptHeaders: [] }
 }
 
-/** Returns whether the console has loaded all of a record. Only such a record can be edited without losing bytes. */
+/** Returns whether a record was loaded in full. Editing a truncated record would lose data. */
 export const isComplete = ({ key, value, headers, headerCount }: ShownRecord): boolean =>
   headers.length === headerCount &&
   [key, value, ...headers.map((header) => header.value)].every(
     (data) => data === null || !(data.decoded?.isCut || contentOf(data).isCut),
   )
 
-/** Returns the content of the produce dialog for writing a copy of an existing record to `topic`. */
+/** Returns the values that prefill the produce dialog when the user copies an existing record to `topic`. */
 export function draftOf(record: ShownRecord, topic: string, subjects: readonly string[]): Draft {
   const partOf = (part: Part): DraftPart => {
     const original = record[part]
@@ -67,8 +64,8 @@ export function draftOf(record: ShownRecord, topic: string, subjects: readonly s
     const subject = decoded && (subjects.includes(own) ? own : decoded.subjects[0])
     if (subject) return { text: indentedText(decoded.json), format: formatOf(subject), original }
     const { isBinary, text } = contentOf(original)
-    // The browser's text area converts all line ends to line feeds. Convert them here too, or a text that the user has
-    // not changed would differ from the initial text and count as edited.
+    // A text area turns every line end into `\n`. Do the same to the initial text, so that an untouched value does not
+    // look edited.
     if (!isBinary) return { text: text.replace(/\r\n?/g, '\n'), format: 'text', original }
     return { text: original.base64, format: 'base64', original }
   }
@@ -92,10 +89,7 @@ function lineOf({ key, value }: ShownRecord['headers'][number]): string | undefi
   return isPlain ? `${key}=${content.text}` : undefined
 }
 
-/**
- * Returns a copy of `draft` (the content of the dialog that produces a record), updated with the values that the user
- * has entered.
- */
+/** Returns a copy of the draft record, updated with what the user has entered in the produce dialog. */
 export const filledIn = (draft: Draft, values: Values): Draft => ({
   key: { text: values.key ?? '', format: values.keyFormat! },
   value: { text: values.value ?? '', format: values.valueFormat! },
@@ -117,8 +111,8 @@ export function recordOf(draft: Draft, initial: Draft, isTombstone: boolean): ob
     const isUnchanged = original !== undefined && text === initial[part].text && format === initial[part].format
     const hasSchemaOf = (name: string) => original?.decoded?.subjects.includes(name) === true
     if (part === 'value' && isTombstone) return { value: null }
-    // Reuse the stored bytes if the user has changed nothing. If a schema registry subject is selected, reuse them only
-    // if they were encoded with a schema of that subject.
+    // Resend an unedited key or value as its original bytes. If a schema subject is selected, those bytes must already
+    // use a schema of that subject.
     if (isUnchanged && (subject === undefined || hasSchemaOf(subject))) return bytesOf(part, original)
     if (part === 'key' && text === '') return {}
     if (format === 'base64') return { [part]: text.trim(), [`${part}Encoding`]: 'base64' }

@@ -24,8 +24,8 @@ export function summary(progress: Progress, isFiltered: boolean): string {
 }
 
 /**
- * Returns the message to show when a search has found nothing. The message says "no record" only if the search could
- * examine all records.
+ * Returns the message for a search without results. If some records could not be read or decoded, the wording makes
+ * that clear.
  */
 export function emptyText({ leftOut, undecoded }: Progress, isFiltered: boolean): string {
   if (leftOut.length > 0) return `The partitions that could be read have no ${isFiltered ? 'match' : 'records'}.`

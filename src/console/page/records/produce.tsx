@@ -32,7 +32,7 @@ const lastDrafts = new Map<string, Draft>()
 export const writtenText = ({ topic, partition, offset }: Written): string =>
   `Written to ${topic}, partition ${partition}, offset ${offset}.`
 
-/** A ref to the content that the fields of the produce dialog had when it opened, before the user edited them. */
+/** Holds the field values with which the produce dialog was opened. */
 type Initial = { current: Draft | undefined }
 
 async function produce(topic: string, initial: Initial, values: Values): Promise<string> {
@@ -45,8 +45,8 @@ async function produce(topic: string, initial: Initial, values: Values): Promise
 
 export function Produce({ topic, onDone }: { topic: string; onDone(): void }) {
   const initial: Initial = useRef(undefined)
-  // The dialog needs the schema registry's subjects to show its fields. Keep reloading the subjects while the dialog is
-  // closed, so that the fields appear as soon as the dialog opens.
+  // The form cannot be shown until the schema registry's subjects are loaded. Poll them in the background, so that the
+  // dialog opens without a delay.
   const subjects = useSubjects({ once: false })
   const run = async (values: Values) => {
     if (values.valueFormat) lastDrafts.set(topic, filledIn(initial.current!, values))

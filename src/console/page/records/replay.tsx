@@ -67,8 +67,8 @@ export function Replay({ topic, records, label, style = '', onWritten }: ReplayP
 }
 
 function ReplayFields({ topic, records }: Pick<ReplayProps, 'topic' | 'records'>) {
-  // A dead-letter record may name its original topic in a header. The items of `records` lack their headers, so load
-  // the first record in full.
+  // The form suggests replaying dead letters to their original topic, which is named in a record header. `records` has
+  // no headers, so load the first record in full.
   const [first] = useState(records[0]!)
   const whole = useLoad<ShownRecord>(withQuery(topicPath(topic, '/record'), { place: placeOf(first) }), { once: true })
   const origin = useOrigin(topic, whole.data ?? (whole.error && first))

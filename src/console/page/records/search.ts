@@ -30,15 +30,12 @@ export interface Progress {
   readonly state: 'searching' | 'paused' | 'stopped' | 'done' | 'live' | 'failed'
   readonly searched: number
   readonly remaining: number
-  /**
-   * The number of offsets that the live view has skipped because records arrived too fast to be shown. The live view is
-   * the mode that shows new records as they are produced.
-   */
+  /** How many offsets the page has skipped while tailing the topic, because records arrived too fast to be shown. */
   readonly skipped: number
   readonly problems: readonly string[]
   readonly leftOut: readonly number[]
   readonly undecoded: Found['undecoded']
-  /** Maps each field name in the search filter to whether any of the examined records contained that field. */
+  /** For each field named in the search filter: whether it has been seen in any record so far. */
   readonly fields: ReadonlyMap<string, boolean>
   readonly headerNames: readonly string[]
   readonly error: ApiError | undefined
@@ -67,7 +64,10 @@ export const inLogOrder = (records: readonly ShownRecord[]): ShownRecord[] =>
 export const isUncommitted = ({ transaction }: ShownRecord): boolean =>
   transaction === 'aborted' || transaction === 'unstable'
 
-/** Adds the undecoded records, field names and header names of one response to the totals of the search. */
+/**
+ * Updates a search's running totals with one more response: how many records could not be decoded, and which fields and
+ * headers were seen.
+ */
 function accumulated({ undecoded, fields, headerNames }: Progress, found: Found): Partial<Progress> {
   const seen = found.fields.map(({ name, isFound }) => [name, isFound || fields.get(name) === true] as const)
   return {

@@ -24,8 +24,8 @@ const DEAD_LETTER_NAME =
 
 interface Origin {
   /**
-   * The preselected target topic. It is empty if the record is in an internal topic, or if it is in a dead-letter topic
-   * and its original topic is unknown.
+   * The topic that is preselected when the user produces this record again. It is empty if the record comes from an
+   * internal topic, or is a dead letter whose original topic is unknown.
    */
   readonly topic: string
   /** All topics that can be chosen, or undefined if they could not be listed. */

@@ -7,12 +7,15 @@ import { type Content, jsonOf, textOf } from './contents.ts'
 import type { Hit, Place } from './marks.ts'
 import type { Comparison, Condition } from './parse.ts'
 
-/** A filter does not compare the headers of a record that has more headers than this. */
+/**
+ * The most headers that a filter will search in one record. For a record with more headers, the filter reports an
+ * error.
+ */
 const MAX_COMPARED_HEADERS = 10_000
 
 /**
- * The result of testing a record against a filter. It is true or false, or an error message if the filter needs a part
- * of the record that cannot be read.
+ * The result of testing a record against a filter: true if it matches, false if not, or an error message if the record
+ * could not be read.
  */
 export type Verdict = boolean | string
 
@@ -31,8 +34,8 @@ export class FieldSearch {
   /** The parts of a record (`key`, `value` or `header`) that the filter looks at. */
   readonly sources = new Set<Comparison['source']>()
   /**
-   * For each field that the filter has searched for, whether any record contained it. A field that is never found may
-   * be misspelt in the filter.
+   * Maps each field in the filter to whether any record searched so far contains that field. A field that is never
+   * found is probably a typo.
    */
   readonly found = new Map<string, boolean>()
   readonly test: Test
@@ -51,8 +54,8 @@ export class FieldSearch {
       }
     }
     const tests = condition.terms.map((term) => this.#testOf(term))
-    // One true term makes an `or` true, and one false term makes an `and` false, even if another term cannot be
-    // evaluated.
+    // The value that short-circuits the condition: true for `or`, false for `and`. One term with this value decides the
+    // result, even if other terms cannot be evaluated.
     const deciding = condition.kind === 'or'
     return (candidate) => {
       const earlierHits = candidate.hits.length

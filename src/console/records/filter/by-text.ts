@@ -14,14 +14,11 @@ const MAX_TEXT_LENGTH = 200
 /** A long value is searched in chunks of this many bytes. */
 const WINDOW_BYTES = 256 * 1024
 /**
- * Consecutive search chunks overlap by this many bytes, so that a match on a chunk boundary is still found. One
- * character of the search text matches at most 12 bytes, because a change of case can triple its length in UTF-8.
+ * A long value is searched in chunks. They overlap by more than the longest possible match, so that no match is lost at
+ * a boundary. The search ignores case, which lets one character of the search text match up to 12 bytes.
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
-/**
- * The number of bytes on each side of a match that are decoded to text. The page shows an excerpt around each match,
- * and this is more text than such an excerpt needs.
- */
+/** How many bytes to decode on each side of a match. This is plenty for the excerpt shown in the search results. */
 const CONTEXT_BYTES = 1024
 
 type Locate = Hit['locate']
@@ -48,7 +45,10 @@ export class TextSearch {
       : undefined
   }
 
-  /** True if the search text could match binary data, which the page shows as an integer or as hex digits. */
+  /**
+   * True if the search text looks like an integer or like hex digits. The console displays binary data in those forms,
+   * so binary data must then be searched too.
+   */
   get readsBinary(): boolean {
     return this.#mayBeInteger || this.#hexBytes !== undefined
   }
@@ -64,11 +64,10 @@ export class TextSearch {
   }
 
   /**
-   * Looks for the search text in one key, value or header value. Both the raw bytes and the displayed form are
-   * searched. The console may display an integer, hex digits, or data decoded with a schema.
-   *
-   * @param isInBatch false if the search text occurs nowhere in the raw bytes of the whole batch. In that case only the
-   *   displayed form can match.
+   * Looks for the search text in a key, value or header value. It searches both the raw bytes and what the console
+   * displays for them, such as decoded Avro.
+   * @param isInBatch whether the text may occur in the raw bytes of the batch. If false, only the displayed form is
+   *   searched.
    */
   *inContent(content: Content, isInBatch: boolean): Steps<Locate | undefined> {
     const { bytes, decoded } = content
@@ -92,7 +91,8 @@ export class TextSearch {
     for (const { key, value } of headersOf(record)) {
       const locate =
         (yield* this.inContent({ bytes: value }, isInBatch)) ??
-        // If the text is found in a header's name, the excerpt on the page shows the beginning of the header's value.
+        // The search text may also occur in the header's name. In that case, the search result shows the start of the
+        // header's value as its excerpt.
         ((yield* this.inBytes(key)) && (() => around(value ?? Buffer.alloc(0), 0, 0, readable)))
       if (locate) return { part: 'header', header: key.toString('utf8', 0, MAX_HEADER_BYTES), locate }
       if (++count % RECORDS_PER_STEP === 0) yield

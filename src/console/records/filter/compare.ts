@@ -20,9 +20,8 @@ export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|
 export const anyCase = (text: string): RegExp => new RegExp(escaped(text), 'iu')
 
 /**
- * Returns all values that a field path selects in a JSON value. If the next part of the path is a field name but the
- * current value is an array, the name is looked up in every item of the array. If the path ends at an array, the
- * array's items are returned.
+ * Returns all values at a field path in a JSON value. Arrays are flattened, unless the path gives an index. For
+ * example, `a.b` finds 1, 2 and 3 in `{"a": [{"b": 1}, {"b": [2, 3]}]}`.
  */
 export function valuesAt(json: Json | undefined, path: Comparison['path'], depth = 0, values: Json[] = []): Json[] {
   if (json === undefined) return values

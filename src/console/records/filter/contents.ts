@@ -59,11 +59,10 @@ export function textOf({ bytes, decoded }: Content): string {
 }
 
 /**
- * Converts a record's key, value or header value to a form that a filter can test. If the data was already decoded with
- * a schema, returns that decoded value.
- *
- * @param hasFields whether the filter looks up a field. If true, data without a schema is parsed as JSON. If false,
- *   such data is returned as a string, or as an integer if it is binary and 4 or 8 bytes long.
+ * Converts a record's key, value or header value into something that a filter can compare. Data with a schema is
+ * already decoded. For other data, the result depends on the filter:
+ * - A filter on a field (`hasFields`) gets the data parsed as JSON.
+ * - Other filters get a string, or an integer for 4 or 8 bytes of binary data.
  * @throws ValueError if the data is too large, or if decoding or parsing fails
  */
 export function jsonOf({ bytes, decoded, problem }: Content, hasFields: boolean): Json {
@@ -140,8 +139,9 @@ const failed = (bytes: Buffer, part: RecordPart, problem: string): Content =>
   isPlainInteger(bytes, part) ? { bytes } : { bytes, problem }
 
 /**
- * Returns the headers of a record (at most MAX_HEADERS), in which the caller looks for a schema id. Returns an empty
- * list if a quick scan of the header bytes shows that no header names a schema.
+ * A record may carry its schema id in a header. This decodes the record's headers (at most MAX_HEADERS) so that the
+ * caller can look for it. If a quick scan of the raw bytes finds no such header, nothing is decoded and the list is
+ * empty.
  */
 function schemaHeadersOf(record: LazyRecord): readonly RecordHeader[] {
   if (record.headerCount === 0 || !record.headerBytes.includes(SCHEMA_HEADER_END)) return NO_HEADERS

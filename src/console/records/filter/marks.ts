@@ -12,8 +12,8 @@ const MAX_MARKED = 300
 /** A place in a record where a criterion has matched. */
 export interface Hit extends Omit<Mark, 'pieces'> {
   /**
-   * Finds the position of the match in the displayed text. It is called only for those matching records that the search
-   * may include in its response.
+   * Finds where the match is in the record's displayed text. It is a function so that the work is skipped for records
+   * that do not make it into the response.
    */
   locate(): Place
 }
@@ -34,8 +34,8 @@ export function marksOf(hits: readonly Hit[]): Mark[] {
     const isSame = (other: Omit<Mark, 'pieces'>) => other.part === part && other.header === header
     if (marks.some(isSame)) continue
     const places = hits.filter(isSame).map((hit) => hit.locate())
-    // Several matches in one value may each come with a different excerpt of that value. Only one excerpt can be
-    // displayed, so keep the matches whose excerpt equals that of the first match.
+    // A value can match the search in several places, but the page shows only one excerpt of it. Show the excerpt that
+    // has the first match, and highlight only the matches in that excerpt.
     marks.push({ part, header, pieces: piecesOf(places.filter(({ text }) => text === places[0]!.text)) })
   }
   return marks

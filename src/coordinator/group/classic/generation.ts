@@ -5,8 +5,8 @@ import type { ClassicMember } from './member.ts'
 /** The session timeout that applies to a new member until its first rebalance completes. */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 300_000
 
-// These functions return the names of a group's timers. Ids may contain slashes, so `sessionTimer` includes the length
-// of the group id to keep its names unique.
+// The names of a group's timers. A session timer's name includes the length of the group id, because ids may contain
+// slashes: group `a/b` with member `c` must differ from group `a` with member `b/c`.
 export const joinTimer = (group: ClassicGroup): string => `join/${group.groupId}`
 export const syncTimer = (group: ClassicGroup): string => `sync/${group.groupId}`
 export const sessionTimer = (group: ClassicGroup, memberId: string): string =>

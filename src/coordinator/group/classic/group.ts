@@ -48,8 +48,8 @@ export class ClassicGroup implements Group {
   /** Members by id, in the order of joining. */
   readonly members = new Map<string, ClassicMember>()
   /**
-   * The member ids that were sent to clients in a MEMBER_ID_REQUIRED response, and with which those clients have not
-   * joined yet (KIP-394).
+   * The member ids handed out in MEMBER_ID_REQUIRED responses (KIP-394). Each is pending until its client joins again
+   * with that id.
    */
   readonly #pendingJoin = new Set<string>()
   /** Measures the memory used by the group's members and pending member ids. */
@@ -220,8 +220,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Holds a JoinGroup until the rebalance completes. If an earlier JoinGroup of the member is still waiting, the
-   * earlier request fails, since the client has abandoned the connection on which it sent that request.
+   * Holds a JoinGroup until the rebalance completes. Any earlier JoinGroup from this member is failed, because the
+   * client is no longer waiting for it.
    */
   park(member: ClassicMember, reply: Reply<JoinAnswer>): void {
     this.answerJoin(member, joinFailed(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS))
@@ -295,16 +295,16 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Returns whether any member may need the committed offsets of a topic. If the members are consumers whose
-   * subscriptions are unknown, the result is true for every topic.
+   * Returns whether any member subscribes to a topic, and so needs its committed offsets. Consumers with unknown
+   * subscriptions are assumed to subscribe to everything.
    */
   isSubscribedTo(topic: string): boolean {
     return this.subscriptions ? this.subscriptions.has(topic) : this.usesConsumerProtocol
   }
 
   /**
-   * Whether the group may be removed. A group with pending member ids may not be removed, because the removal would
-   * make those ids invalid.
+   * Whether the group can be removed. It must have no members and no pending members (clients that were given a member
+   * id but have yet to join with it).
    */
   get isUnused(): boolean {
     return this.#state === 'Empty' && this.pendingJoin.size === 0

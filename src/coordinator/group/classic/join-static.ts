@@ -78,10 +78,9 @@ function replace(env: GroupEnvironment, group: ClassicGroup, old: ClassicMember,
 }
 
 /**
- * Returns a JoinGroup response that keeps the current assignment. If the rejoining member is the group leader, the
- * response must stop the member from computing a new assignment. If the client understands the skipAssignment flag, the
- * response sets that flag. For an older client, the response's `leader` field holds the member's former id. That id
- * differs from the member's new id, so the client acts as a follower.
+ * Returns a JoinGroup response that lets a static member rejoin without changing the assignment. A group leader would
+ * normally compute a new assignment, so it is sent the skipAssignment flag. Older clients lack that flag, so they are
+ * made to act as followers: the response gives them a new member id, but names their old id as the leader.
  */
 function keepAssignment(
   group: ClassicGroup,

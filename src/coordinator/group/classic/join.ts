@@ -37,9 +37,10 @@ export interface JoinCommand {
 }
 
 /**
- * Adds a member to a classic group, or lets an existing member rejoin. Usually `reply` is called when the rebalance
- * completes. It is called at once if the request fails, or if a known member rejoins and no rebalance is needed. For a
- * restarted static member that needs no rebalance, it is called when the group's record has been written.
+ * Handles JoinGroup for a new or returning member of a classic group. `reply` is called:
+ * - when the rebalance completes, in the usual case
+ * - at once, if the request fails or needs no rebalance
+ * - after the group's record is written, if a static member has restarted without causing a rebalance
  */
 export function joinClassicGroup(
   env: GroupEnvironment,

@@ -47,9 +47,8 @@ export interface ClassicMember {
   protocols: readonly MemberProtocol[]
   assignment: Buffer
   /**
-   * Whether the member is waiting for its first rebalance to complete. If so, the member's session can expire even
-   * while its JoinGroup is waiting. The session of any other member cannot expire while that member has a waiting
-   * JoinGroup.
+   * True until the member completes its first rebalance. Only new members can time out while they wait for a JoinGroup
+   * response.
    */
   isNew: boolean
   /**

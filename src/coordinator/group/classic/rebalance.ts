@@ -132,8 +132,8 @@ export function prolongSession(
 }
 
 /**
- * Starts a new member's session. The timeout is extra long, because the member sends no heartbeats while its first
- * JoinGroup is waiting. A timeout is still needed, so that the member is removed if it has disconnected.
+ * Starts a new member's session timer, which removes the member if its client has gone away. The timeout is extra long,
+ * because a client sends no heartbeats while its first JoinGroup is waiting.
  */
 export function awaitNewMember(env: GroupEnvironment, group: ClassicGroup, member: ClassicMember): void {
   prolongSession(env, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)

@@ -16,8 +16,7 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
   }
 
   /**
-   * Deletes the stored list of matching topics for each of these regular expressions, unless a member still subscribes
-   * to the expression.
+   * Removes the given regular expressions from the group's stored state, if no member subscribes to them any longer.
    */
   dropUnusedRegexes(regexes: Iterable<string>): void {
     const used = this.tally('regexes')
@@ -58,8 +57,8 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
   }
 
   /**
-   * Returns member counts for the group as it will be after this change. For example, `tally('assignors')` maps each
-   * assignor's name to the number of members that request that assignor.
+   * Counts the group's members by one of their properties, as if this change were already applied. For example,
+   * `tally('assignors')` says how many members request each assignor.
    */
   tally(name: TallyName): ReadonlyMap<string, number> {
     if (this.members.changes.size === 0) return this.group.index[name]

@@ -23,10 +23,11 @@ import { checkSubscription, updateMember } from './subscribe.ts'
 import { maybeAssign } from './target.ts'
 
 /**
- * This module serves the members of a consumer group (KIP-848) that still use the classic protocol. The coordinator
- * takes the role of the group leader. A JoinGroup moves the member closer to its target assignment, and a SyncGroup
- * returns the member's partitions. When another JoinGroup would move the member closer still, the Heartbeat response
- * tells the member to rejoin. The member epoch serves as the member's generation id.
+ * Lets clients that speak the classic protocol be members of a KIP-848 consumer group. The coordinator acts as the
+ * group leader, and the member epoch is the generation id.
+ * - JoinGroup moves the member one step towards its target assignment.
+ * - SyncGroup returns its partitions.
+ * - Heartbeat tells it to rejoin when it can take the next step.
  */
 
 const PROTOCOL_TYPE = 'consumer'
@@ -97,7 +98,8 @@ function checkJoin(change: GroupChange, command: JoinCommand, memberId: string):
   if (!admitsClassicMembers(change.env)) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL
   if (checkRoom(change.group, change.env.config['group.consumer.max.size'], identity))
     return ErrorCode.GROUP_MAX_SIZE_REACHED
-  // The classic members must share a protocol, since the group may become a classic group again.
+  // The joining member must support a protocol (an assignor) that all other classic members support. They will need it
+  // if this consumer group is converted back to a classic group.
   const isCommon = command.protocols.some(
     ({ name }) => (index.classicProtocols.get(name) ?? 0) === index.classicMembers,
   )
@@ -115,8 +117,8 @@ function awaitSync(shard: GroupShard, groupId: string, member: Member): void {
 }
 
 /**
- * Delays a response until the records in `decision` are committed, and then sends it by calling `reply(answer)`. If the
- * write fails, `reply` is not called here, and the request handler must send the error response.
+ * Arranges for `answer` to be sent once the records in `decision` are committed. If the write fails, the request
+ * handler must send the error response itself.
  */
 const replyWhenCommitted = <T>(decision: Decision, reply: Reply<T>, answer: T): Decision => ({
   ...decision,
@@ -180,8 +182,8 @@ export function heartbeatAsClassic(shard: GroupShard, group: ConsumerGroup, send
 }
 
 /**
- * Returns whether another JoinGroup would bring the member closer to its target assignment. If the member is waiting
- * for other members to release partitions, the result is true only once all of those partitions have been released.
+ * Returns whether rejoining now would bring the member closer to its target assignment. A member that needs partitions
+ * from other members waits until all of those partitions are free.
  */
 function canTakeStep(group: ConsumerGroup, { memberId, current }: Member): boolean {
   if (current.epoch < group.header.get().assignmentEpoch || current.state === MEMBER_STATE.UNREVOKED) return true

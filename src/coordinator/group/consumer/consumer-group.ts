@@ -17,8 +17,8 @@ import { awaitRevocation, renewSession } from './sessions.ts'
 /** Describes the most recent search for topics that match the regular expressions of a group. */
 interface RegexSearch {
   /**
-   * The value of `env.counters.topicCreations` when the group's regular expressions were last matched against the topic
-   * names. If the counter has changed since, a new topic may match.
+   * The value of the topic creation counter when the group's regular expressions were last matched against the topic
+   * names. If the counter has risen since, there are new topics that may match.
    */
   readonly topicCreations: number
   readonly endedMs: number
@@ -77,8 +77,8 @@ export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
   }
 
   /**
-   * Called when uncommitted records of this group are rolled back. Discards cached data that may be based on those
-   * records. The member index will be rebuilt, and topics will be matched against the regular expressions again.
+   * Called after uncommitted records of this group were rolled back. Clears two caches that may now be wrong: the
+   * member index, and the last search for topics that match regex subscriptions.
    */
   restore(): void {
     this.#index = undefined
@@ -115,7 +115,10 @@ export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
     return index.hash.value
   }
 
-  /** Returns the metadata hash of all topics that are named in `lists` or matched by the expressions in `resolved`. */
+  /**
+   * Hashes the metadata of all subscribed topics. `lists` holds the topics that members have named explicitly.
+   * `resolved` holds the topics that match their regular expressions.
+   */
   hashOf(lists: readonly Iterable<string>[], resolved: Iterable<ResolvedRegex>): bigint {
     const matches = [...resolved].map(({ topics }) => topics)
     return metadataHash(this.#topics, existingTopics(this.#topics, [...lists, ...matches]))

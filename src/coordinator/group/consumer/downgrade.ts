@@ -11,8 +11,8 @@ import type { Member } from './member.ts'
 import { mayConvert } from './migration-policy.ts'
 
 /**
- * Returns whether a consumer group is to become a classic group. `remaining` is the number of members that stay, and
- * `classic` is how many of them use the classic protocol.
+ * Returns whether a consumer group should be downgraded to a classic group after a change of members. `remaining`
+ * counts the members that stay. `classic` counts those among them that use the classic protocol.
  */
 export const isDowngradeDue = (env: GroupEnvironment, remaining: number, classic: number): boolean =>
   remaining > 0 && classic === remaining && remaining <= env.config['group.max.size'] && mayConvert(env, 'downgrade')
@@ -42,8 +42,8 @@ export function downgrade(
   change.removeGroup()
   change.records.push(groupRecord(group))
   shard.addClassic(group)
-  // Start a rebalance of the classic group if one is needed. No member has rejoined yet, so the rebalance cannot
-  // complete in this call, and writes no record.
+  // It is safe to ignore the result of `prepareRebalance`. A record has to be written only when the rebalance
+  // completes, and the members must rejoin first.
   if (rebalanceReason !== undefined) prepareRebalance(env, group, rebalanceReason)
 }
 

@@ -28,8 +28,8 @@ import { maybeAssign } from './target.ts'
 import { unstoredGroup, upgrade } from './upgrade.ts'
 
 /**
- * A heartbeat request that has been validated and is known to have a member id. If a field has not changed since the
- * previous heartbeat, the field is null. An unchanged rebalance timeout is -1 instead of null.
+ * A validated heartbeat request, which always has a member id. Fields that are unchanged since the last heartbeat are
+ * null, or -1 for the rebalance timeout.
  */
 export interface HeartbeatCommand extends ConsumerGroupHeartbeatRequest {
   readonly clientId: string
@@ -71,8 +71,8 @@ export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatComm
   renewSession(shard, groupId, member)
   if (member.current !== before.current) awaitRevocation(shard, groupId, member)
   if (shard.classic(groupId)) adoptClassicMembers(shard, change)
-  // After an error, a client sends a heartbeat with all optional fields set. The client may have missed a response, so
-  // the response to such a heartbeat repeats the member's assignment.
+  // A "full" heartbeat has all optional fields set. Clients send one after an error, when they may have missed a
+  // response. It is therefore always answered with the member's assignment.
   const isFull = command.rebalanceTimeoutMs !== -1 && hasSubscription(command) && owned !== null
   const { epoch, assigned } = member.current
   const sendsAssignment = isFull || assigned !== before.current.assigned
@@ -100,8 +100,8 @@ export function leaveConsumerGroup(shard: GroupShard, command: HeartbeatCommand)
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [member], `left: member ${memberId}`), response }
   const change = new GroupChange(shard.env, group)
-  // A member that takes over this instance id will start at epoch 0. Mark the partitions as assigned at epoch 0,
-  // because an offset commit is refused if its epoch is older than the partition's assignment epoch.
+  // This static member is leaving, and will rejoin at epoch 0. Reset the assignment epoch of its partitions to 0 as
+  // well. Otherwise its offset commits could be refused as older than the assignment.
   const assigned = withEpoch(withoutEpochs(member.current.assigned), 0)
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_PARTITIONS })
   return { records: change.records, response }
@@ -111,8 +111,8 @@ export const hasSubscription = (request: ConsumerGroupHeartbeatRequest): boolean
   request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null
 
 /**
- * Finds or creates the consumer group for a heartbeat, and starts a change to that group. Returns a Refusal if the
- * group is missing or has the wrong type. Only a joining member can create a group.
+ * Returns a GroupChange that collects a heartbeat's updates to its consumer group. A joining member creates the group
+ * if necessary. Returns a Refusal if the group is missing or has the wrong type.
  */
 function openGroup(shard: GroupShard, { groupId, memberEpoch }: HeartbeatCommand): GroupChange | Refusal {
   const { env } = shard

@@ -16,9 +16,8 @@ export class LargeSearches {
   #sinceMs = 0
 
   /**
-   * Returns whether it is this group's turn to match topics against large regular expressions. Only one group has a
-   * turn at a time. A turn ends when `finish` is called or after RUN_MS, so an abandoned turn cannot block other groups
-   * forever.
+   * Only one group at a time may match topics against large regular expressions. Returns whether this group may do so
+   * now. Its turn lasts until it calls `finish`, with a timeout in case it never does.
    */
   mayRun(groupId: string, nowMs: number): boolean {
     const isOver = Math.abs(nowMs - this.#sinceMs) >= RUN_MS

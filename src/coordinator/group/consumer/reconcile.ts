@@ -86,8 +86,8 @@ const ownsAny = ({ owned }: Report, partitions: OwnedPartitions): boolean =>
   owned?.some((topic) => topic.partitions.some((partition) => owns(partitions, topic.topicId, partition))) ?? true
 
 /**
- * A cheap check that a member's assignment is unchanged, so that no record needs to be written. It never compares
- * individual partitions, so it may return false for assignments that are equal.
+ * Returns true if a member's assignment is certainly unchanged, in which case no record has to be written. For speed,
+ * partition sets are compared by reference, so two equal assignments may still give false.
  */
 const isSame = (one: CurrentAssignment, other: CurrentAssignment): boolean =>
   one === other ||

@@ -94,8 +94,8 @@ function metadataFromWire(value: ConsumerGroupMemberMetadataValue): MemberMetada
     topicNames: sortedNames(subscribedTopicNames),
     topicRegex: subscribedTopicRegex ?? '',
     assignor: serverAssignor,
-    // Only members that use the classic protocol have the tagged field `classicMemberMetadata`. A missing field decodes
-    // as a struct with no protocols, so treat an empty protocol list like null.
+    // An empty protocol list means that the member does not use the classic protocol. Checking for null is not enough,
+    // because an absent `classicMemberMetadata` field decodes as an empty struct.
     classic: !classic?.supportedProtocols.length
       ? null
       : {

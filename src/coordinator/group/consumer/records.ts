@@ -15,8 +15,8 @@ export type ConsumerPart =
   | { readonly part: 'group'; readonly value: GroupEpoch | null }
   | CommonPart<ConsumerTypes>
   /**
-   * The record in which Apache Kafka 4.0 stores the partition counts of the subscribed topics. Later releases store a
-   * hash instead, and do not write this record. Odradek ignores the counts, so `true` only says that the record exists.
+   * A legacy record from Apache Kafka 4.0, with the partition counts of the subscribed topics. Later releases store a
+   * hash instead. Odradek tracks only whether the record exists.
    */
   | { readonly part: 'partitions'; readonly value: true | null }
   | { readonly part: 'regex'; readonly regex: string; readonly value: ResolvedRegex | null }

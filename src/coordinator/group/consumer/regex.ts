@@ -11,8 +11,9 @@ import { LARGE_SEARCH_WAIT_MS } from './large-searches.ts'
 /** A search for matching topics pauses after this time, so that other clients are served. */
 const SLICE_MS = 2
 /**
- * After a search for topics that match its regexes, a group waits this many times the search's duration before it may
- * search again. The wait is capped at MAX_PAUSE_MS, the value that Apache Kafka always uses.
+ * Limits how often a group matches its regexes against all topics. After each search it pauses for this multiple of the
+ * search time: a 5 ms search means a 500 ms pause. The pause is capped at 10 seconds, which is Apache Kafka's fixed
+ * interval.
  */
 const PAUSE_FACTOR = 100
 const MAX_PAUSE_MS = 10_000
@@ -41,8 +42,9 @@ function compile(regex: string): ((name: string) => boolean) | string {
 }
 
 /**
- * Starts a search for the topics that match a group's regular expressions, if one is due. As in Apache Kafka, the
- * search uses the permissions of the member that sent this heartbeat, and its result applies to the whole group.
+ * Matches topic names against the group's regex subscriptions, if the last result needs a refresh. As in Apache Kafka,
+ * it considers only the topics that the sender of this heartbeat may describe, even though the result is used for the
+ * whole group.
  */
 export function maybeSearchTopics(
   shard: GroupShard,
@@ -83,7 +85,8 @@ function isDue({ env, group }: GroupChange, regexCount: number): boolean {
   const ageMs = Math.abs(env.nowMs() - last.endedMs)
   if (ageMs < Math.min(last.tookMs * PAUSE_FACTOR, MAX_PAUSE_MS)) return false
   if (regexCount !== group.regexes.size || last.topicCreations !== env.counters.topicCreations) return true
-  // Search again periodically, because changed ACLs may hide or reveal topics.
+  // Match the regular expressions against the topics again from time to time. An ACL change may have altered which
+  // topics the group can see.
   return ageMs > env.config['group.consumer.regex.refresh.interval.ms']
 }
 
@@ -102,8 +105,8 @@ function* searchTopics(
     if (typeof test !== 'function') continue
     for (const name of directory.names()) {
       yield
-      // `hashOf` checks that the topic still exists, and as a side effect caches the hash of the topic's metadata. The
-      // hashes are thus computed gradually during the search, and not all at once after the search.
+      // `hashOf` returns undefined for a topic that was deleted during this search. It also caches the topic's metadata
+      // hash, which the group needs next. That spreads the hashing over the search instead of doing it all at the end.
       if (test(name) && mayDescribe(name) && directory.hashOf(name) !== undefined) topics.add(name)
     }
   }
@@ -111,8 +114,7 @@ function* searchTopics(
 }
 
 /**
- * Stores the matching topics of each regular expression whose matches have changed. Starts a new group epoch if the
- * group's subscribed topics change.
+ * Updates which topics match the group's regex subscriptions. If the topics have changed, it starts a new group epoch.
  */
 function storeMatches(
   { env }: GroupShard,
@@ -134,9 +136,9 @@ function storeMatches(
 }
 
 /**
- * Returns whether a member that uses `regex` is still assigned a topic that it no longer subscribes to. This happens
- * after a switch to an expression that matches nothing. Unlike Apache Kafka, this broker then starts a new group epoch,
- * so that other members can take over the topic.
+ * Returns whether a member that has switched to `regex` is still assigned its old topics. This happens when the new
+ * regex matches nothing. Unlike Apache Kafka, Odradek then bumps the group epoch, so that other members can take over
+ * those topics.
  */
 function hasFormerTopics(change: GroupChange, regex: string): boolean {
   const { group } = change

@@ -28,10 +28,9 @@ export function checkSubscription(
 }
 
 /**
- * Stores the client details and the subscription that a member has reported. Starts a new group epoch if the
- * subscriptions, the preferred assignor or the subscribed topics have changed.
- *
- * @param joined a description of the join for the group's event history, or undefined if the member is not joining
+ * Stores a member's client details and subscription. Bumps the group epoch after a change to the subscription, the
+ * group's preferred assignor, or the metadata of the subscribed topics.
+ * @param joined for a joining member, the text to record in the group's event history
  * @returns whether the member's subscription has changed
  */
 export function updateMember(

@@ -69,8 +69,8 @@ function convertMembers(env: GroupEnvironment, classic: ClassicGroup): Member[] 
     for (const [topicId, partitions] of member.current.assigned) {
       const expected = owned.size + partitions.size
       for (const partition of partitions.keys()) owned.add(`${topicId}:${partition}`)
-      // Refuse the conversion if the group leader gave a partition to several members, since a consumer group cannot
-      // represent that.
+      // In a consumer group, each partition has one owner. A classic group that has assigned a partition to several
+      // members therefore cannot be converted.
       if (owned.size < expected) return CUSTOM_ASSIGNOR
     }
     members.push(member)
@@ -80,8 +80,8 @@ function convertMembers(env: GroupEnvironment, classic: ClassicGroup): Member[] 
 
 function convertMember({ topics }: GroupEnvironment, group: ClassicGroup, member: ClassicMember): Member | string {
   const { memberId, clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = member
-  // Fall back to the member's first protocol if it does not support the group's protocol. That can happen before the
-  // member has completed its first rebalance.
+  // A member that has not completed its first rebalance may not support the group's protocol. In that case, use the
+  // first protocol that the member lists.
   const protocol = protocols.find(({ name }) => name === group.protocolName) ?? protocols[0]
   const subscription = protocol && decodeSubscription(protocol.metadata)
   const assignment =

@@ -18,18 +18,21 @@ const BYTES = {
   /** The memory, in bytes, that a member and its timers use. The member's metadata is not included. */
   member: 1500,
   /**
-   * `topic` and `partition` are the bytes of memory for one topic and for one partition that are assigned to a member.
-   * Each figure covers two entries: one in the member's target assignment, and one in its current assignment.
+   * The bytes of memory for each topic assigned to a member. Like `partition` below, the figure includes two copies:
+   * one in the member's target assignment and one in its current assignment.
    */
   topic: 800,
   partition: 128,
   offset: 300,
-  /** The memory, in bytes, of the maps that are created for each group that has committed offsets. */
+  /** The fixed overhead, in bytes, of the maps that hold one group's committed offsets. */
   offsetGroup: 800,
   taskOffset: 80,
 } as const
 
-/** The estimate counts each group id and member id this many times, since timer names and map keys repeat the ids. */
+/**
+ * The estimated number of copies of each group id and member id in memory. The ids are repeated in timer names and map
+ * keys.
+ */
 const COPIES_OF_IDS = 4
 
 const bytesOfIds = (groupId: string, memberId = ''): number =>
@@ -76,8 +79,8 @@ export function bytesOfRecord(record: Exclude<GroupRecord, OffsetRecord>): numbe
     case 'member target':
       return bytesOfPartitions(record.value)
     case 'member assignment':
-      // For a current assignment, count only the partitions that are being revoked. The assigned partitions are already
-      // counted as part of the target assignment.
+      // The member's assigned partitions are already in the estimate, as part of its target assignment. Add only the
+      // partitions that are being revoked.
       return 'revoking' in record.value ? bytesOfPartitions(record.value.revoking) : 0
     default:
       return bytesOf('regex' in record ? [record.regex, record.value] : record.value)

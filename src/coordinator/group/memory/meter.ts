@@ -1,6 +1,6 @@
 /**
- * Counts the estimated memory of state that is not stored in log records. If a meter has a parent, the bytes are
- * counted in both meters.
+ * Adds up the estimated size of group state that exists only in memory. Meters can be nested, and a parent's total
+ * includes its children.
  */
 export class Meter {
   #bytes = 0

@@ -5,8 +5,8 @@ import { bytesOfRecord } from './estimates.ts'
 type RecordOfGroup = Exclude<GroupRecord, OffsetRecord>
 
 /**
- * Counts the estimated memory of the group records in one partition of `__consumer_offsets`. Only the latest record of
- * each key counts, and offset commits are left out.
+ * Estimates the memory used by the groups in one partition of `__consumer_offsets`, by adding up the latest record of
+ * each key. Committed offsets are not included.
  */
 export class StoredBytes {
   readonly #byKey: TimelineMap<string, number>
@@ -34,8 +34,8 @@ export class StoredBytes {
     const latest = new Map(records.map((record) => [keyOf(record), record]))
     let bytes = 0
     for (const [key, record] of latest) {
-      // Do not count a member's current assignment, so that the member can give up partitions even at the memory limit.
-      // The assigned partitions were already counted in the group's target assignment.
+      // A member must be able to give up partitions even at the memory limit, so do not charge for updates to its
+      // current assignment. Its partitions were already charged as part of the target assignment.
       if ('part' in record && record.part === 'member assignment') continue
       bytes += bytesOfRecord(record) - (this.#byKey.get(key) ?? 0)
     }

@@ -41,8 +41,8 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
   #header: T['header']
 
   /**
-   * Starts a change of `group`. The argument `records` holds any records that must be written before those of the
-   * change itself, such as records that create the group or delete an earlier group with the same id.
+   * Starts a change to `group`. Pass in `records` anything that must be written first, such as the records that create
+   * the group.
    */
   constructor(env: GroupEnvironment, group: G, records: GroupRecord[] = []) {
     this.env = env
@@ -73,9 +73,10 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
   }
 
   /**
-   * Returns the group's subscriptions after this change, as one list of topic names for each different subscription.
-   * `lists` holds the subscriptions before the change. Returns undefined if the set of subscriptions stays the same,
-   * for example when a new member subscribes to the same topics as an existing member.
+   * Returns the group's distinct subscriptions after this change, each as a list of topics. Returns undefined if they
+   * are the same as before, for example if a new member just repeats an existing subscription.
+   *
+   * @param lists the subscriptions before the change
    */
   protected changedTopicLists(
     lists: TopicLists,

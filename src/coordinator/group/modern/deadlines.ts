@@ -9,8 +9,8 @@ import type { ModernGroup } from './modern-group.ts'
 const RETRY_MS = 500
 
 /**
- * The kinds of deadline that a member can miss, each with the text that is given as the reason for its removal. Only
- * classic members have deadlines for JoinGroup and SyncGroup.
+ * The deadlines that a member can miss, and the reason reported when it is removed for missing one. The JoinGroup and
+ * SyncGroup deadlines apply only to classic members.
  */
 const DEADLINES = {
   session: 'sent no heartbeat for',
@@ -26,7 +26,7 @@ interface Kind<T extends GroupTypes, G extends ModernGroup<T>> {
   remove(shard: GroupShard, group: G, member: MemberOf<T>, reason: string): Decision
 }
 
-/** The timers that remove members which miss a deadline, for all groups of one type. */
+/** Removes group members when they time out. There is one instance for each group type. */
 export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   readonly #kind: Kind<T, G>
 
@@ -40,19 +40,20 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   }
 
   /**
-   * Starts a timer that removes the member after `timeoutMs`, unless the timer is restarted or cancelled first. For
-   * every deadline except 'session', the timer also does nothing if the member's epoch has changed by then.
+   * Starts or restarts the timer for one of a member's deadlines. If the member misses the deadline, it is removed from
+   * the group. Reaching a new member epoch satisfies every deadline except the session timeout.
    */
   set(shard: GroupShard, deadline: Deadline, groupId: string, member: MemberOf<T>, timeoutMs: number): void {
     const { memberId } = member
     const { epoch } = member.current
     const name = this.timerName(deadline, groupId, memberId)
-    // Handles an expired timer without removing the member, because the member has already left or has met the
-    // deadline.
+    // Returns a decision that does not remove the member. It is used if the member has met its deadline, or has already
+    // left, by the time the timer fires.
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
-        // A failed write may roll back the member's state, so check the deadline again later.
+        // The member seemed to have left or met its deadline. But the log write failed, which may have rolled back that
+        // state, so check again later.
         if (code !== ErrorCode.NONE && !shard.env.timers.has(name)) shard.env.timers.schedule(name, RETRY_MS, expire)
         return undefined
       },
@@ -77,8 +78,8 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const removed = records.flatMap((record) =>
       'part' in record && record.part === 'member' && 'value' in record && record.value === null ? record.memberId : [],
     )
-    // A member is new only if it is also missing from the committed state of the group. An uncommitted removal can
-    // still be rolled back, and the restored member would need its timers.
+    // If the write is refused, the timers of new members are cancelled. A member whose removal is not committed yet
+    // does not count as new: the removal may be rolled back, and the member would then need its timers.
     const isNew = (memberId: string) => !group.members.has(memberId) && !group.members.getCommitted(memberId)
     const added = [...members.changes].flatMap(([memberId, member]) => (member && isNew(memberId) ? memberId : []))
     if (removed.length + added.length === 0) return { records, response: undefined }

@@ -32,9 +32,8 @@ export interface GroupEpoch {
 export interface TargetEpoch {
   readonly assignmentEpoch: number
   /**
-   * The wall-clock time, in milliseconds, at which the target assignment was computed. The coordinator waits for the
-   * group's assignment interval to pass from this time before it computes the next assignment. The value 0 means that
-   * it need not wait.
+   * When the target assignment was computed, in wall-clock milliseconds. The next one is computed no sooner than one
+   * assignment interval later. 0 means that there is no need to wait.
    */
   readonly assignmentTimestamp: number
 }
@@ -56,10 +55,7 @@ export interface GroupTypes {
   readonly header: GroupEpoch & TargetEpoch
   /** The details that a member reports in its heartbeats about its client and its subscription. */
   readonly metadata: object
-  /**
-   * The current assignment of a member. In every group type it includes the fields of `Progress`, which tell how far
-   * the member has moved towards its target assignment.
-   */
+  /** A member's current assignment, including how far the member has moved towards its target assignment. */
   readonly current: Progress
   /** The target assignment of a member. */
   readonly target: object
@@ -83,9 +79,8 @@ export const isReconciled = ({ current }: MemberOf<GroupTypes>, targetEpoch: num
   current.state === MEMBER_STATE.STABLE && current.epoch === targetEpoch
 
 /**
- * Returns the tombstones for a group's members and target assignment. When a group is deleted, they are written before
- * the group's other tombstones. They must be written in the returned order, because Apache Kafka cannot load them in
- * any other order.
+ * Returns the first tombstones to write when a group is deleted: those for its members and its target assignment. Keep
+ * their order, or Apache Kafka cannot load the log.
  */
 export function commonTombstones<T extends GroupTypes>(memberIds: readonly string[]): CommonPart<T>[] {
   const ofMembers = (part: 'member' | 'member target' | 'member assignment') =>

@@ -25,8 +25,8 @@ export function problemOfIds(
 }
 
 /**
- * Returns the GROUP_ID_NOT_FOUND error for a missing group. `other` is the group of another type that has this id, if
- * there is one.
+ * Builds the GROUP_ID_NOT_FOUND error for a request that expected a group of this `type`.
+ * @param other the group that has this id but a different type, if there is one
  */
 export const notFound = (type: string, groupId: string, other: Group | undefined, subject = 'Group'): Refusal =>
   refusal(
@@ -78,7 +78,7 @@ export function predecessorOf<T extends GroupTypes>(
   return holder?.memberId === memberId && holder.current.epoch !== EPOCH.STATIC_LEAVE ? undefined : holder
 }
 
-/** Refuses a static member that joins while the previous holder of its instance id has not left. */
+/** Refuses the join of a static member if another member still holds the same instance id. */
 export function checkReleased(
   holder: MemberOf<GroupTypes> | undefined,
   { memberId, instanceId }: Identity,
@@ -98,11 +98,9 @@ export const fenced = (type: string, what: string): Refusal =>
   )
 
 /**
- * Checks that a request carries the member's current epoch. The member's previous epoch is accepted too, if the request
- * reports no partitions or tasks outside the member's assignment. Such a member has merely missed the response that
- * carried its new epoch.
- *
- * @param isWithinAssignment whether every partition or task that the member reports is assigned to it
+ * Checks the member epoch in a request. A member may have missed the response with its new epoch. So its previous epoch
+ * is accepted too, provided that `isWithinAssignment` returns true.
+ * @param isWithinAssignment whether every partition or task that the member claims is assigned to it
  */
 export function checkEpoch(
   type: string,

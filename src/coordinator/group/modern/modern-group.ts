@@ -6,8 +6,9 @@ import type { CommittedOffset } from '../offsets/committed-offset.ts'
 import { type CommonPart, type GroupTypes, isReconciled, type MemberOf } from './group-types.ts'
 
 /**
- * A consumer, share or streams group, like ModernGroup in Apache Kafka. The coordinator computes a target assignment for
- * each group epoch, and each member moves to its target in its own heartbeats, without a barrier for the whole group.
+ * The base class of consumer, share and streams groups, like ModernGroup in Apache Kafka. For each group epoch, the
+ * coordinator computes a target assignment. Each member converges on its target through heartbeats, so the group never
+ * stops as a whole to rebalance.
  */
 export abstract class ModernGroup<T extends GroupTypes> {
   abstract readonly type: Exclude<GroupType, 'classic'>
@@ -64,8 +65,8 @@ export abstract class ModernGroup<T extends GroupTypes> {
   }
 
   /**
-   * Returns the group's protocol type and state for a ListGroups response. Only committed records are taken into
-   * account.
+   * Returns the group's protocol type and state for ListGroups. Changes to the group that are still being replicated
+   * are not shown.
    */
   listed(): { readonly protocolType: string; readonly groupState: string } {
     const { epoch, assignmentEpoch } = this.header.getCommitted()

@@ -62,8 +62,8 @@ export function filterOwned(
   owned: OwnedPartitions,
   keep: (topicId: string, partition: number) => boolean,
 ): OwnedPartitions {
-  // `kept` is a copy of `owned` that is made only when the first partition is dropped. A member may own 100,000
-  // partitions, and usually none of them is dropped.
+  // Copy `owned` only when a partition has to be dropped. A member may own 100,000 partitions, and usually keeps them
+  // all.
   let kept: Map<string, ReadonlyMap<number, number>> | undefined
   for (const [topicId, epochs] of owned) {
     let count = 0

@@ -12,20 +12,19 @@ interface Entry {
 }
 
 /**
- * Holds the lists of topics to which a group's members subscribe. Equal lists are stored and processed only once.
- * Usually all members have equal lists, so the work for a group grows with the number of members plus the number of
- * topics, not with their product.
+ * Holds the members' lists of subscribed topics, storing each distinct list once. Members usually all subscribe to the
+ * same topics, so this cuts the work for a group from O(members * topics) to O(members + topics).
  */
 export class TopicLists {
   readonly #byKey = new Map<string, Entry>()
   /**
-   * Caches the Entry of each topic list by the list's object identity. If a list is found here, its lookup key need not
-   * be computed from the topic names again.
+   * Looks up a topic list by object identity. This is faster than looking it up by content, which means joining all its
+   * topic names into a string key.
    */
   readonly #byIdentity = new WeakMap<TopicList, Entry>()
   /**
-   * The summed length of the members' lists of subscribed topics. Equal lists count only once, but a topic that is in
-   * two different lists counts twice.
+   * The total number of topic names in all distinct subscriptions. For example, if three members subscribe to [a, b],
+   * [a, b] and [a], it is 2 + 1 = 3.
    */
   #length = 0
   /**
@@ -64,9 +63,8 @@ export class TopicLists {
   }
 
   /**
-   * Previews a change in which some members drop the subscriptions in `removed` and take up those in `added`. Returns
-   * the group's resulting subscriptions without duplicates, each as a list of topic names. Returns undefined if the
-   * group would have the same set of subscriptions as now.
+   * Returns the distinct subscriptions that the group would have if members dropped those in `removed` and took up
+   * those in `added`. Returns undefined if they would be the same as now.
    */
   after(removed: readonly TopicList[], added: readonly TopicList[]): TopicList[] | undefined {
     const members = new Map<Entry, number>()
@@ -82,9 +80,8 @@ export class TopicLists {
   }
 
   /**
-   * Returns an error if replacing a member's topic list `old` with `names` would make the group subscribe to more than
-   * MAX_TOPIC_NAMES topic names.
-   *
+   * Checks whether a member may change its subscription from `old` to `names`. Returns an error if the group would then
+   * exceed MAX_TOPIC_NAMES.
    * @param matched the number of topics that match the group's regular expressions
    */
   checkRoom(old: TopicList, names: TopicList, matched = 0): Refusal | undefined {
@@ -94,8 +91,8 @@ export class TopicLists {
   }
 
   /**
-   * Returns an error if adding `further` topic names would take the group's subscriptions over the limit of
-   * MAX_TOPIC_NAMES names in total. A subscription that several members share counts only once.
+   * Returns an error if adding `further` topic names would exceed the group's limit of MAX_TOPIC_NAMES. The limit
+   * applies to all subscriptions combined, with identical subscriptions counted once.
    */
   checkLength(further: number): Refusal | undefined {
     if (this.#length + further <= MAX_TOPIC_NAMES) return undefined

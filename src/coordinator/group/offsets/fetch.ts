@@ -13,9 +13,8 @@ export interface FetchCommand {
   /** The topics whose offsets are wanted, or null for all topics of the group. */
   readonly topics: readonly WantedTopic[] | null
   /**
-   * If true, a partition gets the error UNSTABLE_OFFSET_COMMIT while an open transaction may change its offset
-   * (KIP-447). The response is then also computed from the latest state, which includes the records above the high
-   * watermark of `__consumer_offsets`.
+   * If true, a partition with a pending transactional offset commit gets UNSTABLE_OFFSET_COMMIT (KIP-447). This flag
+   * also makes the coordinator read its latest state, including writes that are not fully replicated yet.
    */
   readonly requireStable: boolean
 }

@@ -31,16 +31,17 @@ export class OffsetStore {
   }
 
   /**
-   * Returns the number of bytes of memory that the offsets of one commit would add. Outside a transaction, the size of
-   * each replaced offset is subtracted. In a transaction nothing is subtracted, because the replaced offsets are kept
-   * until the transaction ends.
+   * Returns how many bytes of memory an offset commit would add. A normal commit replaces the old offsets, so only the
+   * increase in size counts. A transactional commit counts in full, because the old offsets stay until the transaction
+   * ends.
    */
   growthOf(records: readonly OffsetRecord[], isInTransaction: boolean): number {
     let growth = 0
     for (const { groupId, topic, partition, value } of records) {
       const old = isInTransaction ? undefined : this.get(groupId, topic, partition)
-      // Replacing an offset never counts as freeing memory. Otherwise a request could get past the memory limit by
-      // listing one partition many times, because the size of the old offset would be subtracted each time.
+      // Never count negative growth, even if the new entry is smaller than the one it replaces. Otherwise a request
+      // could evade the memory limit by listing one partition many times and getting credit for the same saving each
+      // time.
       if (value)
         growth += Math.max(
           0,
@@ -58,8 +59,7 @@ export class OffsetStore {
       this.pending.remove(groupId, topic, partition)
       return
     }
-    // Create an entry for the group now, so that `groupIds` also lists a group whose only offsets are in open
-    // transactions.
+    // Add the group now, so that it is listed even while all of its offsets are still in open transactions.
     this.#offsets.create(groupId)
     const offset: CommittedOffset = { ...value, topic, partition, position }
     if (producer === undefined) this.#set(groupId, offset)
@@ -67,9 +67,8 @@ export class OffsetStore {
   }
 
   /**
-   * Applies a transaction's pending offsets if the transaction commits, and drops them if it aborts. A pending offset
-   * is also dropped if the group's current offset for the same topic partition comes from a later record in
-   * `__consumer_offsets`.
+   * Applies a transaction's pending offsets on commit, or drops them on abort. A pending offset never overwrites one
+   * that was written to `__consumer_offsets` after it.
    */
   endTransaction({ producerId }: TransactionalProducer, committed: boolean): void {
     for (const { groupId, offset } of this.pending.take(producerId)) {
@@ -103,17 +102,14 @@ export class OffsetStore {
   }
 
   /**
-   * Returns a group's offset for a partition, ignoring the records of `__consumer_offsets` that are still above the
-   * high watermark.
+   * Returns a group's offset for a partition, as of the high watermark of `__consumer_offsets`. Commits that are still
+   * being replicated are not visible.
    */
   getCommitted(groupId: string, topic: string, partition: number): CommittedOffset | undefined {
     return this.#offsets.get(groupId)?.getCommitted(keyOf(topic, partition))
   }
 
-  /**
-   * Returns all offsets of a group, including those from records of `__consumer_offsets` that are still above the high
-   * watermark.
-   */
+  /** Returns a group's latest offsets, including offset commits that are not fully replicated yet. */
   of(groupId: string): Iterable<CommittedOffset> {
     return this.#offsets.get(groupId)?.values() ?? []
   }
@@ -140,8 +136,8 @@ export class OffsetStore {
   }
 
   /**
-   * Returns the ids of the groups that have offsets. A group that has lost its last offset stays in the result until
-   * `prune` runs.
+   * Returns the ids of the groups that have offsets. It may also return groups whose offsets are all deleted, until
+   * `prune` cleans them up.
    */
   groupIds(): Iterable<string> {
     return this.#offsets.keys()

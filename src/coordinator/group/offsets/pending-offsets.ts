@@ -89,8 +89,8 @@ export class PendingOffsets {
   }
 
   /**
-   * Yields the offsets that were committed for a group in transactions that are still open. A partition appears once
-   * for each such transaction that has an offset for it.
+   * Yields a group's pending offset commits from all open transactions. The same partition can appear several times,
+   * once per transaction.
    */
   *of(groupId: string): Iterable<CommittedOffset> {
     for (const [key, producerIds] of this.#producerIds.get(groupId)?.entries() ?? [])

@@ -25,8 +25,8 @@ const offsetsOf = ({ offsets }: GroupShard, groupId: string): CommittedOffset[] 
 ]
 
 /**
- * Returns one offset tombstone for each partition. A tombstone also deletes the partition's offsets in open
- * transactions.
+ * Returns one tombstone per partition. A single tombstone deletes both the partition's committed offset and any offsets
+ * that are pending in open transactions.
  */
 function offsetTombstones(groupId: string, offsets: readonly CommittedOffset[]): GroupRecord[] {
   const partitions = new Map(offsets.map((offset) => [keyOf(offset.topic, offset.partition), offset]))
@@ -34,8 +34,8 @@ function offsetTombstones(groupId: string, offsets: readonly CommittedOffset[]):
 }
 
 /**
- * Returns the tombstones for expired offsets. Also returns the tombstones for each group that has no members, and that
- * has no offsets once the expired ones are removed.
+ * Returns the tombstones that delete expired offsets. A group that ends up with no offsets and no members is deleted
+ * too.
  */
 export function expireOffsets(shard: GroupShard, nowMs: number): GroupRecord[] {
   const retentionMs = shard.env.config['offsets.retention.minutes'] * MINUTE_MS
@@ -65,8 +65,8 @@ export function dropTopics(shard: GroupShard, topics: ReadonlyMap<string, string
     const dropped = offsetsOf(shard, groupId).filter((offset) => {
       const topicId = topics.get(offset.topic)
       if (topicId === undefined) return false
-      // Compare the topic ids if both are known, since a new topic with the same name may already exist and have
-      // offsets.
+      // The deleted topic may already have been recreated under the same name. To keep the new topic's offsets, also
+      // compare topic ids where both are known.
       return topicId === ZERO_UUID || offset.topicId === ZERO_UUID || offset.topicId === topicId
     })
     return offsetTombstones(groupId, dropped)

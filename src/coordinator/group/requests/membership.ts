@@ -21,11 +21,9 @@ import type { RequestDeps } from './deps.ts'
 const keep = (bytes: Buffer): Buffer => Buffer.from(bytes)
 
 /**
- * Handles the requests of the classic group protocol, both for classic groups and for classic members of consumer
- * groups. Each request runs on the shard that holds the group's partition of `__consumer_offsets`. JoinGroup and
- * SyncGroup may have to wait, so they are answered through a `reply` callback instead of a return value. The callback
- * is called at once, or when the rebalance reaches its next step, or when the record that the response depends on is
- * committed.
+ * Serves the classic group protocol, both for classic groups and for classic members of consumer groups. JoinGroup and
+ * SyncGroup are answered through a callback, because they may have to wait for the rebalance to progress or for a
+ * record to be committed.
  */
 export class MembershipRequests {
   readonly #deps: RequestDeps
@@ -162,8 +160,8 @@ function toJoinCommand(request: JoinGroupRequest, context: GroupRequestContext):
 }
 
 /**
- * Adds a member to a group. A group that does not exist is created, but only if the request has no member id. As in
- * Apache Kafka, a consumer or streams group without members is replaced by a classic group.
+ * Adds a member to a group. A new member (one without a member id) creates the group if it does not exist. As in Apache
+ * Kafka, an empty consumer or streams group is replaced by a classic group.
  */
 function joinOrCreateGroup(
   shard: GroupShard,
@@ -186,8 +184,8 @@ function joinOrCreateGroup(
   }
   const group = new ClassicGroup(groupId, shard.env.nowMs())
   shard.addClassic(group)
-  // A group id that has only committed offsets already counts as an empty classic group, so no record is needed to
-  // create the group.
+  // A group id that has only committed offsets already counts as a classic group. So there is no need to write a record
+  // that creates the group.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The JoinGroup response is held back until the record that creates the group has been committed.
   let early: JoinAnswer | undefined

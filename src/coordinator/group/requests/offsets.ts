@@ -38,8 +38,8 @@ export class OffsetRequests {
   ): Promise<typeof OffsetCommitResponse.Input> {
     const accepted: OffsetToCommit[] = []
     /**
-     * Holds one verdict for each requested partition. A verdict is either an error code or an index into the array
-     * `accepted`.
+     * Validate each partition. Its verdict is either an error code or its index in `accepted`, the list of offsets to
+     * commit.
      */
     const verdicts = request.topics.map((topic) => {
       const named = nameTopic(this.#deps.topics, topic.name, topic.topicId, apiVersion)

@@ -73,8 +73,8 @@ export function heartbeatShareGroup(shard: GroupShard, command: ShareHeartbeatCo
   const member = change.member(memberId)
   renewShareSession(shard, groupId, member)
   const { epoch, assigned } = member.current
-  // Send the assignment if it has changed, or if the request lists the subscribed topics. A client lists the topics
-  // when it joins. It also lists them after an error, and in that case it may have missed a response.
+  // Send the assignment if it has changed or if the client may not have it, which is the case on joining and after an
+  // error. Those heartbeats can be recognized because they list the subscribed topics.
   const sendsAssignment = command.subscribedTopicNames !== null || !samePartitions(assigned, before.assigned)
   const response = {
     errorCode: ErrorCode.NONE,
@@ -148,9 +148,8 @@ function updateGroup(change: ShareChange, command: ShareHeartbeatCommand, newTop
   const isRetry = command.mayInitialize && [...missing.keys()].some((topicId) => initializing.has(topicId))
   if (newTopics) change.rebalance(newTopics)
   else if (change.hash() !== change.header.metadataHash) change.rebalance('subscribed topics or their racks changed')
-  // An earlier attempt to create the share state of these partitions did not complete, so this heartbeat retries. The
-  // InitializeShareGroupState request of the earlier attempt may still reach the share coordinator and reset the state.
-  // Bump the group epoch, so that the earlier request is fenced because of its older epoch.
+  // This heartbeat retries InitializeShareGroupState. The earlier request could still arrive late and reset the
+  // partitions' state, so bump the group epoch to fence it.
   else if (isRetry) change.rebalance('the state of new partitions is created again')
   else if (!change.needsAssignment && !isAllAssigned(group, assignable)) change.rebalance('new partitions are ready')
   if (change.needsAssignment) maybeAssign(change, assignable)

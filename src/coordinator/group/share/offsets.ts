@@ -130,8 +130,8 @@ export class ShareOffsetRequests {
   }
 
   /**
-   * Calls `deleteGroup`. If the group is a share group, this method first deletes the state that the group has in the
-   * share coordinator.
+   * Deletes a group by calling `deleteGroup`. For a share group, it first deletes the group's state from the share
+   * coordinator.
    */
   withoutState(groupId: string, deleteGroup: () => Promise<ErrorCode>): Promise<ErrorCode> {
     const { runtime, partitionFor } = this.#deps
@@ -150,8 +150,8 @@ export class ShareOffsetRequests {
   }
 
   /**
-   * Marks the share state of some topics as being deleted, provided that the group is empty. `choose` picks these
-   * topics; it receives the ids of all topics for which the group has state.
+   * Starts to delete a share group's state for some topics, by marking them as being deleted. The group must be empty.
+   * @param choose receives the ids of all topics that have state, and returns the ones to delete
    */
   #beginDeleting(groupId: string, choose: (known: ReadonlySet<string>) => Iterable<string>) {
     return this.#writeIfEmpty(groupId, false, ({ state }) => {

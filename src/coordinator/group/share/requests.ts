@@ -71,8 +71,8 @@ export class ShareRequests {
   }
 
   /**
-   * Creates the share state of new partitions. A partition that was added to a topic which the group already reads
-   * starts at offset 0, so that none of its records is skipped.
+   * Creates the share state for partitions that are new to the group. A partition that was added to a topic while the
+   * group was reading it starts at offset 0, so that no records are skipped.
    */
   #initialize(groupId: string, { stateEpoch, partitions }: Initialization, written: Promise<{ errorCode: number }>) {
     const { runtime, partitionFor } = this.#deps
@@ -88,8 +88,8 @@ export class ShareRequests {
         ...key,
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
-      // Mark a topic as initialized only if the share state was created for all of its partitions in `starts`.
-      // Otherwise a retry would treat the failed partitions as newly added, and start them at offset 0 regardless of
+      // With 'topic', a topic is marked as initialized only if all its partitions succeed. Otherwise a retry would
+      // mistake the failed partitions for newly added ones, which start at offset 0 regardless of
       // share.auto.offset.reset.
       await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })
@@ -112,7 +112,9 @@ export class ShareRequests {
   }
 }
 
-/** Describes a share group for a ShareGroupDescribe response. Only committed records are taken into account. */
+/**
+ * Describes a share group for ShareGroupDescribe. Changes to the group that are still being replicated are not shown.
+ */
 function describe(topics: TopicDirectory, group: ShareGroup): DescribedGroup {
   const members = [...group.members.committedEntries()].map(([memberId, { metadata, current }]) => {
     const topicPartitions = toList(current.assigned).flatMap((topic) => {

@@ -25,9 +25,9 @@ export class ShareGroup extends ModernGroup<ShareTypes> implements Group {
   readonly newMember = NEW_MEMBER
   readonly state: TimelineValue<StatePartitions>
   /**
-   * The revision of the topic metadata at the last heartbeat that found no partitions to initialize or assign. Later
-   * heartbeats can skip that search while the revision is the same. This field is kept only in memory, and is cleared
-   * whenever a record of the group is replayed.
+   * Lets heartbeats skip the search for partitions to initialize or assign. When a search finds nothing, the revision
+   * number of the topic metadata is saved here. The search is repeated only after the metadata or the group has
+   * changed. Kept only in memory.
    */
   settledAt: number | undefined
   readonly #timeline: Timeline
@@ -79,8 +79,8 @@ export class ShareGroup extends ModernGroup<ShareTypes> implements Group {
   }
 
   /**
-   * Returns the protocol type and group state for a ListGroups response. The group is Stable if it has members and
-   * Empty otherwise, because clients know no other states of a share group. Uncommitted membership changes are ignored.
+   * Returns the group's protocol type and state for ListGroups. The state is Stable or Empty, the only two that clients
+   * know for a share group. A join or leave affects the state only once its record is committed.
    */
   override listed() {
     const [member] = this.members.committedEntries()

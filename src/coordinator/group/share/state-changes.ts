@@ -25,8 +25,8 @@ export class StateChanges {
   readonly #deps: RequestDeps
   readonly #ports: SharePorts
   /**
-   * For each group id, the queue of tasks that create or delete share state. The queues have no size limit of their
-   * own. Each task is started by a client request, so the broker's limits on requests also bound the number of tasks.
+   * One queue per group id, for the tasks that create or delete share state. The queues need no size limit: every task
+   * comes from a client request, and the broker already limits those.
    */
   readonly #tasks = new OrderedTasks<string>()
 
@@ -40,18 +40,17 @@ export class StateChanges {
   }
 
   /**
-   * Runs `task` after the group's earlier tasks have finished. Otherwise a deletion of share state could take effect
-   * after a later initialization, and leave the group without state.
+   * Runs `task` after the group's earlier tasks have finished. This keeps a slow deletion of share state from wiping
+   * out the state that a later task has initialized.
    */
   inTurn<T>(groupId: string, task: () => Promise<T>): Promise<T> {
     return this.#tasks.run(groupId, task)
   }
 
   /**
-   * Creates the share state of the partitions that the group has marked as initializing, and then marks them as
-   * initialized.
-   *
-   * @param unit if this is 'topic', a topic's partitions are marked as initialized only if all of them have succeeded
+   * Asks the share coordinator to create the state for these partitions, and then marks them as initialized in the
+   * group.
+   * @param unit with 'topic', one failed partition leaves its whole topic unmarked
    */
   async initialize(
     groupId: string,
@@ -74,8 +73,8 @@ export class StateChanges {
   }
 
   /**
-   * Deletes the state of topics that the group has marked as being deleted. Returns the error code of each topic that
-   * failed.
+   * Deletes a share group's state for the given topics. The group must already have marked that state for deletion.
+   * Returns the errors by topic id.
    */
   async delete(groupId: string, topicIds: Iterable<string>): Promise<Map<string, ErrorCode>> {
     const { topics } = this.#deps
@@ -92,7 +91,10 @@ export class StateChanges {
     return errors
   }
 
-  /** Applies `change` to the group's list of partitions that have share state, and writes the result as a record. */
+  /**
+   * Updates and stores the group's list of partitions that have state in the share coordinator. `change` takes the
+   * current list and returns the new one.
+   */
   note(groupId: string, change: (state: StatePartitions) => StatePartitions): Promise<ErrorCode> {
     const { runtime, partitionFor, topics } = this.#deps
     return runtime.write<ErrorCode>(

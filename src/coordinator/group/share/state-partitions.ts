@@ -5,8 +5,8 @@ import type { TopicDirectory } from '../ports.ts'
 import { type ShareGroupRecord, shareRecord } from './records.ts'
 
 /**
- * The partitions for which a share group has state in the share coordinator. The group writes a record before and after
- * each change of that state, so that the next group coordinator can finish an interrupted change.
+ * Tracks which partitions of a share group have state in the share coordinator. Creating or deleting that state is
+ * recorded both when it starts and when it ends, so that a new group coordinator can finish the job after a failover.
  */
 export interface StatePartitions {
   readonly initializing: Partitions
@@ -100,8 +100,8 @@ export const topicIdsOf = ({ initializing, initialized, deleting }: StatePartiti
   new Set([...initialized.keys(), ...initializing.keys(), ...deleting])
 
 /**
- * Each share group keeps track of the partitions for which it has share state. This function returns the records that
- * make all share groups forget deleted topics. Deleting the share state is left to the share coordinator.
+ * Returns the records that remove the deleted topics from each share group's list of partitions. The partitions'
+ * delivery state is deleted separately, by the share coordinator.
  */
 export function dropShareTopics(shard: GroupShard, topicIds: ReadonlySet<string>): ShareGroupRecord[] {
   return shard

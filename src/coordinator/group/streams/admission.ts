@@ -52,8 +52,8 @@ export function admit(shard: GroupShard, request: StreamsGroupHeartbeatRequest):
 }
 
 /**
- * Returns the StreamsChange that collects the records which this heartbeat writes. If the member is joining, a missing
- * group is created, and an empty classic group is replaced but keeps its offsets.
+ * Looks up the heartbeat's group, and returns an object that collects the changes to it. A joining member creates the
+ * group if necessary. The new group may replace an empty classic group, and then inherits its offsets.
  */
 function openGroup(shard: GroupShard, { groupId, memberEpoch }: StreamsGroupHeartbeatRequest): StreamsChange | Refusal {
   const known = shard.streams(groupId)

@@ -44,8 +44,8 @@ export function describeStreamsGroup(topics: TopicDirectory, group: StreamsGroup
 }
 
 /**
- * Describes a topology. Until all topics that the topology needs exist with suitable partition counts, its internal
- * topics are shown with the partition counts that the client has sent.
+ * Describes a topology. Internal topics are shown with their actual partition counts once all required topics are
+ * ready. Until then, they have the counts that the client requested.
  */
 function describeTopology(topics: TopicDirectory, topology: Topology) {
   const { layout } = topology.configure(topics)

@@ -13,8 +13,8 @@ export function partitionsByEndpoint({ members, env }: StreamsChange, topology: 
     toTaskList(withoutEpochs(tasks)).flatMap(({ subtopologyId, partitions: numbers }) => {
       const subtopology = topology.subtopologies.get(subtopologyId)
       return [...new Set(subtopology && inputsOf(subtopology))].flatMap((topic) => {
-        // Leave out the task numbers for which this topic has no partition. A subtopology may have more tasks than one
-        // of its topics has partitions.
+        // Task N reads partition N of each input topic. The topics can have different partition counts, so skip the
+        // partitions that this one lacks.
         const count = env.topics.partitionCountOf(topic)
         const partitions = numbers.filter((partition) => partition < count)
         return partitions.length > 0 ? [{ topic, partitions }] : []

@@ -65,8 +65,8 @@ export const EMPTY_RESPONSE = {
 const INT64_MAX = 2n ** 63n - 1n
 
 /**
- * Handles a heartbeat of a member that joins or stays: stores the member's metadata, computes a target assignment if
- * one is due, and moves the member towards its target.
+ * Handles a StreamsGroupHeartbeat from a joining or continuing member. Stores the member's metadata, recomputes the
+ * group's target assignment if necessary, and reconciles the member's tasks with that assignment.
  */
 export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatCommand): HeartbeatOutcome {
   const admitted = admit(shard, command)
@@ -106,8 +106,8 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),
     ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
-    // This epoch rises when the group's interactive query endpoints change. If this heartbeat creates the group, report
-    // 0: `group` is only a temporary object, and the stored group will start at 0.
+    // This epoch rises when the group's interactive query endpoints change. If this heartbeat creates the group,
+    // `group` is only a temporary object. In that case report 0, the epoch at which the stored group will start.
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
     partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
   }
@@ -136,14 +136,17 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   if (memberEpoch === EPOCH.LEAVE)
     return { ...removeMembers(shard, group, [memberId], `left: member ${memberId}`), response }
   const change = new StreamsChange(shard.env, group)
-  // A static member that leaves temporarily keeps its tasks, and rejoins at epoch 0. Reset the tasks' assignment epochs
-  // to 0 too, because offset commits with an epoch below the assignment epoch are rejected (KIP-1251).
+  // A static member keeps its tasks while it is away, and comes back with member epoch 0. Mark the tasks as assigned in
+  // epoch 0 too. Otherwise its offset commits would look older than the assignment and be rejected (KIP-1251).
   const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_TASKS })
   return { records: change.records, response }
 }
 
-/** Stores the metadata that a member reports. Returns the reason for a new group epoch, if the change needs one. */
+/**
+ * Stores the metadata that a member reports in its heartbeat. If the group must rebalance as a result, returns the
+ * reason.
+ */
 function updateMember(change: StreamsChange, command: HeartbeatCommand, isSuccessor: boolean): string | undefined {
   const { groupId, memberId, instanceId, rebalanceTimeoutMs, clientTags } = command
   const isJoining = command.memberEpoch === EPOCH.JOIN
@@ -163,8 +166,8 @@ function updateMember(change: StreamsChange, command: HeartbeatCommand, isSucces
   if (isJoining) change.env.note({ groupId, event: 'join', reason: joined })
   if (sameMetadata(old, metadata)) return undefined
   change.setMetadata(memberId, metadata)
-  // A change to a static member's metadata causes no rebalance unless it affects a field that an assignor may use. A
-  // new client address, for example, causes none.
+  // For a static member, rebalance only if the change matters to an assignor. A new client address, for example, does
+  // not.
   if (instanceId !== null && samePlacement(old, metadata)) return undefined
   return isJoining ? joined : `member ${memberId} changed its process, endpoint or tags`
 }
@@ -185,9 +188,8 @@ function maybeRebalance({ change, topology, metadataHash, layout }: Admitted, me
 }
 
 /**
- * Returns whether the member may have missed its assignment. If so, the caller sends the assignment again. A member
- * that has lost a response can be recognized because it still reports its old tasks. (Apache Kafka sends an assignment
- * only once, so there the member would have to wait for the next rebalance.)
+ * Returns whether to send a member its assignment again. If the member still reports its old tasks, the earlier
+ * response may have been lost. Apache Kafka does not resend, which leaves the member waiting for the next rebalance.
  */
 function mayLackAssignment(command: HeartbeatCommand, { current }: Member): boolean {
   if (command.memberEpoch === EPOCH.JOIN) return true

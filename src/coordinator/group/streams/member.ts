@@ -80,8 +80,8 @@ export interface CurrentAssignment extends Progress {
 
 export interface StreamsEpoch extends GroupEpoch {
   /**
-   * The epoch of the group's topology, or -1 if a topic of the topology is missing or has an unsuitable partition
-   * count.
+   * The epoch of the group's topology, if its topics have passed validation. -1 means that a topic is missing or has
+   * the wrong number of partitions.
    */
   readonly validatedTopologyEpoch: number
   /**
@@ -90,8 +90,8 @@ export interface StreamsEpoch extends GroupEpoch {
    */
   readonly lastAssignmentConfigs: KeyValue[]
   /**
-   * Apache Kafka uses this field for the topology epoch of a stored topology description (KIP-1331). This broker
-   * preserves the field but does not use it.
+   * The epoch of the topology description that Apache Kafka can store for a group (KIP-1331). Odradek does not use this
+   * field, and only preserves its value.
    */
   readonly storedDescriptionTopologyEpoch: number
   readonly failedDescriptionTopologyEpoch: number

@@ -22,10 +22,9 @@ export type Report = ByRole<TaskList> | null
 type Tasks = ByRole<OwnedPartitions>
 
 /**
- * Moves a member one step towards its target assignment. First, the member must give up the tasks that are not in the
- * target assignment. The member keeps its old epoch until it has confirmed the release of these tasks. Then the member
- * gets the epoch of the target assignment, and receives each new task as soon as the task's previous owner has released
- * that task.
+ * Moves a member one step towards its target assignment:
+ * 1. The member gives up the tasks that it should no longer run. It keeps its old epoch until it confirms this.
+ * 2. It moves to the target epoch, and gets each new task once the previous owner has released it.
  */
 export function reconcile(change: StreamsChange, memberId: string, report: Report): void {
   const member = change.member(memberId)
@@ -56,8 +55,8 @@ function towardsTarget(change: StreamsChange, member: Member, report: Report): C
   const becomesReplica = (id: string, partition: number) =>
     owns(free.standbyTasks, id, partition) || owns(free.warmupTasks, id, partition)
 
-  // If a standby task is to become active on this member, it stays a standby until the member that ran the active task
-  // has released it.
+  // A member keeps the tasks in its target assignment. It also keeps a standby task that is due to become active, so
+  // that the standby goes on running while the previous owner releases the active task.
   const stays = (role: Role, id: string, partition: number) =>
     owns(wanted[role], id, partition) || owns(wanted.activeTasks, id, partition)
   const kept = filterTasks(had, stays)
@@ -70,8 +69,8 @@ function towardsTarget(change: StreamsChange, member: Member, report: Report): C
       free,
       (role, id, partition) => role !== 'activeTasks' && ROLES.some((former) => owns(had[former], id, partition)),
     )
-    // If one revocation directly follows another, the member gets a new member epoch. The epoch distinguishes a
-    // heartbeat that confirms the second revocation from the heartbeat that confirmed the first.
+    // Bump the member epoch between two consecutive task revocations. Otherwise a heartbeat that confirms the first
+    // could be mistaken for a confirmation of the second.
     const nextEpoch = state === UNREVOKED ? previousEpoch + 1 : previousEpoch
     return { epoch: nextEpoch, previousEpoch, state: UNREVOKED, assigned: mergeTasks(kept, demoted), revoking }
   }
@@ -111,7 +110,7 @@ const ownsAny = (report: Report, tasks: Tasks): boolean =>
       ) ?? tasks[role].size > 0,
   )
 
-/** Returns whether all tasks that the client reports are among the given tasks. */
+/** Returns whether `tasks` includes every task that the member reports owning. */
 export const ownsOnly = (report: ByRole<TaskList>, tasks: Tasks): boolean =>
   ROLES.every((role) =>
     report[role].every((one) => one.partitions.every((partition) => owns(tasks[role], one.subtopologyId, partition))),

@@ -4,16 +4,17 @@ import { type ByRole, byKey, byRole, ROLES, type Role } from './member.ts'
 import type { TaskOffsets } from './task-offsets.ts'
 
 /**
- * This module implements the `sticky` task assignor. The assignor prefers to give a task to a member that has the
- * task's local state, provided that the member does not yet have its fair share of tasks. The numbers of active tasks
- * of any two members differ by at most one. A process gets at most one copy of a task, whether active or standby. If
- * there are too few processes, a task therefore has fewer standbys than configured.
+ * The `sticky` task assignor. Its rules:
+ * - A task preferably goes to a member that already has its local state, up to that member's fair share.
+ * - Active tasks are spread evenly: the counts per member differ by at most one.
+ * - A process never runs two copies of a task, active or standby. With too few processes, a task gets fewer standbys
+ *   than configured.
  */
 
 export interface Candidate {
   readonly processId: string
   readonly assigned: ByRole<OwnedPartitions>
-  /** The changelog offsets of the tasks whose state is on the disk of the member's process. */
+  /** For each task whose state the member has on disk, the changelog offset that this state has reached. */
   readonly taskOffsets: TaskOffsets
 }
 
@@ -45,8 +46,8 @@ interface Task {
 interface Process {
   readonly workers: Worker[]
   /**
-   * An array that contains only this `Process` object. Tasks that are assigned to no other process share the array as
-   * their `processes` field, which saves one allocation per task.
+   * A one-element array that holds this process. To save allocations, all tasks that run on this process alone share it
+   * as their list of processes.
    */
   readonly alone: Process[]
   load: number
@@ -79,8 +80,8 @@ export function assignSticky(
   const stateful = standbys === 0 ? [] : tasks.filter(({ isStateful }) => isStateful).reverse()
 
   const active = new Placement('activeTasks', workers, tasks.length)
-  // Each member keeps its current tasks, up to its fair share. Visit partition 0 of every subtopology, then partition
-  // 1, and so on, so that a member keeps a mix of subtopologies.
+  // Members keep their current tasks in this order, until they have their fair share. Ordering by partition number
+  // leaves each member with a mix of subtopologies.
   const byPartition = inPartitionOrder(tasks)
   for (const task of byPartition) if (task.runner) active.keep(task, 1, [task.runner])
   for (const task of byPartition) if (task.copies !== NONE) active.keep(task, 1, holdersOf(task))
@@ -152,8 +153,8 @@ function tasksOf(ranges: readonly TaskRange[], members: readonly Candidate[], wo
 }
 
 /**
- * Returns the members that hold a copy of a task's state. Members that run the task as a standby come first, followed
- * by the others in descending order of changelog offset.
+ * Returns the members that have a copy of a task's state, best candidate first. Standbys come first, and then the other
+ * members, starting with the most up-to-date copy.
  */
 const holdersOf = ({ copies }: Task): Worker[] =>
   copies
@@ -163,14 +164,15 @@ const holdersOf = ({ copies }: Task): Worker[] =>
 /** Distributes the tasks of one role, active or standby, among the members. */
 class Placement {
   readonly #role: Role
-  /** The number of tasks that each member may get. If the tasks do not divide evenly, some members get one more. */
+  /**
+   * The number of tasks per member, rounded down. If the tasks do not divide evenly, some members get one extra task.
+   */
   readonly #share: number
   #spare: number
 
   /**
-   * Computes how many tasks each member may get, counting its active and standby tasks together.
-   *
-   * @param total the number of tasks to distribute, plus the number of tasks that are already assigned
+   * Computes the limit of tasks per member. Active and standby tasks both count toward the limit.
+   * @param total the number of tasks, including those that are already assigned
    */
   constructor(role: Role, workers: readonly Worker[], total: number) {
     this.#role = role
@@ -179,9 +181,8 @@ class Placement {
   }
 
   /**
-   * Offers a task to each `preferred` worker (group member) in turn, until the task is assigned `copies` times in
-   * total. A worker is skipped if it already has its fair share of tasks, or if the Kafka Streams process in which it
-   * runs already has this task.
+   * Tries to assign a task to the `preferred` group members, in order, until `copies` members have it. No member gets
+   * more than its fair share of tasks, and no Kafka Streams process gets the same task twice.
    */
   keep(task: Task, copies: number, preferred: readonly Worker[]): void {
     for (const worker of preferred) {
@@ -192,8 +193,8 @@ class Placement {
   }
 
   /**
-   * Assigns each task to the least loaded members, until the task is assigned `copies` times in total. Members that run
-   * in the same Kafka Streams process never get the same task.
+   * Assigns each task to `copies` members in total, choosing the least loaded ones first. No two copies of a task go to
+   * the same Kafka Streams process.
    */
   spread(tasks: readonly Task[], copies: number, processes: Process[]): void {
     const workerOrder = (one: Worker, other: Worker) => one.load - other.load
@@ -221,10 +222,7 @@ class Placement {
   }
 }
 
-/**
- * Restores the order of a sorted list after the sort key of the item at index `place` has increased. The item is moved
- * behind all items that compare equal to it.
- */
+/** Re-sorts a list after the sort key of `items[place]` has increased. The item ends up after any equal items. */
 function moveBack<T>(items: T[], place: number, order: (one: T, other: T) => number): void {
   const item = items[place]!
   let low = place + 1

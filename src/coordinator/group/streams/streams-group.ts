@@ -62,8 +62,8 @@ export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
   }
 
   /**
-   * Stores the task offsets that a member reports. The report is ignored if storing it would exceed the memory limit.
-   * Ignoring a report is safe, because the assignor also works without task offsets.
+   * Stores the task offsets that a member reports, if the memory limit allows. Dropping them is safe, because the
+   * assignor also works without them.
    */
   reportOffsets(memberId: string, offsets: ReportedOffsets, budget: MemoryBudget): void {
     const growth = bytesOfOffsets(offsets) - bytesOfOffsets(this.offsetsOf(memberId))

@@ -18,7 +18,10 @@ const delayed = (cause: string): Status => ({
   statusDetail: `Assignment delayed due to the configured ${cause}.`,
 })
 
-/** Returns the keys of the client tags that each member should have. */
+/**
+ * Returns the names of the client tags that every member is expected to set. They are meant for rack-aware task
+ * assignment, but Odradek's assignor does not use them.
+ */
 export const requiredTags = ({ topics, config }: GroupEnvironment, groupId: string): readonly string[] =>
   groupListSetting('streams.rack.aware.assignment.tags', topics.configsOfGroup(groupId), config)
 
@@ -46,8 +49,8 @@ export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
     const group = shard.streams(groupId)
     if (!group?.topology || group.isUnused) return NOTHING
     const { metadataHash, layout } = group.topology.configure(env.topics)
-    // Do not assign tasks if the metadata of the topology's topics has changed during the current group epoch. The next
-    // heartbeat will start a new group epoch and compute the assignment.
+    // A different hash means that the topics have changed since this group epoch began. Assign nothing now: the next
+    // heartbeat will bump the epoch and compute the assignment.
     if (isRefusal(layout) || metadataHash !== group.header.get().metadataHash) return NOTHING
     const change = new StreamsChange(env, group)
     maybeAssign(change, group.topology, layout)
@@ -56,9 +59,8 @@ export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
 }
 
 /**
- * Computes a new target assignment if the group needs one. The computation is postponed until the initial rebalance
- * delay and the assignment interval have passed. While either causes a delay, the function returns a status that tells
- * the client the reason.
+ * Computes a new target assignment if the group needs one. During the initial rebalance delay, or too soon after the
+ * previous assignment, it instead returns a status that tells the client why it must wait.
  */
 export function maybeAssign(change: StreamsChange, topology: Topology, { taskCounts }: Layout): Status | undefined {
   const { env, group } = change

@@ -13,7 +13,10 @@ import type { Topology } from './topology.ts'
  */
 export type TaskOffsets = ReadonlyMap<string, ReadonlyMap<number, bigint>>
 
-/** The changelog offsets up to which a member has local state, and the end offsets of those changelogs. */
+/**
+ * What a member reports for each task: the changelog offset that its local state has reached, and the changelog's end
+ * offset.
+ */
 export interface ReportedOffsets {
   readonly taskOffsets: TaskOffsets
   readonly taskEndOffsets: TaskOffsets

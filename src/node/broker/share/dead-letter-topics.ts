@@ -30,7 +30,8 @@ export function deadLetterTopics(services: Services, client: BrokerClient, retri
     const topic = image().topics.byName.get(name)
     const partition = topic?.partitions.get(sourcePartition % topic.partitions.size)
     if (!topic || !partition || partition.leader === NO_LEADER) return ErrorCode.LEADER_NOT_AVAILABLE
-    // Each attempt gets a copy of the batch, because a log on this broker keeps the buffer and writes offsets into it.
+    // Send a copy, so that the batch stays intact for a retry. If this broker is the leader, its log keeps the buffer
+    // and writes offsets into it.
     const partitionData = [{ index: partition.index, records: Buffer.from(batch) }]
     const topicData = [{ name, topicId: topic.id, partitionData }]
     const body = { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData }

@@ -9,7 +9,7 @@ const PAUSES_MS = [10, 30, 100, 200, 300, 500, 1000, 1000, 1000, 2000, 2000, 200
 /** Retries requests to other brokers, with growing pauses. When this broker stops, the retries end. */
 export class Retries {
   readonly #timers: Timers
-  /** For each pause that is under way, a function that ends it early. */
+  /** One wake-up function for each request that is waiting to retry. Calling it ends the wait early. */
   readonly #pauses = new Set<() => void>()
   #isClosed = false
 

@@ -26,8 +26,8 @@ export interface SharePartOptions {
   readonly services: Services
   readonly replicas: ReplicaManager
   /**
-   * The client with which share groups send requests to other brokers. It has its own connections, because a request
-   * that waits for replicas delays later requests on its connection.
+   * Sends the share groups' requests to other brokers. It has its own connections, because these requests can wait for
+   * replication and would hold up other traffic.
    */
   readonly client: BrokerClient
   /** The clock and timers that make record locks expire. A test may move this clock forward. */

@@ -40,8 +40,8 @@ const TIMEOUT_MS = 10_000
 const MAX_IN_FLIGHT = 4
 const MAX_PARTITIONS_IN_REQUEST = 500
 /**
- * Queued writes for the same share partition are merged only if together they have at most this many state batches. The
- * limit keeps a merged write well below the size that fits into one record of the share state topic.
+ * Queued writes for the same share partition are merged into one, up to this many state batches. This keeps the merged
+ * write small enough for a single `__share_group_state` record.
  */
 const MAX_MERGED_BATCHES = 5000
 
@@ -99,13 +99,12 @@ export class ShareStateClient implements ShareStates {
   }
 
   #isWorthRetrying(name: Name, { topicId }: ShareKey, result: StateResult): boolean {
-    // An initialize or delete request that got no response is not retried, because the original request could still
-    // reach the coordinator after the retry. The original request would then undo what the group's members have done
-    // since the retry.
+    // Do not retry 'initialize' or 'delete' after a missing response. The first request might still arrive after the
+    // retry, and erase the progress that the share group has made since.
     if (result === NO_RESPONSE) return name !== 'initialize' && name !== 'delete'
     if (result.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return NOT_READY.has(result.errorCode)
-    // The coordinator does not know the partition. Retry if this broker knows the topic, because the coordinator may
-    // get the metadata of a new partition later than this broker.
+    // The coordinator has answered UNKNOWN_TOPIC_OR_PARTITION. If this broker knows the topic, the coordinator's
+    // metadata may just be lagging, so retry.
     return this.#options.image().topics.byId.has(topicId)
   }
 
@@ -162,9 +161,8 @@ export class ShareStateClient implements ShareStates {
 }
 
 /**
- * Splits the waiting operations into the batch for the next request and the rest. All operations in the batch have the
- * same API and group as the first waiting operation. The batch has at most one operation for each partition, because
- * the response identifies a result only by the partition.
+ * Picks the queued operations to send in the next request: those with the same API and group as the first in the queue.
+ * A request has at most one entry per partition, because the response identifies its results only by partition.
  */
 function nextBatch(waiting: readonly Waiting[]): [batch: Waiting[], rest: Waiting[]] {
   const first = waiting[0]!
@@ -189,8 +187,8 @@ function mergeWrites(earlier: Waiting, later: Waiting): Waiting | undefined {
   const [one, other] = [earlier.request, later.request] as [StateRequests['write'], StateRequests['write']]
   if (one.stateEpoch !== other.stateEpoch || one.leaderEpoch !== other.leaderEpoch) return undefined
   if (one.stateBatches.length + other.stateBatches.length > MAX_MERGED_BATCHES) return undefined
-  // The merged write takes all fields except the state batches from the write with the higher start offset. That is not
-  // always the later write, because the later write may be a retry of an old one.
+  // Decide which write is newer by its start offset. Arrival order is unreliable, because the second write may be a
+  // retry of an old one.
   const newest = one.startOffset > other.startOffset ? one : other
   const stateBatches = combineBatches([...one.stateBatches, ...other.stateBatches], newest.startOffset)
   const resolve = (result: StateResult) => {

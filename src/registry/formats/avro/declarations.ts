@@ -4,8 +4,8 @@ import { fullName, namespaceOf } from './types.ts'
 
 const NAMED_TYPES: readonly unknown[] = ['record', 'error', 'enum', 'fixed']
 /**
- * The maximum length of an Avro name or namespace. The length is checked before the types inside a namespace are read,
- * because a long namespace would be copied into the full name of each of those types.
+ * The maximum length of an Avro name or namespace. A huge namespace would be copied into the full name of every type
+ * inside it, so its length is checked before those types are parsed.
  */
 export const MAX_NAME_LENGTH = 1000
 

@@ -46,10 +46,7 @@ export class AvroParser {
   readonly #budget = declarationBudget()
   /** Maps each JSON array and object to its line number in the schema text. */
   readonly #lines = new Map<Json, number>()
-  /**
-   * The types that the schema uses before it declares them. Each was parsed at its first use, and is keyed by the JSON
-   * of its declaration.
-   */
+  /** The types that were parsed early because of a forward reference. The key is the JSON that declares the type. */
   readonly #parsedEarly = new Map<Json, AvroType>()
   /**
    * The type names that the schema being parsed has declared so far. The set starts empty for each schema: one schema

@@ -62,7 +62,10 @@ export function printAvro(
     )
   }
 
-  /** Returns the short form of a type's name, unless a parser would take that form for another type. */
+  /**
+   * Returns the name by which to refer to a type from within `namespace`, such as `Order` for `shop.Order`. If the
+   * short name would be ambiguous, returns the fully qualified name.
+   */
   function reference(name: string, namespace: string): string {
     const short = relative(name, namespace)
     if (PRIMITIVES.some((kind) => kind === short)) return name
@@ -93,8 +96,8 @@ export function printAvro(
  */
 function relative(name: string, namespace: string, noNamespace = ''): string {
   if (namespaceOf(name) === namespace) return simpleName(name)
-  // An Avro parser assumes that a plain name like `Foo` belongs to the enclosing namespace. Pass '.' as `noNamespace`
-  // to get `.Foo`, which has no namespace.
+  // An Avro parser puts a bare `Foo` in the enclosing namespace. To mark a name as having no namespace, the caller can
+  // pass the prefix '.', which gives `.Foo`.
   return name.includes('.') ? name : noNamespace + name
 }
 

@@ -21,7 +21,7 @@ const PROMOTIONS: Partial<Record<AvroType['kind'], readonly string[]>> = {
   bytes: ['string'],
 }
 
-/** A list of incompatibilities, whose paths are relative to the pair of types that was compared. */
+/** The incompatibilities between two Avro types. Each has a path to its location, relative to those types. */
 type Problems = readonly Incompatibility[]
 
 const problem = (code: string, reason: string): Problems => [{ code, path: '', reason }]

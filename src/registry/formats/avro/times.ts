@@ -34,8 +34,8 @@ export const TIME_EXAMPLES: Record<TimeType['form'], string> = {
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,30}))?)?(?:Z|([+-]\d\d):?(\d\d))$/
 
 /**
- * Returns the date or time type of an Avro type, if any. A logical type on the wrong underlying type is ignored, as the
- * specification requires.
+ * Looks up an Avro type's date or time `logicalType`, if it has one. A mismatch, such as `date` on a string, is ignored
+ * as the specification requires.
  */
 export function timeTypeOf(type: AvroType): TimeType | undefined {
   const name = 'properties' in type ? type.properties.logicalType : undefined

@@ -3,8 +3,7 @@ import type { Json } from '../json.ts'
 export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
 
 /**
- * The extra properties of an Avro declaration, such as `logicalType`. A property is extra if it is not a standard
- * attribute of the declared type.
+ * The extra attributes of an Avro declaration, such as `logicalType`. The type's standard attributes are not included.
  */
 export type Properties = Readonly<Record<string, Json>>
 
@@ -61,8 +60,8 @@ export type AvroType =
 export const isNamed = (type: AvroType): type is NamedType => 'name' in type
 
 /**
- * Returns the name that identifies a type among the branches of a union: the full name of a named type, or otherwise
- * its kind.
+ * Returns the name by which an Avro union refers to a type, such as `com.shop.Order` for a record or `string` for a
+ * string.
  */
 export const nameOf = (type: AvroType): string => (isNamed(type) ? type.name : type.kind)
 

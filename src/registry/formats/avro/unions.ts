@@ -2,7 +2,7 @@ import { isObject, type Json } from '../json.ts'
 import { timeCount, timeTypeOf } from './times.ts'
 import { type AvroType, nameOf, type UnionType } from './types.ts'
 
-/** The strings that stand for the floating-point values that JSON has no number for. */
+/** JSON has no numbers for these floating-point values, so they are written as strings. */
 export const FLOAT_WORDS = ['NaN', 'Infinity', '-Infinity']
 
 export const isFloat = ({ kind }: AvroType): boolean => kind === 'float' || kind === 'double'
@@ -32,16 +32,18 @@ export const jsonKindOf = (type: AvroType): string => JSON_KINDS[type.kind]
  * A value of such a union is written as `{"branch": value}`, as in Avro's JSON encoding.
  */
 export const isAmbiguous = ({ branches }: UnionType): boolean =>
-  // There are only six JSON kinds, so among seven or more branches, two must have the same kind.
+  // Checks whether two branches of the union have the same JSON type. With more than six branches that is certain,
+  // since JSON has only six types.
   branches.length > 6 || new Set(branches.map(jsonKindOf)).size < branches.length
 
 /**
- * Returns whether a value must be wrapped as `{"branch": value}`, because it could be mistaken for a value of another
- * branch. For example, the float NaN is printed as the string "NaN".
+ * Returns whether a union value is ambiguous in JSON, and so must be written as `{"branch": value}`. For example, the
+ * float NaN prints as "NaN", which could be mistaken for a string.
  */
 export function needsName(union: UnionType, branch: AvroType, value: Json): boolean {
   if (isAmbiguous(union)) return true
-  // Wrap an Avro map or record that could be mistaken for a `{"branch": value}` wrapper.
+  // In JSON, a union value can name its type with a wrapper such as `{"int": 1}`. A map or record can look like that by
+  // accident, and then needs a real wrapper around it.
   if (typeof value !== 'string') return jsonKindOf(branch) === 'object' && isWrapped(union, value)
   if (isFloat(branch)) return FLOAT_WORDS.includes(value)
   const time = timeTypeOf(branch)

@@ -5,8 +5,8 @@ import { isMultiple, isWithin, type Side, wholeBound } from './numbers.ts'
 import type { Validator } from './validator.ts'
 
 /**
- * An object schema allows no value if one of its required properties allows none. `isEmpty` checks this recursively,
- * through at most this many levels of nested objects. One level is usually enough.
+ * How many levels of nested objects to inspect when deciding whether a schema can never be satisfied. One unsatisfiable
+ * required property makes the whole object unsatisfiable. One level is usually enough.
  */
 const MAX_EMPTY_DEPTH = 3
 
@@ -33,17 +33,17 @@ export function boundsOf({ type, parts }: Case, side: Side): Bound[] {
 }
 
 /**
- * Returns true if the subschema's `unevaluatedProperties` and `unevaluatedItems` can be treated like
- * `additionalProperties` and `additionalItems`. That is the case if it has no keyword that could evaluate further
- * properties or items, such as `allOf`, `if` or `contains`.
+ * Returns whether the subschema is free of keywords such as `allOf`, `if` and `contains`, which apply further schemas.
+ * Without them, `unevaluatedProperties` means the same as `additionalProperties`, and `unevaluatedItems` the same as
+ * `additionalItems`.
  */
 export const standsAlone = (node: Node): boolean =>
   !(node.allOf ?? node.anyOf ?? node.oneOf ?? node.condition ?? node.dependentSchemas ?? node.contains)
 
 /**
- * Breaks a JSON Schema into alternatives, called cases. A case has one JSON type, and takes one branch of each `anyOf`
- * and `oneOf`. Every value that the schema allows is in some case. A case may also include values that the schema
- * rejects.
+ * Breaks a JSON Schema into simpler alternatives, called cases: one for each choice of JSON type and of `anyOf` and
+ * `oneOf` branches. The result is an approximation. Together the cases allow every valid value, but they may also allow
+ * some invalid ones.
  */
 export class Cases {
   readonly #budget: Budget
@@ -55,8 +55,8 @@ export class Cases {
   }
 
   /**
-   * Describes which JSON values the subschemas `nodes` allow when they all apply at once. The result is a list of
-   * alternatives (cases), each for one JSON type. For example, `{"type": ["string", "null"]}` gives two cases.
+   * Returns the intersection of the schemas in `nodes` as a list of alternatives (cases), each with a single JSON type.
+   * For example, `{"type": ["string", "null"]}` gives two cases.
    */
   of(nodes: readonly Node[]): Case[] {
     return VALUE_TYPES.flatMap((type) => this.narrowed({ type, parts: [], excluded: [] }, nodes))
@@ -92,8 +92,8 @@ export class Cases {
   }
 
   /**
-   * Lists every JSON value that the given `Case` allows. This is possible for null, for booleans, and for a fixed list
-   * such as an `enum`. Returns undefined otherwise.
+   * Lists every JSON value that is valid for one alternative of a schema. This works when the alternative is null, a
+   * boolean, or a fixed list such as an `enum`. Otherwise returns undefined.
    */
   values({ type, parts, excluded }: Case): Json[] | undefined {
     const listed =
@@ -125,7 +125,9 @@ export class Cases {
     })
   }
 
-  /** Returns true if it can prove that no JSON value matches all the subschemas in `nodes`. */
+  /**
+   * Returns true if no JSON value can match all of these subschemas. False means only that this could not be proven.
+   */
   allowNothing(nodes: readonly Node[], depth = 0): boolean {
     return this.of(nodes).every((each) => this.isEmpty(each, depth))
   }

@@ -2,9 +2,9 @@ import type { Budget } from '../limits.ts'
 import type { Node } from './node.ts'
 
 /**
- * Caches the results of checks on recursive schemas. A check may recursively require its own result. In that case the
- * inner check is assumed to pass, which ends the recursion. If the outer check then fails, the results that were cached
- * while it ran are dropped, since they may rest on that assumption.
+ * Caches the results of schema checks. On a recursive schema, a check can end up calling itself. To end the recursion,
+ * the inner call is assumed to pass. If the outer call then fails, the assumption was wrong, so the successes cached in
+ * the meantime are discarded.
  */
 export class Claims<Failure> {
   readonly #ids = new Map<Node, number>()
@@ -12,7 +12,10 @@ export class Claims<Failure> {
   readonly #order: string[] = []
   readonly #failed = new Map<string, Failure>()
 
-  /** Returns the failure that `check` finds for `nodes`, or undefined if the check passes. The result is cached. */
+  /**
+   * Runs `check` and caches its result for this combination of subschemas. Returns the failure, or undefined if the
+   * check passes.
+   */
   failure(nodes: readonly Node[], check: () => Failure | undefined): Failure | undefined {
     const key = nodes.map((node) => this.#ids.get(node) ?? this.#ids.set(node, this.#ids.size).size - 1).join()
     if (this.#holding.has(key) || this.#failed.has(key)) return this.#failed.get(key)
@@ -64,8 +67,8 @@ export class Sameness {
       return this.#sameKeys(a, b) && [...a].every(([name, node]) => this.holds(node, b.get(name)))
     if (Array.isArray(a) && Array.isArray(b))
       return a.length === b.length && a.every((item, at) => this.#equal(item, b[at]))
-    // `a` and `b` may be plain objects that are not subschemas (`Node`). The casts are safe, because `holds` only
-    // compares two objects key by key.
+    // `a` and `b` may not be schema nodes. The casts are safe anyway, because `holds` just compares two objects key by
+    // key.
     return this.holds(a as Node, b as Node)
   }
 }

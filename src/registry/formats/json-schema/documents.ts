@@ -89,8 +89,8 @@ class Documents {
     const node = draft < 2019 && json.$ref !== undefined ? {} : assertions
     this.#nodes.set(json, node)
     for (const keyword of draft < 2019 ? ['$ref'] : ['$ref', '$recursiveRef', '$dynamicRef']) {
-      // Since draft 2019-09, the meta-schema is split into parts called vocabularies. Inside such a part, `$dynamicRef`
-      // and `$recursiveRef` point to the draft's complete meta-schema, whose relative URL is `../schema`.
+      // Since draft 2019-09, JSON Schema's meta-schema is split into "vocabulary" files. Inside those files, resolve
+      // `$dynamicRef` and `$recursiveRef` to the complete meta-schema, whose relative URL is `../schema`.
       const url = keyword !== '$ref' && json[keyword] && VOCABULARY.test(base) ? '../schema' : json[keyword]
       if (typeof url === 'string') this.#references.push({ ...context, node, url, json })
     }
@@ -158,8 +158,8 @@ const anchorsOf = (json: JsonObject, draft: Draft): Json[] =>
   [idOf(json, draft).split('#')[1], json.$anchor, json.$dynamicAnchor].filter((each) => typeof each === 'string')
 
 /**
- * Returns the subschemas to parse even if no `$ref` points to them: those in `definitions` and, since draft 2019-09, in
- * `$defs`. In older drafts `$defs` is not a keyword, so its entries need not be valid schemas.
+ * Returns the subschemas under `definitions` and `$defs`, so that even unreferenced ones get parsed. `$defs` became a
+ * keyword in draft 2019-09. In older drafts it may hold arbitrary data, and is skipped.
  */
 const definitionsOf = (json: JsonObject, draft: Draft): Json[] =>
   [json.definitions, draft >= 2019 && json.$defs].flatMap((each) => (isObject(each) ? Object.values(each) : []))

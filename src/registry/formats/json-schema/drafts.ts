@@ -42,8 +42,8 @@ export function draftProblem(schema: Json, draft: Draft): { pointer: string; mes
 }
 
 /**
- * Returns the built-in JSON Schema meta-schema, or the part of one, that has this URL. A `$ref` may point to such a URL
- * without the schema declaring it as a registry reference.
+ * Returns the built-in copy of a meta-schema document, given its json-schema.org URL. Users can therefore `$ref` these
+ * documents without registering them.
  */
 export function metaSchemaAt(url: string): JsonObject | undefined {
   const [, root, name] = /^https?:\/\/json-schema\.org\/(draft[-/][\d-]+\/)(schema|meta\/[a-z-]+)$/.exec(url) ?? []

@@ -18,9 +18,9 @@ import { Validator } from './validator.ts'
 const STRINGS: Node = { types: ['string'] }
 
 /**
- * Tries to prove that the reader's schema accepts every value that the writer's schema allows. Returns an
- * incompatibility wherever the proof fails. The proof can fail even for compatible schemas, for example if the reader's
- * `pattern` matches more strings than the writer's.
+ * Checks that the reader's schema accepts every value that the writer's schema allows, and returns the
+ * incompatibilities. The check is conservative: it also reports what it cannot prove, for example that one `pattern`
+ * includes another.
  */
 export function inclusionProblems(reader: Node, writer: Node, budget: Budget): Problems {
   return below('$', new Inclusion(budget, new Validator(budget)).problems(reader, [writer]))
@@ -44,7 +44,10 @@ class Inclusion {
     this.#same = new Sameness(budget)
   }
 
-  /** Returns the reasons why the schema `reader` may reject a value that matches all the subschemas in `written`. */
+  /**
+   * Checks that the reader's schema accepts every value that the writer can produce, and returns the incompatibilities.
+   * The writer's schema is the intersection (`allOf`) of the subschemas in `written`.
+   */
   problems(reader: Node, written: readonly Node[]): Problems {
     if (this.#isAmong(reader, written)) return []
     const check = () => {
@@ -106,8 +109,9 @@ class Inclusion {
   }
 
   /**
-   * Returns true if it can prove that no JSON value is allowed by both `writer` (one alternative of the writer's
-   * schema) and the subschema `node`.
+   * Returns true if `writer` and the subschema `node` provably have no JSON value in common.
+   *
+   * @param writer one alternative of the writer's schema, such as a branch of an `anyOf`
    */
   #avoids(writer: Case, node: Node): boolean {
     const isExcluded = (overlap: Case) =>
@@ -117,8 +121,8 @@ class Inclusion {
     return (
       overlaps.length === 0 ||
       writer.excluded.some((excluded) => this.problems(excluded, [node]).length === 0) ||
-      // `overlaps` describes the values that might match both schemas. Check whether a `not` or `oneOf` in the writer's
-      // schema rules out all of those values.
+      // `overlaps` describes the values that might match both schemas. If a `not` or `oneOf` in the writer's schema
+      // forbids all of them, the schemas are disjoint after all.
       overlaps.every(isExcluded)
     )
   }
@@ -126,8 +130,8 @@ class Inclusion {
   #branches(branches: readonly Node[], writer: Case, keyword: 'anyOf' | 'oneOf'): Problems {
     let nearest: Problems | undefined
     const isDeep = (problems: Problems | undefined) => problems?.every(({ path }) => path !== '') === true
-    // A shortcut: `writer.parts` are subschemas that every written value matches. If a branch of the reader's schema
-    // equals one of them, try only that branch.
+    // Shortcut: if the writer's schema contains one of the reader's anyOf/oneOf branches unchanged, try only that
+    // branch.
     const kept = branches.find((branch) => this.#isAmong(branch, writer.parts))
     for (const branch of kept === undefined ? branches : [kept]) {
       this.#budget.spend()
@@ -226,8 +230,8 @@ class Inclusion {
     const patterns = reader.patternProperties ?? new Map<string, Node>()
     const rest = reader.additionalProperties ?? reader.unevaluatedProperties ?? ANYTHING
     const accepts = (node: Node, pattern?: string) => {
-      // Every written value matches all subschemas in `writer.parts`, as in `allOf`. So it is enough if one of those
-      // subschemas is compatible with the reader's schema.
+      // A written value satisfies all of `writer.parts` at once, as with `allOf`. So if any one part is at least as
+      // strict as the reader's schema, the reader accepts the value.
       const choices = writer.parts.map((part) => {
         if (pattern !== undefined && part.patternProperties?.has(pattern)) return [part.patternProperties.get(pattern)!]
         const possible = [...(part.patternProperties ?? [])].filter(

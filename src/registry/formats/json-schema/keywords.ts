@@ -27,8 +27,8 @@ export const keyOf = (value: Json): string => printJson(withSortedKeys(value))
 type Subschema = (json: Json) => Node
 
 /**
- * Converts the keywords of a valid subschema to a Node, which holds its constraints in the same form for all drafts.
- * `$ref` is not handled here.
+ * Parses the constraints of a valid subschema into a form that is the same for all JSON Schema drafts. It does not
+ * follow `$ref`.
  */
 export function assertionsOf(json: JsonObject, draft: Draft, subschema: Subschema): Node {
   const one = (keyword: string, since: Draft = 4) =>
@@ -86,7 +86,8 @@ function valuesOf(json: JsonObject, draft: Draft): Node['values'] {
 }
 
 /**
- * Reads a minimum or maximum and its exclusive form. In draft 4, `exclusive` is a boolean that modifies `inclusive`.
+ * Reads a pair of keywords such as `minimum` and `exclusiveMinimum`. In draft 4, `exclusiveMinimum: true` makes
+ * `minimum` exclusive. In later drafts, `exclusiveMinimum` is a number itself.
  */
 function boundsOf(inclusive: Json | undefined, exclusive: Json | undefined): Bound[] | undefined {
   const bounds: Bound[] = []

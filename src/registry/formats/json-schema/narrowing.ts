@@ -5,10 +5,13 @@ import { boundsOf, type Case, least, most } from './cases.ts'
 import type { Node } from './node.ts'
 import { boundText, isMultiple, isWithin } from './numbers.ts'
 
-// This file compares the JSON Schema keywords that have no subschemas, to find where the reader's schema accepts fewer
-// values than the writer's schema.
+// Finds where the reader's JSON Schema is stricter than the writer's. This file covers the simple keywords, such as
+// `maximum`, which contain no nested schema.
 
-/** A list of incompatibilities, whose paths are relative to the value that was compared. */
+/**
+ * The incompatibilities between two schemas. Each has a path that starts at the subschemas being compared, not at the
+ * root schema.
+ */
 export type Problems = readonly Incompatibility[]
 
 export const problem = (code: string, reason: string): Problems => [{ code, path: '', reason }]

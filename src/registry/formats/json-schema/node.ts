@@ -18,7 +18,7 @@ export interface Bound {
  */
 export interface Node {
   types?: readonly ValueType[]
-  /** The values that `enum` and `const` allow. The key is the `keyOf` of the value. */
+  /** The values that `enum` and `const` allow, keyed by their canonical JSON text. */
   values?: ReadonlyMap<string, Json>
   lower?: readonly Bound[]
   upper?: readonly Bound[]
@@ -43,8 +43,8 @@ export interface Node {
   propertyNames?: Node
   required?: ReadonlySet<string>
   /**
-   * The entries of the keyword `dependentSchemas`. Each entry of `dependentRequired` is stored here too, converted to a
-   * subschema with the keyword `required`.
+   * The `dependentSchemas` keyword. `dependentRequired` is folded into it: `{ a: ['b'] }` is stored as `{ a: {
+   * required: ['b'] } }`.
    */
   dependentSchemas?: ReadonlyMap<string, Node>
   minProperties?: number

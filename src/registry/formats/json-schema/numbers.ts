@@ -14,8 +14,8 @@ export function isMultiple(value: JsonNumber, of: JsonNumber): boolean {
 export type Side = 'lower' | 'upper'
 
 /**
- * Returns whether the bound `outer` allows all numbers that the bound `inner` allows. To test a single number, pass it
- * as an inclusive `inner` bound.
+ * Returns whether the bound `inner` is at least as strict as `outer`. For example, `x < 5` is within `x <= 10`. To test
+ * a single number, pass it as an inclusive `inner` bound.
  */
 export function isWithin(inner: Bound, outer: Bound, side: Side): boolean {
   const order = compareNumbers(inner.value, outer.value)

@@ -19,9 +19,9 @@ const ATOM =
   /\[(?:\\.|[^\]\\])*\]|\\(?:[pPu]\{[^}]*\}|u[dD][89abAB]\w\w\\u\w{4}|u[\da-fA-F]{4}|x[\da-fA-F]{2}|c[A-Za-z]|.)|./suy
 
 /**
- * Converts a pattern to the source and flags for a RegExp. JSON Schema asks for Unicode mode, but many patterns have
- * escapes such as `\-` that are valid only in non-Unicode mode.
- *
+ * Converts a pattern to the source and flags for a RegExp. It uses Unicode mode where possible, as JSON Schema
+ * requires. It falls back to non-Unicode mode, because many real patterns have escapes such as `\-` that Unicode mode
+ * rejects.
  * @throws SyntaxError if the pattern is invalid in both modes
  */
 export function syntaxOf(pattern: string): { source: string; flags: string } {
@@ -37,8 +37,8 @@ export function syntaxOf(pattern: string): { source: string; flags: string } {
 
 function isUnicodePattern(source: string): boolean {
   try {
-    // For the syntax check, each Unicode property escape is replaced by a small character class. Otherwise V8 would
-    // build the property's whole set of characters.
+    // Only the syntax matters here, so replace each `\p{...}` with `\d`. That saves V8 from building large Unicode
+    // character sets.
     return Boolean(
       new RegExp(
         source.replace(/\\(?:[pP]\{[\w=]+\}|(.))/gs, (all, other) => (other ? all : '\\d')),
@@ -84,7 +84,7 @@ class PatternParser {
     this.#budget = budget
   }
 
-  /** Reads alternatives, up to the end of the pattern or to the parenthesis that closes their group. */
+  /** Parses alternatives such as `a|b|c`, up to the closing parenthesis or the end of the pattern. */
   choice(depth: number): Part {
     if (depth > MAX_GROUP_DEPTH) throw new Error(`its groups nest more than ${MAX_GROUP_DEPTH} levels deep`)
     const alternatives: Part[][] = [[]]
@@ -164,8 +164,8 @@ const repetitionOf =
     for (let count = 0; count < least && newest.size > 0; count++) newest = part(newest, text, budget)
     budget.spend(1 + newest.size * STEPS_PER_POSITION)
     const ends = new Set(newest)
-    // `ends` collects the text positions at which the repetition can end. Each iteration continues only from the newly
-    // found positions, because the others have been tried already.
+    // Match the optional repetitions (in `a{2,5}`, the last three), and collect every text position at which the match
+    // can end. Each round starts only from newly found positions, since the others have been tried already.
     for (let count = least; count < most && newest.size > 0; count++) {
       newest = new Set([...part(newest, text, budget)].filter((end) => !ends.has(end)))
       for (const end of newest) ends.add(end)

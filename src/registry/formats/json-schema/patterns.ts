@@ -11,13 +11,13 @@ import { interpret } from './pattern-interpreter.ts'
  */
 const MAX_COMPILED_SIZE = 100_000
 /**
- * The cache measures a compiled pattern by its number of regex engine instructions, plus this fixed amount. The fixed
- * amount limits the cache to 200 patterns, however small they are.
+ * A fixed overhead, in regex instructions, that the cache adds to the size of each compiled pattern. It keeps the cache
+ * from holding more than 200 patterns, even if they are tiny.
  */
 const SIZE_PER_PATTERN = 500
 /**
- * The work of validating a value is limited to a budget of steps. Matching a pattern costs one step per character for
- * every 8 regex engine instructions.
+ * Converts regex size into steps of the validator's work budget. For example, a regex that compiles to 80 instructions
+ * costs 10 steps per character of input.
  */
 const INSTRUCTIONS_PER_STEP = 8
 const COMPILE_STEPS_PER_INSTRUCTION = 20

@@ -97,8 +97,8 @@ export class Validator {
 
   #number(node: Node, value: JsonNumber): Misfit | undefined {
     const limits = [...(node.lower ?? []), ...(node.upper ?? [])].map((bound) => bound.value)
-    // Exact arithmetic is slow for numbers with many digits. So the more digits a number has, the more of the
-    // validation's work budget it uses up.
+    // Validation may do only a limited amount of work. Numbers with many digits use up more of that budget, because
+    // exact arithmetic on them is slow.
     for (const each of [value, node.multipleOf ?? 0, ...limits])
       if (typeof each !== 'number') this.#budget.spend(10 + (String(each).length >> 2))
     for (const side of ['lower', 'upper'] as const) {
@@ -207,8 +207,8 @@ function branchesMisfit(misfits: readonly (Misfit | undefined)[], keyword: 'anyO
   const fitting = misfits.filter((each) => each === undefined).length
   if (fitting > 1 && keyword === 'oneOf') return misfit(`the value fits ${fitting} branches of "oneOf"`)
   if (fitting > 0) return undefined
-  // No branch matches. Report the error with the longest path. That error usually comes from the branch that failed
-  // deepest inside the value, which is most likely the branch that the user meant.
+  // The value matches none of the schema's alternatives. Report the one that got deepest into the value before failing,
+  // since the user most likely meant that one.
   const nearest = misfits.reduce((best, each) => (each!.path.length > best!.path.length ? each : best))!
   return nearest.path === '' ? misfit(`the value fits no branch of "${keyword}"`) : nearest
 }

@@ -34,7 +34,10 @@ function readFloat(tokens: Tokens): string {
   return sign + (Number.isFinite(Number(text)) ? Number(text) : 'inf')
 }
 
-/** Reads the value of an option, and returns it in Protobuf's text format. `spend` is called for each token. */
+/**
+ * Reads the value of an option, and returns it in Protobuf's text format. `spend` charges each token against the
+ * parser's work limit.
+ */
 export function readOptionValue(tokens: Tokens, spend: () => void): string {
   if (tokens.isString) return `"${escapedBytes(tokens.bytes())}"`
   if (tokens.current !== '{') {

@@ -35,11 +35,11 @@ export interface HasOptions {
  */
 export interface OptionStatement {
   readonly owner: HasOptions
-  /** The message type of the options that this statement sets, such as FieldOptions for an option of a field. */
+  /** The Protobuf message that defines this kind of option, such as FieldOptions for an option on a field. */
   readonly schema: DescMessage
   /**
-   * The scope in which the name of a custom option is looked up, without the package. For example, it is `Outer.Inner`
-   * for an option on a field of the message `Outer.Inner`.
+   * The scope in which the name of a custom option is resolved, without the package. For an option on the field
+   * `Outer.Inner.id`, it is `Outer.Inner`.
    */
   readonly scope: string
   /** The parts of the option's dotted name. The name of an extension is in parentheses. */
@@ -63,7 +63,7 @@ export interface ParsedFile {
  * An error in one declaration or import of a `.proto` file. Its message has no line number yet; `withLine` adds that.
  */
 export class DeclarationError extends SchemaError {
-  /** The full name of the declaration, or the quoted path of the import. */
+  /** Where the error is in the `.proto` file: a declaration's full name, or an import's path in quotes. */
   readonly place: string
 
   constructor(place: string, message: string) {

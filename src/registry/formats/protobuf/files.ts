@@ -17,8 +17,8 @@ import { checkWire } from './wire.ts'
 /** A registered schema has no file name, so its descriptor gets this name, as in Confluent's clients. */
 const FILE_NAME = 'default'
 /**
- * The approximate amount of work that `checkWire` spends on one declaration when it checks a serialized descriptor, in
- * the units that `Budget` counts.
+ * The work budget for validating a binary Protobuf descriptor, per declaration (a field, for example). It is a rough
+ * estimate of the steps that one declaration takes.
  */
 const STEPS_PER_DECLARATION = 40
 const META_FILE = 'confluent/meta.proto'

@@ -1,15 +1,16 @@
-// This file reads and writes the message indexes that begin a Protobuf payload in Confluent's wire format. They
-// identify the message type within its `.proto` file: a count, then one index for each level of nesting, all as zigzag
-// varints. Protobuf generates a hidden nested type for each map field, and serializers differ in whether they count
-// those types (`IndexCounting`).
+// In Confluent's wire format, a Protobuf payload begins with "message indexes", which this file reads and writes. They
+// are the path to the message type in its `.proto` file: [1, 0] is the first type nested in the second message. The
+// path is encoded as zigzag varints, its length first.
+// Protobuf generates a hidden nested type for each `map` field. Some serializers count those types and others do not
+// (see `IndexCounting`).
 import type { DescFile, DescMessage } from '@bufbuild/protobuf'
 import { type IndexCounting, ValueError } from '../schema.ts'
 import { isMapEntry, MAX_MESSAGE_NESTING } from './descriptors.ts'
 import { pb } from './library.ts'
 
 /**
- * Serializers count message indexes in different ways, so a record's indexes may fit several message types. At most
- * this many types are tried on the payload.
+ * A serialized record identifies its message type by the type's position in the schema. Serializers count positions
+ * differently, so several types may match. The decoder tries at most this many of them.
  */
 const MAX_CANDIDATES = 16
 
@@ -24,8 +25,8 @@ export function indexesOf(type: DescMessage, counting: IndexCounting): number[] 
 }
 
 /**
- * Returns whether any nested message is declared after a map field. The index of such a message depends on whether a
- * serializer counts the hidden entry type that Protobuf generates for the map field.
+ * Returns whether serializers could disagree on a nested message's index. Each map field adds a hidden nested type,
+ * which only some serializers count. That shifts the index of every nested message declared after the field.
  */
 export const hasShiftedIndexes = (messages: readonly DescMessage[]): boolean =>
   messages.some(
@@ -35,7 +36,8 @@ export const hasShiftedIndexes = (messages: readonly DescMessage[]): boolean =>
 
 export function writeIndexes(indexes: readonly number[]): Uint8Array {
   const writer = new (pb().BinaryWriter)()
-  // The index list [0], which means the file's first message, is written as a single 0 without a count.
+  // The format is a count followed by the indexes. As a special case, [0] (the first message type in the .proto file)
+  // is written as just 0.
   for (const number of indexes.length === 1 && indexes[0] === 0 ? [0] : [indexes.length, ...indexes])
     writer.sint32(number)
   return writer.finish()
@@ -70,15 +72,16 @@ export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]):
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {
     if (nestedMessages.length === proto.nestedType.length) return nestedMessages[index] ? [nestedMessages[index]] : []
     const positions = proto.nestedType.flatMap((each, position) => (isMapEntry(each) ? [] : [position]))
-    // A message's index is its position among the nested types, which include a hidden type for each map field.
-    // Serializers may skip all, none or (in Go) some of the hidden types, so accept a range of indexes.
+    // Accept a range of indexes, because serializers number nested types differently. Protobuf generates a hidden type
+    // for each map field, and a serializer may count all, none or (in Go) some of these. So a message declared after
+    // two map fields may have index 0, 1 or 2.
     return nestedMessages.filter((_, withoutEntries) => withoutEntries <= index && index <= positions[withoutEntries]!)
   }
   let candidates = file.messages[first!] ? [file.messages[first!]!] : []
   for (const index of rest) {
     candidates = candidates.flatMap((parent) => childrenAt(parent, index))
-    // If the indexes fit too many message types, keep only the first few and the last few. With the most common
-    // serializers, the correct type is among those.
+    // If there are too many candidates, drop the middle ones. Most serializers count either all or none of the hidden
+    // types of map fields, which puts the right candidate at one end of the list.
     candidates.splice(MAX_CANDIDATES / 2, Math.max(0, candidates.length - MAX_CANDIDATES))
   }
   return candidates

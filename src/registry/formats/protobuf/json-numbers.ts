@@ -23,8 +23,8 @@ const FREE_FORM = /^google\.protobuf\.(?:Struct|Value|ListValue)$/
 const WRAPPER = /^google\.protobuf\.(?:Double|Float|U?Int\d\d)Value$/
 
 /**
- * Returns whether a JSON value is a number in quotes, which Protobuf's JSON allows. Only a number with a limited count
- * of digits and within the range of a double is accepted, so that exact arithmetic on the number stays cheap.
+ * Returns whether a value is a number in quotes, such as "1.5", which Protobuf's JSON format allows. Very long numbers
+ * and numbers too large for a double are rejected, because exact arithmetic on them would be slow.
  */
 const isQuotedNumber = (json: Json): json is string =>
   typeof json === 'string' &&

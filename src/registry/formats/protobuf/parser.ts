@@ -112,8 +112,8 @@ class Parser {
   #declared(what: string, scope: string): string {
     this.#budget.spend()
     const { current, line } = this.#tokens
-    // Every key in `#lines` contains the full name of its scope. To avoid many copies of a huge name, no line numbers
-    // are recorded inside a scope whose name is too long. A later check refuses a schema with such a name.
+    // Remember the line number under the declaration's full name, such as `Order.Item`. Skip this if the enclosing
+    // scope's name is too long, since it would be copied for every declaration. Such a schema is rejected later anyway.
     if (scope.length <= MAX_NAME_LENGTH) this.#lines.set(inScope(scope, current), line)
     return this.#tokens.identifier(`the name of ${what}`)
   }
@@ -360,8 +360,8 @@ class Parser {
 }
 
 /**
- * Returns how many declarations an option counts as, for the limit on the size of a schema. The weight is above 1,
- * because processing one option takes as long as processing several fields.
+ * Returns how much an option counts towards the limit on a schema's declarations. It counts at least double, because it
+ * takes several times as long to process as a field.
  */
 const weightOf = ({ value }: OptionStatement): number => 2 + value.length / 50
 

@@ -26,7 +26,10 @@ import type { Names } from './names.ts'
 import { printOptions } from './options.ts'
 import { quoted } from './tokens.ts'
 
-/** Keywords with which a printed type name must not begin, since a parser would read the keyword instead. */
+/**
+ * A parser would mistake a type name such as `optional` or `stream.Event` for a keyword. Names that start with one of
+ * these words are therefore printed fully qualified.
+ */
 const KEYWORDS = new Set([
   ...SCALARS.keys(),
   ...['optional', 'required', 'repeated', 'group', 'stream', 'option', 'oneof', 'reserved', 'extensions'],
@@ -53,8 +56,8 @@ const block = (head: string, body: Lines): Lines =>
   body.length === 0 ? [`${head} {}`] : [`${head} {`, ...body.map((line) => `  ${line}`), '}']
 
 /**
- * Decides where to print the message types of a file or parent message, so that parsing the printed text gives the
- * types in their original order. Map and group fields affect that order, because each implicitly declares a type.
+ * Decides where to print nested messages, so that the printed schema declares its types in their original order. Map
+ * and group fields implicitly declare types too, so a nested message may have to go between two fields.
  */
 class Messages {
   readonly #all: readonly DescriptorProto[]
@@ -78,8 +81,8 @@ class Messages {
    * remaining types.
    */
   take(fields?: readonly FieldDescriptorProto[]): DescriptorProto[] {
-    // A map or group field implicitly declares a nested message type. The nested types that precede this type in the
-    // schema must be printed before the field, so that the types keep their order.
+    // Find the first map or group field. It implicitly declares a nested type. To keep the nested types in order, all
+    // earlier types must be printed before this field.
     const first = fields?.find((field) => this.declaredBy(field) !== undefined)
     const end = fields === undefined ? this.#all.length : (this.#indexes.get(first?.typeName ?? '') ?? 0)
     const taken = this.#all.slice(this.#next, end)

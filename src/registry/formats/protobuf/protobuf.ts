@@ -27,12 +27,12 @@ export class ProtobufSchema implements Schema {
   readonly #file: DescFile
 
   constructor(source: string, dependencies: readonly Dependency[]) {
-    // A schema that arrives as a binary descriptor is converted to `.proto` text and parsed again, since the registry
-    // stores that text and it must be valid.
+    // Convert a binary descriptor to `.proto` text, the form that the registry stores. That text is then parsed like
+    // any other, to make sure that it is valid.
     const text = isSerialized(source) ? print(loadFile(source, dependencies)) : source
     const linked = loadFile(text, dependencies)
-    // If the client sent a binary descriptor, errors omit line numbers. The line numbers would refer to generated text
-    // that the client has never seen.
+    // Leave line numbers out of error messages if the client sent a binary descriptor. They would refer to generated
+    // `.proto` text that the client has never seen.
     this.#linked = text === source ? linked : { ...linked, lines: new Map() }
     this.#file = linked.registry.getFile(linked.file.name)!
     this.text = print(linked)
@@ -89,8 +89,8 @@ export class ProtobufSchema implements Schema {
 }
 
 /**
- * Sorts the fields by number, except that the fields of oneofs come last. It also moves the entry types of map fields
- * in front of the other nested messages.
+ * Puts a message into a canonical order. Ordinary fields come first and then each oneof's fields, all sorted by number.
+ * Among the nested types, map entries come first.
  */
 function sortFields(message: DescriptorProto): void {
   const oneofOf = (field: DescriptorProto['field'][number]) => (isInOneof(field) ? field.oneofIndex : -1)
@@ -100,8 +100,8 @@ function sortFields(message: DescriptorProto): void {
 }
 
 /**
- * Returns the `.proto` text of a parsed file. This can fail if the file arrived as a binary descriptor, because its
- * custom options are decoded here for the first time.
+ * Prints a schema as `.proto` text. A schema that arrived as a binary descriptor can still turn out to be invalid here,
+ * because its custom options are not decoded until now.
  */
 function print(linked: LinkedFile): string {
   try {

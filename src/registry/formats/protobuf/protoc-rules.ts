@@ -55,8 +55,8 @@ function* messageProblems({ typeName, proto }: DescMessage, isProto2: boolean): 
   yield* reservationProblems(typeName, ranges, proto.reservedName)
   if (proto.options?.deprecatedLegacyJsonFieldConflicts) return
   const defaultName = ({ name }: FieldDescriptorProto) => jsonNameOf(name)
-  // In proto2, two fields with the same JSON name are an error only if both fields get that name from the option
-  // `json_name`. Fields that have their default JSON name are therefore left out.
+  // In proto2, only custom JSON names (set with `json_name`) must be unique, so skip the fields that use their default
+  // name.
   const fields = proto.field.filter((field) => !isProto2 || field.jsonName !== defaultName(field))
   for (const nameOf of [({ jsonName }: FieldDescriptorProto) => jsonName, ...(isProto2 ? [] : [defaultName])]) {
     for (const [first, second] of collisions(fields, nameOf))

@@ -18,7 +18,10 @@ interface Side {
   readonly registry: Registry
 }
 
-/** The type of a singular field, of the items of a repeated field, or of the keys or values of a map field. */
+/**
+ * The type of a single value in a Protobuf field. For example, it is `string` for a `repeated string` field. A map
+ * field has two: one for its keys and one for its values.
+ */
 interface ValueType {
   readonly scalar?: number | undefined
   readonly message?: DescMessage | undefined
@@ -41,9 +44,9 @@ class Update {
   readonly #budget: Budget
   readonly #problems: Incompatibility[] = []
   /**
-   * The message types of the schema that wrote the data. Each is compared with the type of the same name in the schema
-   * that reads the data. The set starts with the top-level types, and grows as the comparison reaches nested and
-   * imported types.
+   * The message types of the writer's schema that need checking. Each is compared with the type of the same name in the
+   * reader's schema. The set starts with the top-level types, and grows as the comparison finds nested and imported
+   * ones.
    */
   readonly #messages: Set<DescMessage>
   readonly #file: DescFile
@@ -90,8 +93,8 @@ class Update {
   }
 
   /**
-   * Checks a oneof of the reader's schema. The oneof is incompatible if the writer's schema allows several of the
-   * oneof's fields to be set at once, since the reader would keep only one of those fields.
+   * Reports fields that the reader's schema has moved into a oneof. The writer may set several of these fields at once,
+   * but the reader would keep only one.
    */
   #oneof(oneof: DescOneof, written: ReadonlyMap<number, DescField>, existed: boolean): void {
     const known = oneof.fields.flatMap((field) => written.get(field.number) ?? [])
@@ -147,8 +150,8 @@ const nameOf = ({ scalar, message }: ValueType): string =>
   message === undefined ? (SCALAR_NAMES.get(scalar ?? 0) ?? 'enum') : `message ${message.typeName}`
 
 /**
- * Returns the key type and the value type of a map field. It also accepts a repeated field whose message type has the
- * shape of a map entry, and returns undefined for any other field.
+ * Returns a map field's key and value types, or undefined if the field is not a map. A field like `repeated Entry`,
+ * where `Entry` has just a key and a value, counts as a map because it is encoded the same way.
  */
 function entryOf(field: DescField): readonly ValueType[] | undefined {
   if (field.fieldKind === 'map') return [{ scalar: field.mapKey }, field]

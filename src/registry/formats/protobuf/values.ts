@@ -10,8 +10,8 @@ import { pb } from './library.ts'
 import { checkWire } from './wire.ts'
 
 /**
- * Finds the message types for which a Protobuf payload is valid. The payload starts with indexes that identify its
- * type. Not all serializers number the types in the same way, so several types may have to be tried.
+ * Returns the message types that a Protobuf payload can be decoded as. The payload's prefix gives the position of its
+ * type in the schema. Serializers count positions differently, so there may be several candidates.
  */
 export function checkPayload(file: DescFile, registry: Registry, payload: Buffer) {
   const { indexes, bytes } = readIndexes(payload)
@@ -31,10 +31,10 @@ export function checkPayload(file: DescFile, registry: Registry, payload: Buffer
 }
 
 /**
- * Splits a Protobuf payload into its message type and its message bytes.
- *
- * @throws ValueError if the bytes are valid for none of the types that the payload's message indexes can refer to, or
- *   if the type remains ambiguous
+ * Splits a Protobuf payload into its message type and message bytes. The payload begins with indexes that identify the
+ * type, but serializers differ in how they number the types. So there may be several candidates, and the bytes are
+ * checked against each.
+ * @throws ValueError if no candidate fits, or if there is no way to choose between those that do
  */
 export function messageOfPayload(file: DescFile, registry: Registry, payload: Buffer, { counting }: PayloadOptions) {
   const { indexes, bytes, fitting } = checkPayload(file, registry, payload)
@@ -42,8 +42,8 @@ export function messageOfPayload(file: DescFile, registry: Registry, payload: Bu
   const types = (exact.length > 0 ? exact : fitting).map(({ type }) => type)
   const isCounted = (type: DescMessage) =>
     counting !== undefined && String(indexesOf(type, counting)) === String(indexes)
-  // If the bytes are valid for several message types, choose by `counting`, which says how the producer computes
-  // message indexes.
+  // Serializers differ in how they number a schema's message types, so the index in the payload may fit several types.
+  // In that case, go by the numbering that the producer's serializer uses.
   const type = types.length === 1 ? types[0] : types.find(isCounted)
   if (type !== undefined) return { type, bytes }
   throw new ValueError(

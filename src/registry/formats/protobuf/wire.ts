@@ -107,13 +107,14 @@ class Walk {
   }
 
   /**
-   * Checks the encoded fields of one message, up to the position `end`. For a proto2 group, `group` is its field
-   * number, and the message ends at the end tag with that number.
+   * Checks the encoded fields of one message, up to the position `end`.
+   * @param group the field number, if the message is a proto2 group. A group has no length; it runs until its END_GROUP
+   *   tag.
    */
   message(layout: Layout, end: number, group?: number): void {
     if (this.#path.length > MAX_NESTING) throw this.#error(`messages nest more than ${MAX_NESTING} levels deep`)
-    // Every declared field counts against the limit on work, even a field that is absent from the bytes, since the
-    // decoder also creates a property for an absent field.
+    // Charge the work budget for every field that the message type declares. Even fields that are absent from the
+    // message take time, because the decoder creates a property for each.
     this.#budget.spend(4 + layout.slots.size)
     const starts = new Map<number, number>()
     while (this.#at < end || group !== undefined) {

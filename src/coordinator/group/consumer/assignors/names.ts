@@ -15,8 +15,8 @@ export const assignorName = (entry: string): string =>
   /^org\.apache\.kafka\.coordinator\.group\.assignor\.(\w+)Assignor$/.exec(entry)?.[1]?.toLowerCase() ?? entry
 
 /**
- * Returns the names of the configured assignors that this broker implements. If it implements none of them, the names
- * of all its assignors are returned. The first name in the result is the default assignor.
+ * Returns the assignors that groups may use, with the default first. Configured names that this broker does not
+ * implement are dropped. If that leaves none, all built-in assignors are offered.
  */
 export function offeredAssignors(configured: readonly string[]): string[] {
   const names = new Set(configured.map(assignorName).filter((name) => ASSIGNORS.has(name)))

@@ -3,7 +3,8 @@ import { type Assignor, append, subscribersByTopic } from './assignor.ts'
 
 const NO_OWNER = -1
 /**
- * The maximum number of balancing passes over all topics when the members' subscriptions differ, as in Apache Kafka.
+ * When members subscribe to different topics, the assignor evens out their load in repeated passes. As in Apache Kafka,
+ * it stops after this many.
  */
 const MAX_PASSES = 16
 
@@ -134,8 +135,9 @@ function* leastLoaded(members: readonly number[], loads: readonly number[]): Gen
 }
 
 /**
- * Repeatedly yields the member with the lowest level. A member's level is a counter that starts at `levelOf(member)`
- * and rises by 1 each time the member is yielded.
+ * Yields members in an order that evens out their levels. A level is a counter, such as a member's number of
+ * partitions. The member with the lowest level comes next, and its level then rises by 1. If A starts at 0 and B at 2,
+ * A is yielded twice, and then they take turns.
  */
 function* byLevel(
   members: readonly number[],
