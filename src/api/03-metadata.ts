@@ -134,10 +134,7 @@ function describe(services: Services, topic: TopicImage, context: RequestContext
   }
 }
 
-/**
- * Builds a partition's entry in the Metadata response. A leader that is down, or has no endpoint for the client's
- * listener, is reported as -1 with an error code.
- */
+/** Reports the leader as -1, with an error code, if the leader is down or lacks the client's listener. */
 function describePartition(
   services: Services,
   partition: PartitionImage,

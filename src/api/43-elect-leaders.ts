@@ -30,8 +30,8 @@ export const electLeaders = (services: Services) =>
   })
 
 /**
- * Returns a response with the error at each requested partition and, from v1 on, at the top level, as Apache Kafka
- * does.
+ * Builds the response for a request that has failed as a whole. As in Apache Kafka, every requested partition gets the
+ * same error code. From v1 on, the top-level error code is set too.
  */
 function failure(
   { topicPartitions }: ElectLeadersRequest,

@@ -6,7 +6,7 @@ export interface OpenConsole {
   close(): Promise<void>
 }
 
-/** Opens the console of the nodes in this process if odradek.console.listener is set. */
+/** Starts the web console if odradek.console.listener is set. */
 export async function maybeOpenConsole(...args: Parameters<typeof openNodeConsole>): Promise<OpenConsole | undefined> {
   if (args[0]['odradek.console.listener'] === null) return undefined
   return (await import('./node-console.ts')).openNodeConsole(...args)
