@@ -49,12 +49,17 @@ t.test('the flag m makes ^ and $ match at each line, but does not change the oth
     ['(?m)$', 'a|\nb|\rc|'],
     ['(?md)^', '|a\n|b\rc'],
     ['(?md)$', 'a|\nb\rc|'],
+    ['(?m)^', '|a\r\n|b\n'],
+    ['(?m)$', 'a|\r\nb|\n|'],
+    ['(?md)^', '|a\r\n|b\n'],
+    ['(?md)$', 'a\r|\nb|\n|'],
+    ['(?m)^', ''],
     ['(?m)\\A', '|a\nb\rc'],
     ['(?m)\\z', 'a\nb\rc|'],
     ['(?m)\\Z', 'a\nb\rc|'],
   ] as const)
     t.equal(
-      new JavaPattern(source).replaceAll('a\nb\rc', () => '|'),
+      new JavaPattern(source).replaceAll(marked.replaceAll('|', ''), () => '|'),
       marked,
       source,
     )
