@@ -1,5 +1,8 @@
+import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
-import { ErrorCode } from '../../protocol/errors.ts'
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { AssertionFailure } from '../../src/base/assert.ts'
+import { type Logger, silentLogger } from '../../src/base/logger.ts'
 import { activationRecords, freshFeatureRecords } from '../../src/controller/features.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { record } from '../../src/metadata/record.ts'
@@ -8,7 +11,9 @@ import {
   clusterOf,
   controllerOver,
   createRequest,
+  decisionConfig,
   heartbeatOf,
+  ImmediateLog,
   ManualLog,
   newTopic,
   registrationOf,
@@ -115,6 +120,29 @@ t.test('CreateTopics returns REQUEST_TIMED_OUT after timeoutMs, but the topic ma
   t.match(await create, { topics: [{ name: 'a', errorCode: ErrorCode.REQUEST_TIMED_OUT }] })
   log.commit()
   t.ok(controller.image.topics.byName.has('a'))
+})
+
+t.test('the controller logs a failure of its background work, but not the loss of its leadership', async (t) => {
+  const system = createMemorySystem(1)
+  const log = new ImmediateLog()
+  const logged: unknown[] = []
+  const logger: Logger = { ...silentLogger, error: (_message, fields) => void logged.push(fields?.error) }
+  const controller = controllerOver(log, { image: clusterOf(2, 3), system, logger })
+  await controller.activate([], false)
+  const broken = new AssertionFailure('impossible')
+  for (const [brokerId, error, expected] of [
+    [2, new ProtocolError(ErrorCode.NOT_CONTROLLER), []],
+    [3, broken, [broken]],
+  ] as const) {
+    log.append = () => {
+      throw error
+    }
+    system.time.advance(decisionConfig['metadata.max.idle.interval.ms'])
+    await setImmediate()
+    t.strictSame(logged.splice(0), expected, 'in a periodic task')
+    await controller.fenceEndedBroker(controller.image.cluster.brokers.get(brokerId)!, system.clock.monotonicMs())
+    t.strictSame(logged.splice(0), expected, 'while fencing a broker whose process has ended')
+  }
 })
 
 t.test('producer ids are allocated in blocks of 1000 and never twice', async (t) => {

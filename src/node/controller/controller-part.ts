@@ -123,9 +123,8 @@ function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role:
     // inter.broker.listener.name.
     listener: listeners.interBroker || values['inter.broker.listener.name']?.toUpperCase(),
     onRefused: (broker, askedMs) => {
-      // Ask the controller to fence the broker. Errors are ignored, because the controller reports its own failures. If
-      // this node has lost leadership meanwhile, the next active controller checks the broker again.
-      if (role.isActive) role.controller.fenceEndedBroker(broker, askedMs).catch(() => {})
+      // If this node has lost its leadership meanwhile, the next active controller checks the broker again.
+      if (role.isActive) void role.controller.fenceEndedBroker(broker, askedMs)
     },
   })
   if (!values['odradek.fast.failover.enable']) return watch
