@@ -18,7 +18,7 @@ export const controllerConfig = configTable({
   'unclean.leader.election.enable': boolean({
     default: false,
     update: 'cluster-wide',
-    doc: 'Default of the topic key of the same name.',
+    doc: 'Default for the topic config of the same name.',
   }),
   'broker.session.timeout.ms': int({
     default: 9000,

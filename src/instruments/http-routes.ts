@@ -46,7 +46,7 @@ const FAULT_FIELDS = {
   handled: optional('boolean', 'Handle the request, and only lose or replace its answer.'),
   topic: optional('string', 'Only requests that name this topic.'),
   partition: optional('integer', 'Only this partition of the topic.'),
-  clientId: optional('string', 'Only requests of this client.'),
+  clientId: optional('string', 'Selects only the requests with this client id.'),
   times: optional('integer', 'Number of requests after which the fault ends.'),
   probability: optional('number', 'Share of the requests that are affected, 0 to 1.'),
   seed: optional('integer', 'Chooses the same requests in each run.'),
@@ -307,7 +307,7 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
     path: '/requests',
     doc: 'Returns the last 100 requests of each client and API.',
     fields: {
-      clientId: optional('string', 'Only requests of this client.'),
+      clientId: optional('string', 'Selects only the requests with this client id.'),
       api: optional('string', 'Only requests of this API, such as Produce.'),
     },
     returns: list(ref('Request')),

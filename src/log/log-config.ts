@@ -25,7 +25,7 @@ function defaultOf<Name extends keyof typeof topicConfig>(
   name: Name,
   changes: Partial<Pick<ConfigKey, 'inert' | 'doc'>> = {},
 ): (typeof topicConfig)[Name] {
-  return { ...topicConfig[name], synonyms: [], doc: `Default of the topic key ${name}.`, ...changes }
+  return { ...topicConfig[name], synonyms: [], doc: `Default for the topic config ${name}.`, ...changes }
 }
 
 /** The broker config keys for logs: the log directories, the periodic tasks, and the defaults of topic configs. */
@@ -103,7 +103,7 @@ export const logConfig = configTable({
   'log.flush.interval.ms': long({
     default: null,
     update: 'cluster-wide',
-    doc: 'Default of the topic key flush.ms; if unset, log.flush.scheduler.interval.ms is used.',
+    doc: 'Default for the topic config flush.ms; if unset, log.flush.scheduler.interval.ms is used.',
   }),
   'log.flush.offset.checkpoint.interval.ms': int({
     default: MINUTE_MS,
@@ -142,44 +142,44 @@ export const logConfig = configTable({
   'log.retention.hours': int({
     default: 168,
     validate: notZero,
-    doc: 'Default of the topic key retention.ms, in hours; log.retention.minutes and log.retention.ms take precedence.',
+    doc: 'Default for the topic config retention.ms, in hours; log.retention.minutes and log.retention.ms take precedence.',
   }),
   'log.retention.minutes': int({
     default: null,
     validate: notZero,
-    doc: 'Default of the topic key retention.ms, in minutes; log.retention.ms takes precedence.',
+    doc: 'Default for the topic config retention.ms, in minutes; log.retention.ms takes precedence.',
   }),
   'log.retention.ms': long({
     default: null,
     validate: notZero,
     update: 'cluster-wide',
-    doc: 'Default of the topic key retention.ms; -1 for no limit.',
+    doc: 'Default for the topic config retention.ms; -1 for no limit.',
   }),
   'log.roll.hours': int({
     default: 168,
     min: 1,
-    doc: 'Default of the topic key segment.ms, in hours; log.roll.ms takes precedence.',
+    doc: 'Default for the topic config segment.ms, in hours; log.roll.ms takes precedence.',
   }),
   'log.roll.jitter.hours': int({
     default: 0,
     min: 0,
-    doc: 'Default of the topic key segment.jitter.ms, in hours; log.roll.jitter.ms takes precedence.',
+    doc: 'Default for the topic config segment.jitter.ms, in hours; log.roll.jitter.ms takes precedence.',
   }),
   'log.roll.jitter.ms': long({
     default: null,
     validate: atLeast(0),
     update: 'cluster-wide',
-    doc: 'Default of the topic key segment.jitter.ms.',
+    doc: 'Default for the topic config segment.jitter.ms.',
   }),
   'log.roll.ms': long({
     default: null,
     validate: atLeast(1),
     update: 'cluster-wide',
-    doc: 'Default of the topic key segment.ms.',
+    doc: 'Default for the topic config segment.ms.',
   }),
   'log.segment.bytes': defaultOf('segment.bytes'),
   'log.segment.delete.delay.ms': defaultOf('file.delete.delay.ms', {
-    doc: 'Default of the topic key file.delete.delay.ms, and delay before the directory of a deleted partition is removed.',
+    doc: 'Default for the topic config file.delete.delay.ms, and delay before the directory of a deleted partition is removed.',
   }),
   'log.remote.copy.lag.bytes': defaultOf('remote.copy.lag.bytes'),
   'log.remote.copy.lag.ms': defaultOf('remote.copy.lag.ms'),

@@ -165,7 +165,7 @@ export class ProducerState {
     if (coordinatorEpoch < entry.coordinatorEpoch) {
       throw new ProtocolError(
         ErrorCode.TRANSACTION_COORDINATOR_FENCED,
-        `marker of coordinator epoch ${coordinatorEpoch} after one of ${entry.coordinatorEpoch}`,
+        `the marker's coordinator epoch ${coordinatorEpoch} is older than the current epoch ${entry.coordinatorEpoch}`,
       )
     }
   }

@@ -10,7 +10,7 @@ export const replicaConfig = configTable({
     default: 1,
     min: 1,
     update: 'cluster-wide',
-    doc: 'Minimum size of the ISR for acks=all to be accepted. Default of the topic key of the same name.',
+    doc: 'Minimum size of the ISR for acks=all to be accepted. Default for the topic config of the same name.',
   }),
   'fetch.max.bytes': int({
     default: 57671680,

@@ -136,7 +136,7 @@ t.test('IncrementalAlterConfigs', async (t) => {
     },
   )
 
-  // This test covers scenario F39 of the list in test/scenarios/README.md.
+  // Scenario F39 in test/scenarios/README.md: precedence of configs.
   t.test(
     'a topic config overrides a broker config, which overrides the cluster-wide default, which overrides the properties file',
     async (t) => {
@@ -282,7 +282,7 @@ t.test('IncrementalAlterConfigs', async (t) => {
 /** Created outside the test, so that the directory is not deleted before the test's brokers have stopped. */
 const dataDir = join(temporaryDir(), 'configs')
 
-// This test covers scenario F39 of the list in test/scenarios/README.md.
+// Scenario F39 in test/scenarios/README.md: precedence of configs.
 t.test('dynamic configs survive a restart', async (t) => {
   const first = await TestBroker.start(t, { dataDir, topics: { t: {} } })
   const { alter } = clientOf(first)

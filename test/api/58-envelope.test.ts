@@ -128,7 +128,7 @@ t.test(
   },
 )
 
-// This test covers scenario F38 of the list in test/scenarios/README.md.
+// Scenario F38 in test/scenarios/README.md: forwarding to the controller.
 t.test('the controller sees the principal and address of the client, not of the broker', async (t) => {
   const api = node('controller', { isActiveController: () => true, controller: deletes as never })
   const seen: unknown[] = []

@@ -47,7 +47,7 @@ t.test('configs, quotas, credentials and features in a cluster of three nodes', 
     t.equal(await set(3, TOPIC, 't', 'retention.ms', null), ErrorCode.NONE)
   })
 
-  // This test covers scenario F39 of the list in test/scenarios/README.md.
+  // Scenario F39 in test/scenarios/README.md: precedence of configs.
   t.test('a change of a per-broker config must be sent to that broker, and applies only to that broker', async (t) => {
     t.equal(await set(1, BROKER, '', 'log.retention.ms', '50'), ErrorCode.NONE)
     t.equal(await set(1, BROKER, '2', 'log.retention.ms', '60'), ErrorCode.INVALID_REQUEST)

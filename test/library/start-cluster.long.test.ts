@@ -64,7 +64,7 @@ t.test('topics have three replicas, and all three nodes return the same metadata
   }
 })
 
-// This test covers scenario F1 of the list in test/scenarios/README.md.
+// Scenario F1 in test/scenarios/README.md: a leader is killed under load.
 t.test('after a leader is killed, the new leader has all acknowledged records', async (t) => {
   const { node } = await cluster(t, { config: { 'min.insync.replicas': '2' }, topics: { orders: { partitions: 1 } } })
   const before = await partition(node(1).port, 'orders')
@@ -88,7 +88,7 @@ t.test('after a leader is killed, the new leader has all acknowledged records', 
   )
 })
 
-// This test covers scenario F3 of the list in test/scenarios/README.md.
+// Scenario F3 in test/scenarios/README.md: two of three replicas are stopped.
 t.test(
   'a leader that has lost all its followers fails writes with acks=all, and consumers do not see the records written with acks=1',
   async (t) => {

@@ -56,7 +56,7 @@ t.test('a record that the leader appends is committed, and the logs of all nodes
   }
 })
 
-// This test covers scenario F12 of the list in test/scenarios/README.md.
+// Scenario F12 in test/scenarios/README.md: the active controller is killed.
 t.test('a new leader has all committed records and starts its epoch with a control batch', async (t) => {
   const cluster = new QuorumCluster()
   cluster.startAll()
@@ -86,7 +86,7 @@ t.test('a new leader has all committed records and starts its epoch with a contr
   t.equal(first.claimed, undefined)
 })
 
-// This test covers scenario F13 of the list in test/scenarios/README.md.
+// Scenario F13 in test/scenarios/README.md: the active controller is isolated.
 t.test('an isolated leader resigns, and its uncommitted records are truncated', async (t) => {
   const cluster = new QuorumCluster()
   cluster.startAll()

@@ -29,7 +29,7 @@ async function write(cluster: QuorumCluster, name: string): Promise<void> {
 
 const idsOf = (node: QuorumNode) => node.quorum.voters.map(({ id }) => id)
 
-// This test covers scenario F19 of the list in test/scenarios/README.md.
+// Scenario F19 in test/scenarios/README.md: voters are added and removed.
 t.test('an observer becomes a voter, and a leader that is removed from the voters resigns', async (t) => {
   const cluster = new QuorumCluster({ joiners: [4], dynamic: true })
   cluster.startAll()
@@ -59,7 +59,7 @@ t.test('an observer becomes a voter, and a leader that is removed from the voter
   for (const node of others) t.equal(node.quorum.voters.length, 3, 'voters of the log')
 })
 
-// This test covers scenario F18 of the list in test/scenarios/README.md.
+// Scenario F18 in test/scenarios/README.md: a voter's disk comes back empty.
 t.test(
   'a voter whose disk was replaced does not vote until the node is removed from the voter set and added again',
   async (t) => {

@@ -114,7 +114,7 @@ t.test('when the retention size or time is exceeded, old snapshots and old log s
   }
 })
 
-// This test covers scenario F16 of the list in test/scenarios/README.md.
+// Scenario F16 in test/scenarios/README.md: a new broker starts from a snapshot.
 t.test(
   "a node that is too far behind gets the leader's snapshot, and then the log records that follow it",
   async (t) => {

@@ -37,7 +37,7 @@ t.test(
 
 for (const count of [2, 4]) {
   t.test(
-    `a voter that has lost its log still counts toward a majority: in a quorum of ${count}, that voter and ${count / 2} of the intact voters can elect a leader`,
+    `a voter that has lost its log still counts toward the majority in an election among ${count} voters`,
     async (t) => {
       const sim = Simulation.of(7, { count, kraftVersion: 0 })
       sim.until('a leader', () => sim.leader !== undefined)

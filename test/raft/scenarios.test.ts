@@ -11,7 +11,7 @@ const quorum = (count: number, kraftVersion: 0 | 1 = 1) => {
   return sim
 }
 
-// This test covers scenario F13 of the list in test/scenarios/README.md.
+// Scenario F13 in test/scenarios/README.md: the active controller is isolated.
 t.test('an isolated leader resigns, and its uncommitted records are truncated', async (t) => {
   const sim = quorum(3)
   const old = sim.leader!
@@ -26,7 +26,7 @@ t.test('an isolated leader resigns, and its uncommitted records are truncated', 
   t.same(old.log.entries, sim.leader!.log.entries)
 })
 
-// This test covers scenario F14 of the list in test/scenarios/README.md.
+// Scenario F14 in test/scenarios/README.md: a crash right after a vote.
 t.test('a voter remembers its vote after a crash', async (t) => {
   const sim = quorum(3)
   const [one, two, three] = sim.nodes as [TestNode, TestNode, TestNode]
@@ -41,7 +41,7 @@ t.test('a voter remembers its vote after a crash', async (t) => {
   t.match(again, { errorCode: 0, voteGranted: true }, 'the same candidate gets it again')
 })
 
-// This test covers scenario F15 of the list in test/scenarios/README.md.
+// Scenario F15 in test/scenarios/README.md: a candidate whose log is behind.
 t.test('a voter whose log is behind loses the pre-vote and does not raise the epoch', async (t) => {
   const sim = quorum(3)
   const leader = sim.leader!
@@ -59,7 +59,7 @@ t.test('a voter whose log is behind loses the pre-vote and does not raise the ep
   t.equal(ahead.raft.leadership.epoch, epoch + 1)
 })
 
-// This test covers scenario F18 of the list in test/scenarios/README.md.
+// Scenario F18 in test/scenarios/README.md: a voter's disk comes back empty.
 t.test(
   'a node whose disk was replaced by an empty one does not count as a voter until the node is removed from the voter set and added again',
   async (t) => {
@@ -89,7 +89,7 @@ t.test(
   },
 )
 
-// This test covers scenario F19 of the list in test/scenarios/README.md.
+// Scenario F19 in test/scenarios/README.md: voters are added and removed.
 t.test('an observer becomes a voter, and a leader that removes itself resigns', async (t) => {
   const sim = quorum(3)
   const first = sim.leader!
@@ -111,7 +111,7 @@ t.test('an observer becomes a voter, and a leader that removes itself resigns', 
   )
 })
 
-// This test covers scenario F20 of the list in test/scenarios/README.md.
+// Scenario F20 in test/scenarios/README.md: a node of another cluster.
 t.test(
   'requests from a node of another cluster are refused, and do not change the election state of the voters',
   async (t) => {

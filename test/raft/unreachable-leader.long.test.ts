@@ -22,7 +22,7 @@ function quorum({ seed = 7, count = 3, observers = 0 } = {}): { sim: Simulation;
 const followersOf = (sim: Simulation): TestNode[] => sim.nodes.filter((node) => node.isUp && !node.leads)
 
 for (const count of [3, 4, 5]) {
-  // This test covers scenario F12 of the list in test/scenarios/README.md.
+  // Scenario F12 in test/scenarios/README.md: the active controller is killed.
   t.test(`${count} voters replace a killed leader within the election timeout`, async (t) => {
     const late: string[] = []
     for (let seed = 1; seed <= SEEDS; seed++) {
@@ -38,7 +38,7 @@ for (const count of [3, 4, 5]) {
   })
 }
 
-// This test covers scenario F12 of the list in test/scenarios/README.md.
+// Scenario F12 in test/scenarios/README.md: the active controller is killed.
 t.test(
   'if the leader and one follower in a quorum of five are killed, the remaining voters elect a new leader within the election timeout',
   async (t) => {

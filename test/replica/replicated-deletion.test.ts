@@ -20,7 +20,7 @@ function remove(c: Cluster, offset: number, timeoutMs = 60_000) {
   return outcome
 }
 
-// This test covers scenario F32 of the list in test/scenarios/README.md.
+// Scenario F32 in test/scenarios/README.md: DeleteRecords.
 t.test('DeleteRecords completes when all live followers have the new log start', async (t) => {
   const c = await withRecords()
   c.pause(3)

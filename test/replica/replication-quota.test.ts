@@ -20,7 +20,7 @@ async function behind(config: Record<string, string>, rates: Record<string, numb
 const fetched = (c: Cluster): number => c.node(3).partition().log.sizeBytes
 
 for (const side of ['leader', 'follower'] as const) {
-  // This test covers scenario F29 of the list in test/scenarios/README.md.
+  // Scenario F29 in test/scenarios/README.md: a throttled reassignment.
   t.test(`a replica catches up at about the speed that ${side}.replication.throttled.rate allows`, async (t) => {
     const rates = { [`${side}.replication.throttled.rate`]: RATE }
     const c = await behind({ [`${side}.replication.throttled.replicas`]: side === 'leader' ? '0:1' : '0:3' }, rates)

@@ -26,7 +26,7 @@ t.test("followers copy the leader's log byte for byte, and acks=all waits for th
   }
 })
 
-// This test covers scenario F2 of the list in test/scenarios/README.md.
+// Scenario F2 in test/scenarios/README.md: a former leader truncates records that only it had.
 t.test(
   'a former leader truncates its unreplicated records, and ends up with the same log as the new leader',
   async (t) => {
@@ -58,7 +58,7 @@ t.test(
   },
 )
 
-// This test covers scenario F11 of the list in test/scenarios/README.md.
+// Scenario F11 in test/scenarios/README.md: the leader changes while nothing is written.
 t.test('a diverged log is truncated correctly after several leader epochs in which nothing was written', async (t) => {
   const c = await clusterWithTopic()
   await c.settled(c.append(['a'], { acks: 1 }))

@@ -20,7 +20,7 @@ const UPGRADE = 1
 const SAFE_DOWNGRADE = 2
 const SCRAM_SHA_256 = 1
 
-// This test covers scenario F37 of the list in test/scenarios/README.md.
+// Scenario F37 in test/scenarios/README.md: producer ids across failovers.
 t.test('producer ids are unique across restarts of controllers and brokers', async (t) => {
   const c = await scenario(t)
   const ids: number[] = []
@@ -48,7 +48,7 @@ t.test('producer ids are unique across restarts of controllers and brokers', asy
   t.equal(new Set(ids).size, ids.length, ids.join(' '))
 })
 
-// This test covers scenario F38 of the list in test/scenarios/README.md.
+// Scenario F38 in test/scenarios/README.md: forwarding to the controller.
 t.test('brokers forward requests to the active controller, also during a failover', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   t.equal(await c.createTopic('through-b1', { replicationFactor: 3 }, 1), ErrorCode.NONE)
@@ -68,7 +68,7 @@ t.test('brokers forward requests to the active controller, also during a failove
 
 const SASL = saslCluster('PLAIN,SCRAM-SHA-256', 'admin')
 
-// This test covers scenario F38 of the list in test/scenarios/README.md.
+// Scenario F38 in test/scenarios/README.md: forwarding to the controller.
 t.test(
   'brokers forward the requests of SASL users, and a newly created SCRAM user can log in and send requests',
   async (t) => {
@@ -129,7 +129,7 @@ function clientAt(c: ScenarioCluster, address: string, mechanism: string, user: 
   }
 }
 
-// This test covers scenario F38 of the list in test/scenarios/README.md.
+// Scenario F38 in test/scenarios/README.md: forwarding to the controller.
 t.test('the controller authorizes forwarded requests by the principal and address of the client', async (t) => {
   const config = { ...SASL, 'authorizer.class.name': STANDARD_AUTHORIZER, 'super.users': 'User:node;User:admin' }
   const admin = saslClient({ mechanism: 'PLAIN', user: 'admin', password: 'admin-secret' }, new SeededRandom(1))
@@ -184,7 +184,7 @@ async function valueAt(c: ScenarioCluster, id: number): Promise<[string | null, 
   return [config!.value, config!.configSource]
 }
 
-// This test covers scenario F39 of the list in test/scenarios/README.md.
+// Scenario F39 in test/scenarios/README.md: precedence of configs.
 t.test(
   'configs keep their order of precedence across a restart: topic config first, then broker config, cluster default and config file',
   async (t) => {
@@ -246,7 +246,7 @@ async function update(c: ScenarioCluster, feature: string, maxVersionLevel: numb
 const lacking = (feature: string, max: number) =>
   new Map([...SUPPORTED_FEATURES].map(([name, range]) => [name, name === feature ? { ...range, max } : range]))
 
-// This test covers scenario F40 of the list in test/scenarios/README.md.
+// Scenario F40 in test/scenarios/README.md: nodes that lack a feature level.
 t.test(
   'a node cannot join if it does not support an enabled feature level, and a registered node blocks an upgrade to a level that it does not support',
   async (t) => {
@@ -269,7 +269,7 @@ t.test(
   },
 )
 
-// This test covers scenario F40 of the list in test/scenarios/README.md.
+// Scenario F40 in test/scenarios/README.md: nodes that lack a feature level.
 t.test(
   'the controller refuses a registration or a feature upgrade that would leave a node with a feature level it does not support',
   async (t) => {

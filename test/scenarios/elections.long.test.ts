@@ -16,7 +16,7 @@ async function latest(c: ScenarioCluster, id: number) {
   return answer.topics[0]!.partitions[0]!
 }
 
-// This test covers scenario F1 of the list in test/scenarios/README.md.
+// Scenario F1 in test/scenarios/README.md: a leader is killed under load.
 t.test('after a leader is killed, the new leader has all acknowledged records', async (t) => {
   const c = await scenario(t)
   const before = c.partition()
@@ -39,7 +39,7 @@ t.test('after a leader is killed, the new leader has all acknowledged records', 
   t.equal(c.bytes(1), c.bytes(2))
 })
 
-// This test covers scenario F2 of the list in test/scenarios/README.md.
+// Scenario F2 in test/scenarios/README.md: a former leader truncates records that only it had.
 t.test(
   'a former leader removes its unreplicated records by truncating its log to the start offset of the new epoch',
   async (t) => {
@@ -63,7 +63,7 @@ t.test(
   },
 )
 
-// This test covers scenario F10 of the list in test/scenarios/README.md.
+// Scenario F10 in test/scenarios/README.md: ListOffsets right after an election.
 t.test(
   'a new leader answers ListOffsets for the latest offset with OFFSET_NOT_AVAILABLE until the high watermark reaches the start of the new epoch',
   async (t) => {
@@ -84,7 +84,7 @@ t.test(
   },
 )
 
-// This test covers scenario F11 of the list in test/scenarios/README.md.
+// Scenario F11 in test/scenarios/README.md: the leader changes while nothing is written.
 t.test(
   'a former leader that returns after several leader changes truncates the records that no other replica has',
   async (t) => {
@@ -114,7 +114,7 @@ t.test(
   },
 )
 
-// This test covers scenario F25 of the list in test/scenarios/README.md.
+// Scenario F25 in test/scenarios/README.md: the last in-sync replica fails.
 t.test(
   'a partition that loses its last in-sync replica stays offline unless an unclean leader is elected',
   async (t) => {
@@ -164,7 +164,7 @@ t.test(
   },
 )
 
-// This test covers scenario F26 of the list in test/scenarios/README.md.
+// Scenario F26 in test/scenarios/README.md: eligible leader replicas.
 t.test(
   'a replica stays eligible to lead if its removal from the ISR leaves fewer than min.insync.replicas in sync',
   async (t) => {
@@ -201,7 +201,7 @@ t.test(
   },
 )
 
-// This test covers scenario F30 of the list in test/scenarios/README.md.
+// Scenario F30 in test/scenarios/README.md: the preferred leader is elected after 300 s.
 t.test('a restarted preferred leader gets its leadership back automatically within about 300 s', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   await c.stop(1)

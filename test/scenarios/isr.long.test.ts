@@ -19,7 +19,7 @@ function watched(c: ScenarioCluster, values: string[], timeoutMs = 120_000) {
   return answer
 }
 
-// This test covers scenario F3 of the list in test/scenarios/README.md.
+// Scenario F3 in test/scenarios/README.md: two of three replicas are stopped.
 t.test(
   'while the ISR is smaller than min.insync.replicas, the leader refuses acks=all writes, and consumers do not see new acks=1 records',
   async (t) => {
@@ -41,7 +41,7 @@ t.test(
   },
 )
 
-// This test covers scenario F4 of the list in test/scenarios/README.md.
+// Scenario F4 in test/scenarios/README.md: the ISR shrinks while an acks=all write is waiting.
 t.test('a waiting append with acks=all fails if the ISR shrinks below min.insync.replicas', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.node(2).kill('written')
@@ -56,7 +56,7 @@ t.test('a waiting append with acks=all fails if the ISR shrinks below min.insync
   c.node(3).resume()
 })
 
-// This test covers scenario F5 of the list in test/scenarios/README.md.
+// Scenario F5 in test/scenarios/README.md: a follower falls behind for a short or a long time.
 t.test('a slow follower delays acks=all until it catches up or leaves the ISR', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   const now = () => c.world.time.monotonicMs()
@@ -87,7 +87,7 @@ t.test('a slow follower delays acks=all until it catches up or leaves the ISR', 
   await c.allInSync()
 })
 
-// This test covers scenario F6 of the list in test/scenarios/README.md.
+// Scenario F6 in test/scenarios/README.md: a follower catches up and rejoins the ISR.
 t.test('a follower that has caught up joins the ISR, and the partition epoch increases only once', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.node(3).kill('written')
@@ -104,7 +104,7 @@ t.test('a follower that has caught up joins the ISR, and the partition epoch inc
   t.same(last.isr, [1, 2, 3])
 })
 
-// This test covers scenario F6 of the list in test/scenarios/README.md.
+// Scenario F6 in test/scenarios/README.md: a follower catches up and rejoins the ISR.
 t.test(
   'an append with acks=all waits for a follower that the leader has proposed for the ISR, even before the controller has decided',
   async (t) => {
@@ -132,7 +132,7 @@ t.test(
   },
 )
 
-// This test covers scenario F7 of the list in test/scenarios/README.md.
+// Scenario F7 in test/scenarios/README.md: a follower fetches with a stale broker epoch.
 t.test(
   "a fetch with a broker epoch from before the broker's restart does not add the replica to the ISR",
   async (t) => {
@@ -181,7 +181,7 @@ t.test(
   },
 )
 
-// This test covers scenario F8 of the list in test/scenarios/README.md.
+// Scenario F8 in test/scenarios/README.md: a fenced broker that still fetches.
 t.test('a fenced broker that keeps fetching joins the ISR only when it is unfenced', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.cut(3, [CONTROLLER])
@@ -196,7 +196,7 @@ t.test('a fenced broker that keeps fetching joins the ISR only when it is unfenc
   t.equal(c.node(3).bootCount, 1)
 })
 
-// This test covers scenario F9 of the list in test/scenarios/README.md.
+// Scenario F9 in test/scenarios/README.md: AlterPartition with wrong epochs.
 t.test('AlterPartition is refused if its leader epoch or its partition epoch is not the current one', async (t) => {
   const c = await scenario(t)
   const before = c.partition()

@@ -7,7 +7,7 @@ import { heartbeat, register, registration } from './registrations.ts'
 
 const OTHER_CLUSTER_ID = 'YW5vdGhlci1jbHVzdGVyLQ'
 
-// This test covers scenario F20 of the list in test/scenarios/README.md.
+// Scenario F20 in test/scenarios/README.md: a node of another cluster.
 t.test(
   'the controllers refuse a node with another cluster id, and the registered brokers and the quorum leader stay the same',
   async (t) => {
@@ -33,7 +33,7 @@ t.test(
   },
 )
 
-// This test covers scenario F21 of the list in test/scenarios/README.md.
+// Scenario F21 in test/scenarios/README.md: a second process with the same node id.
 t.test(
   'a second process with the node id of a running broker cannot register until the session of that broker has ended',
   async (t) => {
@@ -54,7 +54,7 @@ t.test(
   },
 )
 
-// This test covers scenario F22 of the list in test/scenarios/README.md.
+// Scenario F22 in test/scenarios/README.md: a broker is fenced until it has caught up.
 t.test(
   'the controller unfences a broker only after the broker has read its own registration from the metadata log',
   async (t) => {
@@ -68,7 +68,7 @@ t.test(
   },
 )
 
-// This test covers scenario F22 of the list in test/scenarios/README.md.
+// Scenario F22 in test/scenarios/README.md: a broker is fenced until it has caught up.
 t.test('a broker with a long metadata log to read does not serve clients before it has caught up', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   await c.stop(2)
@@ -98,7 +98,7 @@ t.test('a broker with a long metadata log to read does not serve clients before 
   t.notOk(c.image.cluster.brokers.get(2)!.fenced)
 })
 
-// This test covers scenario F23 of the list in test/scenarios/README.md.
+// Scenario F23 in test/scenarios/README.md: controlled shutdown under load.
 t.test('the only error that producers get during a controlled shutdown is NOT_LEADER_OR_FOLLOWER', async (t) => {
   const c = await scenario(t)
   const codes = new Set<number>()
@@ -138,7 +138,7 @@ t.test('the only error that producers get during a controlled shutdown is NOT_LE
   t.equal(JSON.parse(file).brokerEpoch, Number(epoch))
 })
 
-// This test covers scenario F24 of the list in test/scenarios/README.md.
+// Scenario F24 in test/scenarios/README.md: rolling restart.
 t.test('a rolling restart neither loses nor duplicates records of idempotent producers', async (t) => {
   const c = await scenario(t)
   const workload = new Workload(c.world, [{ name: 'orders', partitions: 2, replicationFactor: 3, configs: {} }])

@@ -70,7 +70,7 @@ for (const [name, brokers, moving] of [
   ['a leader and a follower', 3, [1, 2]],
   ['a sole broker', 1, [1]],
 ] as const) {
-  // This test covers scenario F36 of the list in test/scenarios/README.md.
+  // Scenario F36 in test/scenarios/README.md: a replica moves to another log directory under load.
   t.test(`AlterReplicaLogDirs moves the replicas of ${name} under load without losing records`, async (t) => {
     const replicas = Array.from({ length: brokers }, (_, i) => i + 1)
     const topics = { t: { replicas: [replicas] } }
@@ -112,7 +112,7 @@ for (const [name, brokers, moving] of [
   })
 }
 
-// This test covers scenario F36 of the list in test/scenarios/README.md.
+// Scenario F36 in test/scenarios/README.md: a replica moves to another log directory under load.
 t.test(
   'a broker that is killed while it moves a replica to another log directory continues the move at its next start',
   async (t) => {

@@ -39,7 +39,7 @@ async function vote(c: ScenarioCluster, voter: number, candidate: number, epoch:
   return answer.topics[0]!.partitions[0]!.voteGranted
 }
 
-// This test covers scenario F12 of the list in test/scenarios/README.md.
+// Scenario F12 in test/scenarios/README.md: the active controller is killed.
 t.test('after the active controller is killed another one takes over, and no broker is fenced', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   const first = c.active
@@ -71,7 +71,7 @@ t.test('after the active controller is killed another one takes over, and no bro
   for (const { fenced } of c.image.cluster.brokers.values()) t.notOk(fenced)
 })
 
-// This test covers scenario F13 of the list in test/scenarios/README.md.
+// Scenario F13 in test/scenarios/README.md: the active controller is isolated.
 t.test('an isolated active controller resigns, and later truncates its uncommitted records', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   const first = c.active
@@ -102,7 +102,7 @@ t.test('an isolated active controller resigns, and later truncates its uncommitt
   t.same(names, ['t', 'kept'], 'the uncommitted topic is not in its log')
 })
 
-// This test covers scenario F14 of the list in test/scenarios/README.md.
+// Scenario F14 in test/scenarios/README.md: a crash right after a vote.
 t.test('a voter that crashes right after voting remembers its vote', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   const voter = others(c.active.id)[0]!
@@ -119,7 +119,7 @@ t.test('a voter that crashes right after voting remembers its vote', async (t) =
   await c.allInSync()
 })
 
-// This test covers scenario F15 of the list in test/scenarios/README.md.
+// Scenario F15 in test/scenarios/README.md: a candidate whose log is behind.
 t.test('a candidate whose log is behind does not win an election', async (t) => {
   const c = await scenario(t, { controllers: 3 })
   const leader = c.active.id
@@ -141,7 +141,7 @@ t.test('a candidate whose log is behind does not win an election', async (t) => 
   t.ok(c.components(behind).quorum.leader.id === next.id || next.id === behind)
 })
 
-// This test covers scenario F16 of the list in test/scenarios/README.md.
+// Scenario F16 in test/scenarios/README.md: a new broker starts from a snapshot.
 t.test(
   'a new broker fetches the metadata snapshot and the log records that follow it, and then registers',
   async (t) => {

@@ -8,7 +8,7 @@ const CONTROLLER = 101
 /** Idle time after which a fetch session may be evicted. */
 const EVICTION_MS = 120_000
 
-// This test covers scenario F33 of the list in test/scenarios/README.md.
+// Scenario F33 in test/scenarios/README.md: consumers read from the replica in their rack.
 t.test('a consumer reads committed records from the replica in its rack', async (t) => {
   const nodeConfig = (id: number) => ({ 'broker.rack': `r${id}` })
   const config = { 'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector' }
@@ -49,7 +49,7 @@ async function open(c: ScenarioCluster): Promise<Session> {
   return c.send(1, API_KEY.FETCH, body, { version: 12 })
 }
 
-// This test covers scenario F34 of the list in test/scenarios/README.md.
+// Scenario F34 in test/scenarios/README.md: more fetch sessions than slots.
 t.test('new fetch sessions evict idle ones when all slots are used', async (t) => {
   // The fetch session cache has eight shards, so 16 slots give each shard two. The two followers hold one slot each,
   // which leaves 14 slots for the sessions that the test opens.

@@ -24,7 +24,7 @@ async function produceMany(c: ScenarioCluster, count: number, value: string): Pr
   for (const { errorCode } of answers) if (errorCode !== ErrorCode.NONE) throw new Error(`refused with ${errorCode}`)
 }
 
-// This test covers scenario F27 of the list in test/scenarios/README.md.
+// Scenario F27 in test/scenarios/README.md: a reassignment completes or is cancelled.
 t.test(
   'a reassignment from brokers [1,2] to [3,1] completes when broker 3 is in sync, and broker 2 then deletes its log',
   async (t) => {
@@ -47,7 +47,7 @@ t.test(
   },
 )
 
-// This test covers scenario F27 of the list in test/scenarios/README.md.
+// Scenario F27 in test/scenarios/README.md: a reassignment completes or is cancelled.
 t.test('cancelling a reassignment restores the replica list that the partition had before', async (t) => {
   const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })
   await produceMany(c, 5, 'kept')
@@ -64,7 +64,7 @@ t.test('cancelling a reassignment restores the replica list that the partition h
   t.same((await c.read(1)).length, 6)
 })
 
-// This test covers scenario F28 of the list in test/scenarios/README.md.
+// Scenario F28 in test/scenarios/README.md: a reassignment that removes the leader.
 t.test('if a reassignment removes the leader, leadership moves to one of the new replicas', async (t) => {
   const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })
   await produceMany(c, 5, 'kept')
@@ -83,7 +83,7 @@ t.test('if a reassignment removes the leader, leadership moves to one of the new
   t.same(await c.read(2), [...Array.from({ length: 5 }, () => 'kept'), 'after'])
 })
 
-// This test covers scenario F29 of the list in test/scenarios/README.md.
+// Scenario F29 in test/scenarios/README.md: a throttled reassignment.
 t.test(
   'a throttled reassignment copies at about the configured rate, and does not delay appends with acks=all',
   async (t) => {

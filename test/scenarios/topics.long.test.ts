@@ -15,7 +15,7 @@ async function deleteTopic(c: ScenarioCluster, name: string): Promise<number> {
 const foldersOf = (c: ScenarioCluster, id: number): Set<string> =>
   new Set([...c.node(id).disk.files()].map(([path]) => path.split('/').slice(0, -1).join('/')))
 
-// This test covers scenario F31 of the list in test/scenarios/README.md.
+// Scenario F31 in test/scenarios/README.md: a topic is deleted and created again while a replica is down.
 t.test(
   'a broker that was down while a topic was deleted and created again does not bring back the records of the deleted topic',
   async (t) => {
@@ -51,7 +51,7 @@ t.test(
   },
 )
 
-// This test covers scenario F32 of the list in test/scenarios/README.md.
+// Scenario F32 in test/scenarios/README.md: DeleteRecords.
 t.test(
   'DeleteRecords is answered when all live replicas have the new log start offset, and that offset survives a restart',
   async (t) => {
@@ -82,7 +82,7 @@ t.test(
   },
 )
 
-// This test covers scenario F35 of the list in test/scenarios/README.md.
+// Scenario F35 in test/scenarios/README.md: one of two log directories fails.
 t.test('when one of two log directories fails, only the partitions in that directory get a new leader', async (t) => {
   const topics = { t: { replicas: [[1, 2, 3]] }, u: { replicas: [[1, 2, 3]] } }
   const config = { 'log.dirs': '/data,/more' }

@@ -47,7 +47,7 @@ function lastVoters(c: ScenarioCluster, node: SimNode): { offset: number; ids: n
 const others = (c: ScenarioCluster, ...without: number[]): SimNode[] =>
   c.world.nodes.filter(({ id, state }) => id > 100 && state === 'up' && !without.includes(id))
 
-// This test covers scenario F18 of the list in test/scenarios/README.md.
+// Scenario F18 in test/scenarios/README.md: a voter's disk comes back empty.
 t.test(
   'a voter that restarts with an empty disk is only an observer until it is removed from the voter set and added with its new directory id',
   async (t) => {
@@ -95,7 +95,7 @@ t.test(
   },
 )
 
-// This test covers scenario F19 of the list in test/scenarios/README.md.
+// Scenario F19 in test/scenarios/README.md: voters are added and removed.
 t.test('an observer can become a voter, and the leader can remove itself', async (t) => {
   const c = await scenario(t, { controllers: 3, dynamic: true })
   const first = c.active
@@ -129,7 +129,7 @@ t.test('an observer can become a voter, and the leader can remove itself', async
   t.not(c.active, first)
 })
 
-// This test covers scenario F19 of the list in test/scenarios/README.md.
+// Scenario F19 in test/scenarios/README.md: voters are added and removed.
 t.test('adding a voter needs a majority of the enlarged voter set', async (t) => {
   const c = await scenario(t, { controllers: 2, dynamic: true })
   const first = c.active
@@ -147,7 +147,7 @@ t.test('adding a voter needs a majority of the enlarged voter set', async (t) =>
   t.same(lastVoters(c, second)!.ids, [101, 102, 103])
 })
 
-// This test covers scenario F19 of the list in test/scenarios/README.md.
+// Scenario F19 in test/scenarios/README.md: voters are added and removed.
 t.test('removing a voter needs a majority of the remaining voters', async (t) => {
   const c = await scenario(t, { controllers: 3, dynamic: true })
   const first = c.active

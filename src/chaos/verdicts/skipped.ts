@@ -31,7 +31,7 @@ function checkPosition(
   for (const { client, delivered } of readers) {
     if (client.groupIds.size > 1)
       report.note(
-        `A Fetch names no group, and ${nameOf(client)} is in several groups. What it received counts for each of them, so a skipped record may go unnoticed. Give each consumer its own client id.`,
+        `A Fetch names no group, and ${nameOf(client)} is in several groups. Each of those groups is assumed to have received all records that the client fetched, so a skipped record may go unnoticed. Give each consumer its own client id.`,
       )
     if (!delivered.isExact)
       report.note(`The reads of ${partition.name} were too scattered to check all of them for skipped records.`)

@@ -70,7 +70,8 @@ const nodeConfigTable = configTable({
   'odradek.metrics.listener': string({
     default: null,
     doc: 'Second address for GET /metrics and /health, without the test controls. Needs odradek.admin.listener.',
-    validate: (text) => (parseHttpAddress(text)?.port ? undefined : 'expected host:port or a port, other than 0'),
+    validate: (text) =>
+      parseHttpAddress(text)?.port ? undefined : 'expected host:port or a port; the port must not be 0',
   }),
   'odradek.metrics.partitions': boolean({
     default: false,

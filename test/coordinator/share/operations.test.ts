@@ -43,7 +43,7 @@ t.test(
 )
 
 t.test(
-  'the share coordinator refuses to store an offset range if overlaps with stored ranges would split it into too many pieces',
+  'the share coordinator refuses a write that would split its stored offset ranges into too many pieces',
   async (t) => {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
     const available = { ...accepted(0, 2 * ofPartition), deliveryState: 0 }

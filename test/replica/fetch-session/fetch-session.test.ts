@@ -200,7 +200,7 @@ t.test('partitions that returned records move to the end of the session’s part
   )
 })
 
-// This test covers scenario F34 of the list in test/scenarios/README.md.
+// Scenario F34 in test/scenarios/README.md: more fetch sessions than slots.
 t.test('if the fetch session cache is full, a fetch succeeds without a session', async (t) => {
   const { cache } = cacheOf(8)
   for (let i = 0; i < 8; i++) t.ok(open(cache, [partition('a', i)]) > 0)

@@ -20,7 +20,7 @@ t.test(
   },
 )
 
-// This test covers scenario F4 of the list in test/scenarios/README.md.
+// Scenario F4 in test/scenarios/README.md: the ISR shrinks while an acks=all write is waiting.
 t.test('a waiting append with acks=all times out if the ISR shrinks below min.insync.replicas', async (t) => {
   const c = await clusterWithTopic()
   c.pause(2, 3)
@@ -32,7 +32,7 @@ t.test('a waiting append with acks=all times out if the ISR shrinks below min.in
   t.equal(c.node(1).partition().log.logEndOffset, 1, 'the record stays in the log')
 })
 
-// This test covers scenario F5 of the list in test/scenarios/README.md.
+// Scenario F5 in test/scenarios/README.md: a follower falls behind for a short or a long time.
 t.test('a slow follower delays acks=all, and leaves the ISR after 30 to 45 seconds', async (t) => {
   const c = await clusterWithTopic()
   c.pause(3)
@@ -54,7 +54,7 @@ t.test('a slow follower delays acks=all, and leaves the ISR after 30 to 45 secon
   t.same(c.node(1).replicas.counts().underReplicatedPartitions, 1)
 })
 
-// This test covers scenario F6 of the list in test/scenarios/README.md.
+// Scenario F6 in test/scenarios/README.md: a follower catches up and rejoins the ISR.
 t.test(
   'the leader adds a caught-up follower to the ISR with one AlterPartition request that includes the broker epochs',
   async (t) => {
@@ -95,7 +95,7 @@ t.test(
   },
 )
 
-// This test covers scenario F7 of the list in test/scenarios/README.md.
+// Scenario F7 in test/scenarios/README.md: a follower fetches with a stale broker epoch.
 t.test('a fetch with an outdated broker epoch is refused and adds no replica to the ISR', async (t) => {
   const c = await clusterWithTopic()
   c.pause(3)
@@ -115,7 +115,7 @@ t.test('a fetch with an outdated broker epoch is refused and adds no replica to 
   t.same(c.registration().isr, [1, 2, 3])
 })
 
-// This test covers scenario F8 of the list in test/scenarios/README.md.
+// Scenario F8 in test/scenarios/README.md: a fenced broker that still fetches.
 t.test('a fenced follower that keeps fetching is added to the ISR once it is unfenced', async (t) => {
   const c = await clusterWithTopic()
   c.fence(3)
@@ -127,7 +127,7 @@ t.test('a fenced follower that keeps fetching is added to the ISR once it is unf
   t.same(c.registration().isr, [1, 2, 3])
 })
 
-// This test covers scenario F9 of the list in test/scenarios/README.md.
+// Scenario F9 in test/scenarios/README.md: AlterPartition with wrong epochs.
 t.test(
   'if the controller refuses an ISR change because the leader has stale metadata, the change stays pending until the leader receives the current metadata',
   async (t) => {
@@ -149,7 +149,7 @@ t.test(
   },
 )
 
-// This test covers scenario F28 of the list in test/scenarios/README.md.
+// Scenario F28 in test/scenarios/README.md: a reassignment that removes the leader.
 t.test(
   'if AlterPartition returns NEW_LEADER_ELECTED, the old leader keeps its ISR change pending until its metadata names the new leader',
   async (t) => {
@@ -234,7 +234,7 @@ t.test(
   },
 )
 
-// This test covers scenario F10 of the list in test/scenarios/README.md.
+// Scenario F10 in test/scenarios/README.md: ListOffsets right after an election.
 t.test(
   'a new leader does not report the latest offset until the high watermark reaches the start offset of its leader epoch',
   async (t) => {

@@ -16,7 +16,7 @@ async function clusterInRacks(): Promise<Cluster> {
   return c
 }
 
-// This test covers scenario F33 of the list in test/scenarios/README.md.
+// Scenario F33 in test/scenarios/README.md: consumers read from the replica in their rack.
 t.test(
   "the leader directs a consumer to the replica in the consumer's rack, and that replica serves the fetch",
   async (t) => {
