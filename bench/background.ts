@@ -24,7 +24,7 @@ const KEYED = 'keyed'
 const TOPIC_RESOURCE = 2
 const SET = 0
 const SAMPLE_MS = 200
-/** Pause between two measurements, so that the end of one does not affect the next. */
+/** How long to pause between measurements, so that one measurement does not affect the next. */
 const SETTLE_MS = 500
 const IDLE_MS = 4000
 /**

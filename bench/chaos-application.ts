@@ -1,5 +1,5 @@
-// This program is the application that the `chaos` benchmark runs. It produces as many records as its argument says,
-// consumes them in a consumer group, and exits.
+// The application that the `chaos` benchmark runs. This program produces the number of records given on its command
+// line, consumes the records in a consumer group, and exits.
 import { setTimeout as pause } from 'node:timers/promises'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 

@@ -10,9 +10,9 @@ const APPLICATION = fileURLToPath(new URL('chaos-application.js', import.meta.ur
 const REPORT_PEAK = `data:text/javascript,process.on('exit',()=>console.error('peak',process.resourceUsage().maxRSS))`
 
 /**
- * Measures the peak memory of the command `odradek chaos` while an application writes and reads a million records. The
- * command's process holds three nodes and the recorded history of the clients' operations. Sets the exit code to 1 if
- * the peak is above the limit.
+ * Measures the peak memory of the command `odradek chaos` while an application writes and reads a million records. Sets
+ * the exit code to 1 if the peak is above the limit. The measured process holds three nodes and the recorded history of
+ * the clients' operations.
  */
 export async function chaos(): Promise<object> {
   const flags = ['--json', '--seed', '1', '--for', '10m', '--topic', 'orders:3']

@@ -12,10 +12,10 @@ export function hostAndPort(address: string): { host: string; port: number } {
 }
 
 /**
- * A minimal connection that writes bytes and passes each complete frame, without its size prefix, to a callback. It is
- * used both for brokers and for the baseline servers in raw.ts, so that all measurements include the same client
- * overhead. To keep that overhead small, all frames are read into one buffer. A frame is therefore valid only until the
- * next frame arrives.
+ * A minimal connection that writes bytes and passes each received frame, without its size prefix, to a callback. This
+ * class is used both for brokers and for the baseline servers in raw.ts, so that all measurements include the same
+ * client overhead. To keep that overhead small, all frames are read into one buffer. A frame is therefore valid only
+ * until the next frame arrives.
  */
 export class Connection {
   readonly #socket: Socket
@@ -51,7 +51,10 @@ export class Connection {
     return connection
   }
 
-  /** Opens connections to a broker one after the other, because many at once could overflow its listen backlog. */
+  /**
+   * Opens connections to a broker one after the other, because opening many at once could overflow the broker's listen
+   * backlog.
+   */
   static async openMany(address: string, count: number): Promise<Connection[]> {
     const connections: Connection[] = []
     while (connections.length < count) {

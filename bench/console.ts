@@ -221,8 +221,8 @@ async function besideProducer(
     perSecond,
     check: { apiKey: 0, version: PRODUCE_VERSION },
   })
-  // The load generator misses commands that arrive while it is still starting. Its first record in the log shows that
-  // it is ready.
+  // The load generator misses commands that arrive while it is still starting, so wait until it has produced its first
+  // record.
   while ((await endOffset()) === before) await sleep(100)
   await sleep(2000)
   for (let done = 0; done < rounds; done++) {
@@ -275,8 +275,8 @@ async function filledWithRecords({ address, output }: StartedBroker): Promise<Ca
   // measurement.
   spawnSync('sync')
   const call = routesAt(/^console: (\S+)/m.exec(output)![1]!)
-  // Warm up Node's HTTP client, so that its loading time is not measured. `about` is also the first request that the
-  // real console page makes.
+  // Warm up Node's HTTP client, so that its loading time is not measured. Use the `about` request, which the real
+  // console page also sends first.
   await call('about')
   return call
 }

@@ -15,9 +15,9 @@ const PARTITIONS = 4
 const BATCH_BYTES = 64 * 1024
 /**
  * The limits that `odradek dump` must meet for the benchmark to pass:
- * - `growth`: ten times the data may take this many times as long.
+ * - `growth`: the factor by which the running time may grow when there is ten times as much data.
  * - `megabytes`: the peak memory use.
- * - `perKcat`: the running time, relative to kcat reading the same topic.
+ * - `perKcat`: the running time, divided by the time that kcat takes to read the same topic.
  */
 const MAX = { growth: 15, megabytes: 200, perKcat: 1 }
 const LOOK_AT_MEMORY_MS = 10

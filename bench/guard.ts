@@ -126,7 +126,7 @@ function chosen(names: readonly string[]): (readonly [string, Workload])[] {
 }
 
 interface Comparison {
-  /** The result of this build divided by that of the other commit. */
+  /** This build's benchmark result divided by the result of the commit that it is compared with. */
   readonly ratio: number
   /** The relative difference between two runs of the same build. */
   readonly noise: number

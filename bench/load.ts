@@ -3,10 +3,11 @@ import { decodeResponse } from '../protocol/frame.ts'
 import { Connection } from './connection.ts'
 
 /**
- * Options for the load generator, a child process that sends a pre-encoded request over and over. It has two modes:
+ * Options for the load generator, a child process that sends a pre-encoded request over and over. The generator has two
+ * modes:
  * - By default, it keeps `inFlight` requests pending on each connection.
  * - With `perSecond`, it sends at a constant rate without waiting for responses, and measures latency.
- * The parent polls it by sending a message. Each reply has the measurements since the last poll.
+ * The parent process polls the generator by sending a message. Each reply has the measurements since the last poll.
  */
 export interface LoadOptions {
   address: string
@@ -19,8 +20,8 @@ export interface LoadOptions {
   /** The number of requests to send per second, or undefined to send as fast as possible. */
   perSecond?: number
   /**
-   * The API and version with which responses are decoded and checked for errors. It is null for the baseline servers of
-   * raw.ts, which do not speak the Kafka protocol.
+   * The API and version to use when decoding responses and checking them for errors. This field is null for the
+   * baseline servers in raw.ts, which do not speak the Kafka protocol.
    */
   check: { apiKey: 0 | 1; version: number } | null
 }
@@ -34,7 +35,7 @@ export interface LoadResult {
    * the option `perSecond` is set.
    */
   latenciesMs: number[]
-  /** The longest time in ms by which the generator has sent a request later than planned. */
+  /** The furthest that the load generator has fallen behind schedule when sending a request, in ms. */
   lateMs: number
   /** CPU time of the generator, in seconds. */
   cpuSeconds: number

@@ -76,7 +76,7 @@ export interface Settings {
   isTrial: boolean
 }
 
-/** The benches that need no other program, such as Apache Kafka. */
+/** The benchmarks that run without Apache Kafka or any other external program. */
 const OWN = { start, produce, fetch, latency, background, reset, registry, growth }
 const VERBS = { ...OWN, dump, transactions, 'tls-crowd': tlsCrowd, cost, console: consoleBench, chaos, guard, compare }
 const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost']

@@ -12,7 +12,10 @@ import { batchOf, produceRequest, sendOnce } from './workload.ts'
 const SIZES = [0, 1000, 10_000]
 const CONNECTIONS = 8
 const LOOK_UPS = 5000
-/** Number of fields in a large schema. It is close to the maximum number of declarations that the registry accepts. */
+/**
+ * The number of fields in a large schema, chosen to be close to the maximum number of declarations that the registry
+ * accepts.
+ */
 const LARGE_FIELDS = 4000
 const FLAGS = ['--schema-registry', '0']
 

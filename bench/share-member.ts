@@ -7,7 +7,7 @@ export const SHARE_TOPIC = 'jobs'
 const IDENTITY = { groupId: 'workers', memberId: 'member' }
 const GROUP_RESOURCE = 32
 
-/** A member of a share group that has locked all records of partition 0 of SHARE_TOPIC. */
+/** A share group member that has locked all records in partition 0 of SHARE_TOPIC. */
 export class ShareMember {
   readonly connection: Connection
   #topicId = ''
@@ -18,8 +18,8 @@ export class ShareMember {
   }
 
   /**
-   * Writes one batch of `count` empty records. Returns a member that has joined the share group and fetched this batch,
-   * so that it holds the locks on the records.
+   * Writes one batch of `count` empty records. Returns a share group member that has fetched this batch and therefore
+   * holds the locks on the records.
    */
   static async holding(address: string, count: number): Promise<ShareMember> {
     const member = new ShareMember(await Connection.open(address))

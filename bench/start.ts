@@ -50,8 +50,8 @@ async function startAgainst(commit: string, rounds: number): Promise<object> {
     const pairs = []
     for (let at = 0; at <= rounds; at++) {
       const sums = { own: { readyMs: 0, firstAckMs: 0 }, other: { readyMs: 0, firstAckMs: 0 } }
-      // Each build runs twice, in mirrored order, so that neither gains if the machine gets steadily slower or faster
-      // during the round.
+      // Each build runs twice, in the order A, B, B, A, so that neither build has an advantage if the machine gets
+      // steadily slower or faster during the round.
       for (const version of ['own', 'other', 'other', 'own'] as const) {
         const { readyMs, firstAckMs } = await withBroker(timesOf, TOPIC_ARGS, binaries[version])
         sums[version].readyMs += readyMs / 2

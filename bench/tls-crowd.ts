@@ -19,8 +19,8 @@ const HALF_OPEN = 1000
 const AT_A_TIME = 20
 
 /**
- * Measures how thousands of other open TLS connections affect the speed of one client's requests and handshakes, and
- * the broker's memory use.
+ * Opens thousands of TLS connections to a broker. Measures how these connections affect the broker's memory use, and
+ * how much they slow down another client's requests and handshakes.
  */
 export async function tlsCrowd({ seconds }: Settings): Promise<object> {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))

@@ -28,8 +28,8 @@ export function transactions({ rounds }: Settings): Promise<object> {
 }
 
 /**
- * Runs the transactions on each broker in each round. Returns one array per round, which holds each broker's time in
- * milliseconds.
+ * Runs the transactions against every broker, once per round. The result has one array per round, with the number of
+ * milliseconds that each broker took.
  */
 async function measure(rounds: number, brokers: readonly string[]): Promise<readonly (readonly number[])[]> {
   const args = [SOURCE, rounds, TRANSACTIONS, RECORDS, ...brokers].map(String)

@@ -13,7 +13,8 @@ const TIMEOUT_MS = 30_000
 const RECORD_BYTES = 1024
 
 /**
- * @param replicas the replication factor, or for each partition the broker ids of its replicas, with the leader first
+ * @param replicas either the replication factor, or the ids of the brokers that will host every partition, with the
+ *   leader first
  */
 export async function createTopic(
   address: string,

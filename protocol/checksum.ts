@@ -51,8 +51,8 @@ function nativeChecksums({ length }: Buffer): NativeChecksums | null {
 let folder: Crc32cFolder | null | undefined
 
 /**
- * Returns the shared WebAssembly helper for fast checksums, or null if it cannot run in this process. It "folds" a
- * large buffer into a small one with the same CRC-32C.
+ * Returns the shared WebAssembly helper for fast checksums, or null if the helper cannot run in this process. The
+ * helper "folds" a large buffer into a small one with the same CRC-32C.
  */
 function crc32cFolder(): Crc32cFolder | null {
   if (folder === undefined) {

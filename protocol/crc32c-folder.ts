@@ -11,15 +11,18 @@ const DEGREE = 5275
 /** The input is processed in chunks of this size, which is small enough to stay in the processor's cache. */
 const CHUNK_BYTES = 32 * 1024
 /**
- * Each chunk of input is copied to this address in the WebAssembly memory. The bytes just below it hold the tail of the
- * previous chunk.
+ * Each chunk of input is copied to this address in the WebAssembly memory. The bytes just before this address hold the
+ * tail of the previous chunk.
  */
 const CHUNK_AT = 8 * 1024
 const HISTORY_AT = CHUNK_AT - DEGREE
 /** The address of the result in the WebAssembly memory. */
 const RESULT_AT = 48 * 1024
 
-/** The exports of the WebAssembly module that runs the XOR loop of `Crc32cFolder`. Its source is crc32c-folding.wat. */
+/**
+ * The exports of the WebAssembly module that runs the XOR loop of `Crc32cFolder`. The module's source is
+ * crc32c-folding.wat.
+ */
 interface Folding {
   memory: { buffer: ArrayBuffer }
   fold(at: number, end: number, history: number): void
@@ -44,9 +47,9 @@ export class Crc32cFolder {
   }
 
   /**
-   * Shrinks a long input to a few kilobytes, from which its CRC-32C is faster to compute. To finish, call `crc32c` on
-   * the returned buffer with the initial checksum 0xffffffff. The buffer has DEGREE bytes, and the next call overwrites
-   * it.
+   * Shrinks a long input to a buffer of a few kilobytes (DEGREE bytes), from which the input's CRC-32C can be computed
+   * faster. To get the checksum, call `crc32c` on the returned buffer with the initial checksum 0xffffffff. The next
+   * call to `shorten` overwrites the buffer.
    * @param bytes the input, at least DEGREE + 4 bytes long
    * @param sofar the checksum of the data that precedes the input, or 0
    */

@@ -6,8 +6,8 @@ import { Reader } from './wire/reader.ts'
 import { Writer } from './wire/writer.ts'
 
 /**
- * This file encodes and decodes requests and responses. On the wire each is a frame that consists of an int32 size, a
- * header and a body. The encoders write the size, while the decoders expect a frame without it.
+ * This file encodes and decodes requests and responses. On the wire, each message is a frame: an int32 size prefix, a
+ * header and a body. The encoders write the size prefix, but the decoders expect the prefix to have been stripped.
  */
 
 export interface RequestFrame {

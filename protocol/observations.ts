@@ -1,7 +1,7 @@
-// This file defines the diagnostic data that an Odradek broker collects about its clients, and how a tool requests it.
-// Kafka has no API for this, so the tool sends DescribeConfigs for the broker with a special config key. Odradek
-// responds with JSON, split across the values of several config entries. Apache Kafka responds with no entries. Times
-// are milliseconds since 1970 by the broker's clock.
+// This file defines the diagnostic data that an Odradek broker collects about its clients, and how a tool requests that
+// data. Kafka has no API for this purpose, so the tool uses DescribeConfigs to ask for a special broker config key.
+// Odradek responds with JSON, split across the values of several config entries. Apache Kafka responds with no entries.
+// Times are in milliseconds since 1970, according to the broker's clock.
 
 /** A client that the broker has seen. Connections with the same client id, host and listener count as one client. */
 export interface ObservedClient {
@@ -51,8 +51,8 @@ export interface ObservedRequests {
 }
 
 /**
- * A pseudo API name for connections that the broker closed before the client had logged in. It lets diagnostics list
- * them along with failed requests.
+ * A pseudo API name for connections that the broker closed before the client had logged in. Diagnostics use this name
+ * to list such connections along with failed requests.
  */
 export const LOGIN = 'Login'
 /**
@@ -72,8 +72,8 @@ export const LOGIN_ERROR = {
 export interface Refusal {
   readonly api: string
   /**
-   * The name of the error. The broker normally forgets an error once the client's request succeeds. It keeps fencing
-   * errors, though: two producers can share a client id, so one may succeed while the other stays fenced.
+   * The name of the error. The broker normally forgets an error once the client's request succeeds. Fencing errors are
+   * kept, though, because two producers can share a client id, and one may succeed while the other stays fenced.
    */
   readonly error: string
   readonly topic?: string | undefined
@@ -132,7 +132,7 @@ export interface ClientEvidence {
    */
   readonly hasArrived: boolean
   /**
-   * Set if the client seems unable to reach the brokers at their advertised addresses. The sign is that it asks for the
+   * Set if the client seems unable to reach the brokers at their advertised addresses. Such a client asks for the
    * addresses several times within seconds, but never gets past bootstrapping.
    */
   readonly search?: { readonly listener: string; readonly addresses: readonly string[]; readonly sinceMs: number }
@@ -179,7 +179,7 @@ export interface PartitionEvidence {
   readonly earlierEnd?: number | undefined
   /**
    * Describes records that no consumer has read, because the partition's first consumer started at the end of the log.
-   * `offset` is where it started. The field is cleared as soon as any consumer reads an earlier record.
+   * `offset` is where that consumer started. `skip` is cleared as soon as any consumer reads an earlier record.
    */
   readonly skip?: { readonly clientId: string; readonly offset: number; readonly atMs: number } | undefined
   /**
@@ -189,7 +189,7 @@ export interface PartitionEvidence {
   readonly gaps?: readonly { readonly clientId: string; readonly from: number; readonly to: number }[] | undefined
   /**
    * Set if an open transaction is holding back a read_committed consumer that has recently fetched from this partition.
-   * The value is the consumer's client id. If there are several, it names the one that fetched last.
+   * The value is the consumer's client id. If several consumers are held back, the one that fetched last is reported.
    */
   readonly committedReader?: string | undefined
   /** Set if the partition's compaction is at least ten minutes overdue. */
@@ -213,7 +213,7 @@ export interface TruncationEvidence {
    */
   readonly reason: 'acks=1' | 'replicated' | 'unknown'
   readonly leaderEpoch: number
-  /** The removed records had the offsets from `from` (inclusive) to `to` (exclusive). */
+  /** The offsets of the removed records start at `from` (inclusive) and end at `to` (exclusive). */
   readonly from: number
   readonly to: number
   readonly records: number
@@ -227,7 +227,10 @@ export interface Evidence {
   readonly partitions: readonly PartitionEvidence[]
   /** The topics that this broker has created because a client asked for their metadata. */
   readonly autoCreated: readonly { readonly topic: string; readonly clientId: string; readonly atMs: number }[]
-  /** The log truncations on this broker in the last 30 minutes that may have deleted acknowledged records. */
+  /**
+   * The log truncations that may have deleted acknowledged records on this broker. Only those of the last 30 minutes
+   * are listed.
+   */
   readonly truncations: readonly TruncationEvidence[]
   /** The replicated partitions that this broker leads and that a client writes to with acks=1. */
   readonly acksOne: readonly { readonly topic: string; readonly partition: number; readonly clientId: string }[]

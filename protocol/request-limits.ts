@@ -8,9 +8,9 @@ export const REQUEST_LIMITS = {
   /** The maximum total number of array elements and tagged fields in a request. */
   elements: 1_000_000,
   /**
-   * The maximum number of array elements that the broker processes without yielding to the event loop. It splits a
-   * larger request into pieces within this limit, for example by topic or group, and refuses the request if that is
-   * impossible.
+   * The maximum number of array elements that the broker processes without yielding to the event loop. A larger request
+   * is split, for example by topic or group, into pieces that stay within this limit. If that is impossible, the
+   * request is refused.
    */
   pieceElements: 100_000,
   /**
@@ -20,8 +20,8 @@ export const REQUEST_LIMITS = {
    */
   elementTextBytes: 1024 * MIB,
   /**
-   * The maximum size of a response that is built in parts. The broker does that for requests with many independent
-   * items, such as DescribeGroups with a long list of groups.
+   * The maximum size of a response that is built in parts. The broker builds a response in parts when the request has
+   * many independent items, such as DescribeGroups with a long list of groups.
    */
   responseBytes: 128 * MIB,
   /** The maximum total size of the batches of one Produce request after decompression. */
@@ -33,13 +33,13 @@ export const REQUEST_LIMITS = {
   /** A Produce response lists up to this many invalid records. After that, it lists only one per rejected batch. */
   recordErrors: 1000,
   /**
-   * Fetch versions below 4 need their records converted to a legacy message format. This limits the bytes converted per
-   * request. The last batch may overshoot the limit.
+   * The maximum number of bytes that are converted to a legacy message format for one request. Fetch versions below 4
+   * need this conversion. The last batch may overshoot the limit.
    */
   convertedBytes: 16 * MIB,
 } as const
 
-/** Limits on the work and memory that all requests in progress on a broker may cause together. */
+/** Limits on the combined work and memory use of all requests that a broker is currently handling. */
 export const BROKER_LIMITS = {
   /**
    * A request with more array elements than this counts as large. The broker interleaves a large request with other
@@ -52,8 +52,8 @@ export const BROKER_LIMITS = {
    */
   elements: 2_000_000,
   /**
-   * Some large responses are built in several steps, such as DescribeGroups for many groups. This limits the total size
-   * of all such unfinished responses on a broker.
+   * The limit on the total size of the responses that a broker is still building. Only large responses that are built
+   * in several steps count, such as a DescribeGroups response for many groups.
    */
   responseBytes: 256 * MIB,
   /**

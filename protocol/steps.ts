@@ -1,7 +1,7 @@
 /**
- * A long computation without I/O, written as a generator so that its caller can do other work between the steps. Each
- * step yields the number of bytes that it has read or decompressed. To abandon the computation and free its memory,
- * leave the `for` loop over the generator or call its `return` method.
+ * A long computation without I/O, written as a generator so that the caller can do other work between the steps. Each
+ * step yields the number of bytes that it has read or decompressed. The caller can abandon the computation and free its
+ * memory by breaking out of the `for` loop over the generator, or by calling the generator's `return` method.
  */
 export type Steps<Result> = Generator<number, Result, void>
 

@@ -7,7 +7,8 @@ import { promisify } from 'node:util'
  * @param work code to run while the broker is up; it can use the variable `broker`
  */
 export async function scriptsLoadedByBroker(entry = 'index.js', work = ''): Promise<string> {
-  // The URLs are printed at the end: console.log loads modules itself, and fails if it is called again meanwhile.
+  // Collect the URLs and print them at the end. Printing each URL as its script loads would fail, because console.log
+  // itself loads modules and must not be called again while doing so.
   const script = `import { Session } from 'node:inspector'
     const broker = await (await import('./dist/src/${entry}')).startBroker()
     ${work}

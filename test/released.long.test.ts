@@ -84,7 +84,7 @@ async function switchConsumerProtocolOn(t: Test, port: number, release: string, 
   if (/^group\.version +0 /m.test(levels)) t.equal(await reader.visit(groupId), ErrorCode.UNSUPPORTED_VERSION)
   t.match(await features('set', 'group.version=1'), { code: 0, stdout: 'Feature group.version is at level 1.\n' })
   let code = await reader.visit(groupId)
-  // The join is retried, because in a cluster the coordinator learns of the new feature level a moment later.
+  // Retry the join, because in a cluster the new feature level may take a moment to reach the group coordinator.
   while (code === ErrorCode.UNSUPPORTED_VERSION) code = await reader.visit(groupId)
   t.equal(code, ErrorCode.NONE)
 }

@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path'
 import t from 'tap'
 
 /**
- * Creates a directory for all tests of one file, and removes it when the process has run its tests. A top-level
- * `t.testdir()` is unsafe for this: test files in the same process would get the same directory and wipe each other's
- * files.
- * @param files the contents of files to create, by their paths within the directory
+ * Creates a directory for all tests in one file, and removes the directory when the process has finished its tests. A
+ * top-level `t.testdir()` would be unsafe, because test files in the same process would get the same directory and wipe
+ * each other's files.
+ * @param files the files to create. Maps each path within the directory to that file's content.
  */
 export function temporaryDir(files: Record<string, string | Buffer> = {}): string {
   const dir = realpathSync(mkdtempSync(join(tmpdir(), 'odradek-tests-')))

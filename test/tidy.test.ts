@@ -46,8 +46,8 @@ const REAL_PORTS = /^src\/base\/system\//
 const PROCESS_FOLDERS = /^src\/(?:dump|node|instruments|console|library|process|cli|executable)\//
 
 /**
- * Files that are exempt from the ban on direct disk access. They have to read an npm package's code themselves, because
- * `import` cannot load it.
+ * Files that are exempt from the ban on direct disk access. These files have to read an npm package's code from disk,
+ * because `import` cannot load that code.
  */
 const PACKAGE_LOADERS = ['protocol/compression/packages.ts']
 
@@ -101,8 +101,8 @@ function importsOf(source: string): Import[] {
 }
 
 /**
- * Returns the folder under which a file is listed in the import table of ARCHITECTURE.md. For files directly in src/ it
- * is `src`.
+ * Returns the folder under which a file is listed in the import table of ARCHITECTURE.md. For a file directly in src/,
+ * the result is `src`.
  */
 function folderOf(path: string): string {
   const [top = '', folder = ''] = path.split('/')
@@ -188,7 +188,7 @@ const DECISIONS = readdirSync('docs/adr').map((name) => `ADR ${Number.parseInt(n
 const NO_REFERENCES = ['V8', 'S3']
 
 /**
- * Finds references in a file to decision records or test scenarios that do not exist. References look like `ADR 14` or
+ * Searches a file for references to nonexistent decision records or test scenarios. References look like `ADR 14` or
  * `scenario F1`. Inside test/scenarios, a scenario's id alone is accepted too.
  */
 function unknownReferences(path: string, source: string): string[] {

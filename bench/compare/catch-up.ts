@@ -12,14 +12,14 @@ const FOLLOWER = 2
 const POLL_MS = 20
 const TIMEOUT_MS = 120_000
 /**
- * The pause after the follower's replicas are removed at the end of a measurement. It gives the follower time to notice
- * and to start deleting their files.
+ * How long to pause after removing the follower's replicas at the end of a measurement. The pause gives the follower
+ * time to notice the removal and to start deleting the log files.
  */
 const REMOVAL_MS = 500
 
 /**
- * Measures how fast new replicas catch up, by giving each partition a second replica. It reports the time until all are
- * in sync, and the CPU time of all nodes. The leader serves the records from its page cache.
+ * Gives each partition a second replica, and measures how fast the new replicas catch up. Reports the time until all
+ * replicas are in sync, and the CPU time of all nodes. The leader serves the records from its page cache.
  */
 export const catchUp: Workload = {
   partitions: PARTITIONS,
@@ -36,8 +36,8 @@ export const catchUp: Workload = {
 }
 
 /**
- * Reassigns every partition of `topic` to the nodes in `replicas`. Returns the time until exactly those nodes are the
- * in-sync replicas.
+ * Reassigns every partition of `topic` to the nodes in `replicas`. Returns how long it takes until the ISR consists of
+ * exactly those nodes.
  */
 async function reassign({ contender, topic }: Run, replicas: number[]): Promise<{ seconds: number }> {
   const connection = await Connection.open(contender.bootstrap[0]!)

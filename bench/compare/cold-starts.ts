@@ -15,7 +15,7 @@ import type { Row } from './testbed.ts'
 import { RECORD_BYTES } from './values.ts'
 
 const FIRST_REQUESTS = 1000
-/** Cold-start measurements are short, so they run this many times the usual number of rounds. */
+/** Cold-start measurements are short, so the usual number of rounds is multiplied by this factor. */
 const ROUNDS_FACTOR = 3
 
 /**

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cpuSeconds, jitSeconds, residentMiB } from '../child.ts'
 
-/** A running broker or cluster of one of the programs that are compared. */
+/** One side of a benchmark comparison: a running broker or cluster. */
 export interface Contender {
   readonly bootstrap: readonly string[]
   readonly tlsBootstrap?: string | undefined

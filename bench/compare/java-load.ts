@@ -22,7 +22,7 @@ export class JavaLoad {
     this.#program = new Program({ command, args: [SOURCE] })
   }
 
-  /** Sends a command to the Java load generator (Load.java), and returns the result that it has measured. */
+  /** Sends a command to the Java load generator (Load.java), and returns the generator's measurements. */
   async run(...words: readonly (string | number)[]): Promise<JavaResult> {
     this.#program.child.stdin!.write(`${words.join('\t')}\n`)
     const at = this.#answers++

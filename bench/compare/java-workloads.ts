@@ -1,4 +1,4 @@
-// Workloads of Apache Kafka's Java clients, which run in Load.java.
+// Benchmark workloads that use Apache Kafka's Java clients. The Java side is in Load.java.
 import { API_KEY } from '../../protocol/api/index.ts'
 import { RESOURCE } from '../../src/metadata/image.ts'
 import { Connection } from '../connection.ts'

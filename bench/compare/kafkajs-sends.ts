@@ -1,5 +1,6 @@
-// Sends each line of FILE with a separate, awaited `send` of kafkajs, and prints how many seconds that took. Usage:
-// node kafkajs-sends.js BOOTSTRAP TOPIC FILE
+// Uses kafkajs to produce each line of FILE, awaiting a separate `send` call per line. Prints the total time in
+// seconds.
+// Usage: node kafkajs-sends.js BOOTSTRAP TOPIC FILE
 import { readFileSync } from 'node:fs'
 import kafkajs from 'kafkajs'
 

@@ -19,8 +19,8 @@ const INSTALL = `source "$0"
   fi`
 
 /**
- * Makes sure that the benchmark runs on Node 24 or later. On an older version, it reruns the command under Node 24 and
- * then exits.
+ * Makes sure that the benchmark runs on Node 24 or later. On an older version, this function reruns the command under
+ * Node 24 and then exits.
  */
 export function moveToNewerNode(): void {
   if (Number.parseInt(process.versions.node, 10) >= MAJOR) return

@@ -17,8 +17,8 @@ export async function rebalanceMs(address: string, groupId: string, count: numbe
   const members = (await Connection.openMany(address, count)).map((connection) => new Member(connection, groupId))
   const [first, ...others] = members
   await until(TIMEOUT_MS, 'the group had no coordinator', () => first!.askForId(), Boolean)
-  // A new group's first rebalance does not wait for all members, so get it out of the way before measuring. The
-  // argument is just a round number that the measured rounds do not use.
+  // A new group's first rebalance does not wait for all members, so get that rebalance out of the way before measuring.
+  // The argument identifies the round, and only needs to differ from the numbers of the measured rounds.
   await first!.rebalance(REBALANCES)
   for (const member of others) await member.askForId()
   const times: number[] = []
@@ -61,7 +61,7 @@ class Member {
 
   /**
    * Sends JoinGroup with new metadata in each round, to force a rebalance. With unchanged metadata, only the group
-   * leader could trigger one.
+   * leader could trigger a rebalance.
    */
   #join(round: number) {
     return this.connection.call(API_KEY.JOIN_GROUP, 5, {

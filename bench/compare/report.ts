@@ -55,8 +55,8 @@ function headOf({ rounds, megabytes, seconds }: Settings): string {
 }
 
 /**
- * Maintains the table of results in docs/performance.md. The table starts empty, unless `--merge` was given, in which
- * case it keeps its existing rows.
+ * Maintains the table of results in docs/performance.md. With `--merge`, the existing rows are kept. Otherwise the
+ * table starts empty.
  */
 export class ResultTable {
   readonly #head: string

@@ -13,8 +13,8 @@ const topicsOf = (partitions: number): string[] =>
   Array.from({ length: partitions / TOPIC_PARTITIONS }, (_, at) => `idle-${at}`)
 
 /**
- * Defines a benchmark of the restart time of a node with `partitions` empty partitions. These benchmarks share their
- * nodes and only ever add partitions, so they must run from smallest to largest.
+ * Defines a benchmark that measures how long a node with `partitions` empty partitions takes to restart. All restart
+ * benchmarks use the same nodes, and partitions are never removed, so the benchmarks must run from smallest to largest.
  * @param maxRounds caps the number of restarts, for sizes at which Apache Kafka is slow to start
  */
 export const restartRow = (name: string, partitions: number, maxRounds = Number.POSITIVE_INFINITY): Row => ({

@@ -137,7 +137,10 @@ const memoryRow = (name: string, pair: PairName): Row => ({
   measure: async (testbed) => [(await testbed.contenders(pair)).map(memoryOf)],
 })
 
-/** All rows, in the order in which they run. The rows that matter most come first, in case a run is cut short. */
+/**
+ * All benchmarks, one for each row of the comparison, in the order in which they run. The most important ones come
+ * first, in case a run is cut short.
+ */
 export const ROWS: readonly Row[] = [
   SMALL_TEST_ROW,
   ...rowsOn('one node', PRODUCING),

@@ -43,8 +43,8 @@ const WARM_UPS: Partial<Record<PairName, readonly Workload[]>> = {
   'three nodes': [manySmallRequests],
 }
 /**
- * The benchmark gives up starting the two brokers under comparison after this many failures, because each attempt can
- * take minutes. The remaining measurements on those brokers then fail immediately.
+ * After this many failed attempts to start a pair of brokers, the benchmark stops trying, because each attempt can take
+ * minutes. The remaining measurements on that pair then fail immediately.
  */
 const MAX_FAILED_STARTS = 2
 
@@ -110,8 +110,8 @@ export class Testbed {
   }
 
   /**
-   * Stops the Java clients and the brokers of a failed measurement, since the clients may still be sending requests.
-   * Later measurements restart them as needed.
+   * Stops the Java clients and the brokers after a measurement has failed, since the clients may still be sending
+   * requests. Later measurements restart the clients and brokers as needed.
    */
   async discard(pair: PairName | undefined): Promise<void> {
     await this.#java?.end()

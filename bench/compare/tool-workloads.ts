@@ -29,7 +29,7 @@ async function kcat({ contender }: Run, args: readonly string[]): Promise<{ seco
   return { seconds: (performance.now() - startMs) / 1000 }
 }
 
-/** Returns a workload in which kcat produces each line of a file of JSON lines as a record. */
+/** Returns a workload in which kcat reads a JSON Lines file and produces one record per line. */
 export const kcatProduce = (...flags: string[]): Workload => ({
   partitions: PARTITIONS,
   share: 0.5,

@@ -5,7 +5,7 @@ import { SeededRandom } from '../../src/testing/seeded-random.ts'
 
 export const RECORD_BYTES = 1000
 /**
- * The size of the pool of record values that producers cycle through. It is larger than a batch, because repeated
+ * The size of the pool of record values that producers cycle through. The pool is larger than a batch, because repeated
  * values within a batch would compress unrealistically well.
  */
 const DISTINCT_BYTES = 8_000_000

@@ -3,8 +3,8 @@ import { type Contender, cpuSecondsOf, type Figures, jitSecondsOf } from './cont
 /** A measured value counts as improved if it beats the value of every earlier round by more than this fraction. */
 const IMPROVEMENT = 0.03
 /**
- * These two thresholds say when the JIT compiler counts as idle, and when as nearly done. Both are fractions of the
- * JVM's CPU time.
+ * Two thresholds for the fraction of the JVM's CPU time that the JIT compiler uses. Below the first threshold, the
+ * compiler counts as idle. Below the second, it counts as nearly done.
  */
 const IDLE_JIT_SHARE = 0.02
 const LOW_JIT_SHARE = 0.1

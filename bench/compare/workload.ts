@@ -18,7 +18,10 @@ const JAVA_BATCH_BYTES = 16 * 1024
  * partition only after its pending Fetch has returned, which takes up to 500 ms.
  */
 const FOLLOWER_START_MS = 1500
-/** The time from the deletion of a topic until Odradek and Apache Kafka begin to remove the topic's files. */
+/**
+ * How long the benchmark waits after deleting a topic. By then, Odradek and Apache Kafka have begun to remove the
+ * topic's files.
+ */
 const DELETION_MS = 150
 const SERVED_WITHIN_MS = 300_000
 
@@ -57,8 +60,8 @@ let names = 0
 
 /**
  * Waits until every partition's leader answers ListOffsets. Metadata alone is not enough, because Apache Kafka
- * announces a leader before its log exists. A producer that starts too early may have its first batch rejected and its
- * second accepted. Every retry of the first is then out of sequence.
+ * announces a leader before the leader has created its log. If a producer starts too early, its first batch may be
+ * rejected and its second batch accepted. Every retry of the first batch is then out of sequence.
  */
 export async function untilServed({ bootstrap }: Contender, topic: string, partitions: number): Promise<void> {
   const ask = () => Promise.all(bootstrap.map((address) => endOffsets(address, topic, partitions)))

@@ -10,16 +10,16 @@ export type Load = (broker: StartedBroker) => Promise<string>
 /** An input that is expensive for a broker. Each case gets a broker of its own. */
 export interface CostCase {
   /**
-   * Flags for `odradek start`. If a flag starts an HTTP server, your `load` function must parse the server's address
-   * from `broker.output`.
+   * Flags for `odradek start`. If a flag starts an HTTP server, the case's `load` function must parse the server's
+   * address from `broker.output`.
    */
   readonly flags?: readonly string[]
   /** Sets up the broker before the expensive input is sent. Stalls of the broker during this step are not measured. */
   prepare?(broker: StartedBroker): Promise<unknown>
   readonly load: Load
   /**
-   * If true, the benchmark restarts the broker after `load` has finished. It then also measures the broker's slowest
-   * response time in the first two seconds after the restart.
+   * If true, the benchmark restarts the broker after `load` has finished, and also measures the broker's slowest
+   * response in the first two seconds after the restart.
    */
   readonly restarts?: boolean
 }

@@ -1,11 +1,14 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
-/** A benchmark case that checks how a cost grows. It is measured at the size `n` and at ten times that size. */
+/**
+ * A benchmark case that checks how an operation's cost grows with the size of the input. The cost is measured at size
+ * `n` and at ten times that size.
+ */
 export interface GrowthCase {
   readonly n: number
   /**
-   * What the case must achieve when its input grows tenfold. Either its cost grows by at most the factor `ratio`, or it
-   * blocks the event loop for at most `stallMs` at a time.
+   * The limit that the benchmark case must meet when its input grows tenfold. `ratio` is the largest factor by which
+   * the cost may grow. `stallMs` is the longest that the event loop may be blocked at a time.
    */
   readonly limit: { ratio: number } | { stallMs: number }
   /**

@@ -173,7 +173,9 @@ export class SharedNode {
 /** Runs one of the Java programs in this folder, and resolves to its stdout. */
 export const java = (...args) => run([...JAVA, ...args])
 
-/** Resolves to the stdout of a command. Rejects with its whole output if it fails. */
+/**
+ * Runs a command and resolves to its stdout. If the command fails, the promise rejects with the command's whole output.
+ */
 function run([command, ...args]) {
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
   let [stdout, stderr] = ['', '']

@@ -15,8 +15,8 @@ const CONFIG = {
 }
 const APACHE = 2
 /**
- * The test cluster has one Odradek node and one Apache Kafka node. The key says which of them is the controller. The
- * value holds the `process.roles` of both nodes, Odradek first.
+ * The test cluster has one Odradek node and one Apache Kafka node. Each key of this object says which node is the
+ * controller. Each value holds the `process.roles` of both nodes, Odradek first.
  */
 const ROLES = {
   Odradek: [['broker', 'controller'], ['broker']],

@@ -1,10 +1,10 @@
-// Computes which records `odradek chaos` must report as lost, duplicated or otherwise mishandled. To do so, it compares
-// the event log of the sample application (the "shop") with the content of the topics after the run.
+// Computes which records `odradek chaos` must report as lost, duplicated or otherwise mishandled. To do so, this module
+// compares the event log of the sample application (the "shop") with the content of the topics after the run.
 import assert from 'node:assert/strict'
 
 /**
- * Works out which records `odradek chaos` should report. For each kind of problem, such as `lost`, it returns the keys
- * that must be reported (`certain`) and those that may be (`possible`).
+ * Works out which records `odradek chaos` should report. For each kind of problem, such as `lost`, the result lists the
+ * keys that must be reported (`certain`) and the keys that may be reported (`possible`).
  * @param account the application's event log, with an event and a key on each line
  * @param topics the committed records of the topics `orders` and `invoices`
  */
@@ -20,16 +20,17 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // The failed writes that the application did not retry. If a broker refused the write, `odradek chaos` must report
-    // it. If the write got no response, reporting it is optional, because it may never have reached a broker.
+    // The failed writes that the application did not retry. `odradek chaos` must report the writes that a broker
+    // refused. Reporting is optional for writes that got no response, because those writes may never have reached a
+    // broker.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // A record is 'skipped' if no broker ever sent it to the consumer. An unread record is only possibly skipped,
-    // because the client library may have fetched and dropped it. That is ruled out for records written while the
-    // restarted consumer was still rejoining its group.
+    // A record is 'skipped' if no broker ever sent it to the consumer. An unread record was certainly skipped if it was
+    // written while the restarted consumer was still rejoining its group. Other unread records were only possibly
+    // skipped, because the client library may have fetched and dropped them.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
-    // Orders that the application invoiced twice. `odradek chaos` must report them (`certain`). If the order itself
-    // appears twice in the input topic, reporting it is optional (`possible`).
+    // Orders that the application invoiced twice. `odradek chaos` must report these orders (`certain`). The exception
+    // is an order that also appears twice in the input topic: reporting that order is optional (`possible`).
     twice: { certain: without(billedAgain, extraCopies(ordered)), possible: billedAgain },
   }
 }

@@ -64,8 +64,8 @@ async function runShop(command, flags, seed, kinds) {
 }
 
 /**
- * Starts a new cluster on the data directory of a finished chaos run, and reads the topics from it. The result is
- * therefore independent of what `odradek chaos` has recorded.
+ * Starts a new cluster on the data directory of a finished chaos run, and reads the topics from that cluster. The
+ * result is therefore independent of what `odradek chaos` has recorded.
  */
 async function readTopics(dataDir) {
   const cluster = await startCluster({ dataDir, config: { 'broker.session.timeout.ms': 60_000 } })

@@ -1,5 +1,5 @@
-// A sample order-processing application for `odradek chaos`, written with kafkajs. Its argument names a deliberate bug
-// to turn on; see applications.js.
+// A sample order-processing application for `odradek chaos`, written with kafkajs. The command-line argument selects a
+// deliberate bug to turn on; see applications.js.
 import { appendFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'

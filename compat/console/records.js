@@ -1,4 +1,5 @@
-// Scenarios for finding, replaying and producing records, and for schemas. They need the cluster's schema registry.
+// Scenarios that find, replay and produce records, and that work with schemas. These scenarios need the cluster's
+// schema registry.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

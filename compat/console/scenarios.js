@@ -198,8 +198,8 @@ scenario(
       found.push(...[...light, ...dark, ...(isWide ? ['too wide'] : [])].map((text) => `${name}: ${text}`))
     }
     for (const [name, path, query] of PAGES) {
-      // The topic page and the broker page are filtered to a few rows. That makes the accessibility check much faster,
-      // and it still covers the same markup.
+      // The topic page and the broker page are filtered down to a few rows. The accessibility check then runs much
+      // faster, but still covers the same markup.
       await open(path, path === 'topic' || path === 'broker' ? { ...query, key: 'order-42', q: 'cleanup' } : query)
       await examine(name)
     }

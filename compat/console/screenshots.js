@@ -23,7 +23,10 @@ const VIEWS = [
   ['long-name', 'topic', { name: LONG_NAME }],
   ['chaos', 'chaos'],
 ]
-/** The dialogs, each as name, path, query and the label of the button that opens the dialog. */
+/**
+ * Each entry describes a dialog: its name, the path and query of its page, and the label of the button that opens the
+ * dialog.
+ */
 const DIALOGS = [
   ['connect', '', {}, 'Connect'],
   ['reset', 'group', { id: 'reports' }, 'Reset offsets'],

@@ -17,7 +17,10 @@ import { CLIENTS, readOutput, Transformer } from './clients.js'
 
 const KILLS = Number(process.env.KILLS)
 const PARTITIONS = 3
-/** After a transaction commits, the test waits a random time of up to this long before it kills the next process. */
+/**
+ * After a transaction commits, the test pauses for a random time before killing the next process. This is the longest
+ * possible pause.
+ */
 const PAUSE_MS = 200
 /**
  * Usually the test kills one process at a time. With a probability of 1 / ALL_TOGETHER, it kills all processes at once.
@@ -90,8 +93,8 @@ async function transformAndKill(client, size, { note }) {
 }
 
 /**
- * Repeatedly waits for a transaction to be committed, kills one process or all of them, and starts them again. Returns
- * a text that says how often the client and the brokers were killed.
+ * In each round, waits for a transaction to be committed, and then kills and restarts either one process or all
+ * processes. Returns a summary of how many times the client and the brokers were killed.
  */
 async function killAround(transformer, nodes, random) {
   const started = performance.now()

@@ -44,9 +44,9 @@ async function transform() {
     transactionTimeout: 3000,
   })
   await producer.connect()
-  // Begin a transaction before starting the consumer. This waits for any transaction left by a previous process, which
-  // could still change the group's committed offsets. The usual safeguard is to fetch only stable offsets (KIP-447),
-  // but kafkajs cannot do that.
+  // Begin a transaction before starting the consumer. A previous process may have left an unfinished transaction that
+  // could still change the group's committed offsets, and this call waits for that transaction to end. The usual
+  // safeguard is to fetch only stable offsets (KIP-447), but kafkajs cannot do that.
   let transaction = await producer.transaction()
   await consume('transformers', 'input', async ({ batch: { topic, partition, messages } }) => {
     const transformed = messages.map(({ offset, value }) => {

@@ -39,7 +39,7 @@ export class Members {
     }
   }
 
-  /** Starts a member again whenever it exits, as a supervisor of an application does. */
+  /** Restarts a member whenever it exits, as a process supervisor would. */
   async keepRunning(client) {
     while (!this.#isKilled) {
       this.start(client)

@@ -1,6 +1,6 @@
 // These scenarios change a consumer group step by step, for example by adding a member or killing the coordinator.
 // After each change, a scenario waits until the group is stable, writes to each partition, and waits until all records
-// have been read. At its end, it checks that no partition ever had two owners.
+// have been read. Finally, the scenario checks that no partition ever had two owners.
 import assert from 'node:assert/strict'
 import { API_KEY } from '../../dist/protocol/api/index.js'
 import { startBroker } from '../../dist/src/index.js'

@@ -137,8 +137,8 @@ class Queue {
    * `change` makes that change.
    */
   async holdDuring(change) {
-    // The record's value tells the test's share consumers what to do with it: release it on the first two deliveries,
-    // and leave the third unacknowledged.
+    // The value tells the test's share consumers what to do with the record: release it on the first two deliveries,
+    // and leave the third delivery unacknowledged.
     const value = await this.write('release,release,hold')
     await this.delivered(value, [1, 2, 3])
     await change()
@@ -146,15 +146,15 @@ class Queue {
     const resumeAt = Date.now() + HOLD_MS
     // Returns whether each share group has received the record again.
     const hasReturned = () => {
-      // The consumers stop polling while they hold the record unacknowledged. After HOLD_MS, tell them to accept it and
-      // poll again, so that they can receive its redelivery.
+      // The consumers stop polling while they hold the unacknowledged record. After HOLD_MS, tell them to accept the
+      // record and resume polling, so that the record can be redelivered to them.
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
       return this.groups.every((workers) => later(workers).length > 0)
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // The record was delivered three times, so its next delivery count should be 4. A second 3 is fine too: the third
-    // delivery was not acknowledged, so a new partition leader may not have counted it.
+    // The record was delivered three times, so its next delivery count should be 4. A count of 3 is accepted too,
+    // because the third delivery was not acknowledged, and a new partition leader may not have counted it.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)
@@ -162,8 +162,8 @@ class Queue {
   }
 
   /**
-   * Asserts that each share group has received every record. Also asserts that no record was redelivered after a
-   * consumer had acknowledged its first delivery with ACCEPT.
+   * Asserts that each share group has received every record. Also asserts that records acknowledged with ACCEPT on
+   * their first delivery were never redelivered.
    */
   check() {
     for (const workers of this.groups) {
@@ -242,8 +242,8 @@ shareScenario('a share group moves to Apache Kafka and back with its state', MIX
     // written.
     await queue.holdDuring(() => move(to, OFFSETS, STATE, 'jobs'))
     assert.deepEqual(await queue.describe(), before)
-    // Move only the share coordinator back. Now it and the partition leader run on different implementations: one on
-    // Odradek, the other on Apache Kafka.
+    // Move only the share coordinator back. The share coordinator and the partition leader now run on different
+    // implementations: one on Odradek, the other on Apache Kafka.
     await move(from, STATE)
     await queue.reject()
   }

@@ -93,8 +93,8 @@ class Application {
       const peer = await this.cluster.peer((await this.cluster.partition(OFFSETS)).leader)
       const request = { groupIds: ['counter'], includeAuthorizedOperations: false }
       group = (await peer.send(API_KEY.STREAMS_GROUP_DESCRIBE, request)).groups[0]
-      // Also wait for the repartition topic's partition count to appear. In Apache Kafka, a new coordinator omits it
-      // until the first member heartbeat.
+      // Also wait until the response includes the repartition topic's partition count. In Apache Kafka, a new
+      // coordinator omits the count until a member has sent a heartbeat.
       const internal = group.topology?.subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
       return internal?.[0].partitions > 0 && group.groupState === 'Stable' && group.members.length === instances.length
     }
@@ -217,8 +217,8 @@ if (process.argv.includes('Streams moves'))
         const before = await application.settle(...instances)
         await moveLeader(cluster, nodes, OFFSETS, nodeId)
         await application.settle(...instances)
-        // Wait for three heartbeats. If the new coordinator had misread the stored state, it would start a rebalance at
-        // one of them.
+        // Wait for three heartbeats. If the new coordinator has misread the stored state, one of these heartbeats will
+        // trigger a rebalance.
         await sleep(3 * HEARTBEAT_MS)
         assert.deepEqual(stateOf(await application.settle(...instances)), stateOf(before))
       }

@@ -14,7 +14,10 @@ const actionOf = ({ value, count }) =>
     .slice(0, count + 1)
     .at(-1)
 
-/** The consumer processes ("workers") of one share group. The group is named after the client library that they use. */
+/**
+ * The consumer processes ("workers") of one share group. The group is named after the client library that the workers
+ * use.
+ */
 export class Workers {
   all = []
   #resumed = new Map()

@@ -71,9 +71,9 @@ export async function produce({ bootstrap, topic, messages, codec = 'none', acks
 }
 
 /**
- * Reads `count` messages. If `settleMs` is set, it then keeps reading until no message has arrived for that long, to
- * detect duplicates. `seek` is a list of { partition, offset }. `onReady` is called once, when the consumer has its
- * assignment.
+ * Reads `count` messages. If `settleMs` is set, reading then continues until no message has arrived for that long, so
+ * that duplicates are detected. `seek` is a list of { partition, offset }. `onReady` is called once, when the consumer
+ * has its assignment.
  */
 export async function consume({
   bootstrap,

@@ -7,7 +7,10 @@ import { join } from 'node:path'
 export const name = 'kcat'
 export const codecs = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 
-/** Starts kcat. `result` resolves to { code, signal, stdout, stderr } when it exits; `lines` is its output so far. */
+/**
+ * Starts kcat. In the returned object, `lines` holds the output so far, and `result` resolves to { code, signal,
+ * stdout, stderr } when kcat exits.
+ */
 export function startKcat(bootstrap, args, { input } = {}) {
   const child = spawn('kcat', ['-b', bootstrap, '-X', 'socket.timeout.ms=20000', ...args.map(String)], {
     stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],

@@ -1,5 +1,5 @@
-// Scenarios for a listener with SASL: each client must authenticate with the right password, and report a clear error
-// otherwise.
+// Scenarios for a listener with SASL. Each client must log in successfully if its password is right, and must report a
+// clear error if the password is wrong.
 import assert from 'node:assert/strict'
 import { run, Skip, scenario } from './runner.js'
 

@@ -3,8 +3,8 @@
 import { Consumer, stringDeserializers } from '@platformatic/kafka'
 
 /**
- * The member exits after this long without a heartbeat. This is well below the session timeout, so it stops consuming
- * before its partitions go to another member.
+ * The member exits after this long without a heartbeat. The limit is well below the session timeout, so the member
+ * stops consuming before its partitions are reassigned.
  */
 const MAX_SILENCE_MS = 5000
 

@@ -10,7 +10,7 @@ export async function encode({ type, extension, reference, topic, version }, ord
   const references = [{ name: reference, subject, version: 1 }]
   const schema = { type, schema: file(`order-${version}`), references }
   const { id } = await registry().register(schema, { subject: `${topic}-value` })
-  // Each record uses a new registry client, whose empty cache makes it fetch the schema.
+  // Use a new registry client for each record. A new client has an empty cache, so it must fetch the schema.
   const value = await registry().encode(id, order)
   // In a Protobuf value, other clients expect a message index after the schema id. The index says which message type of
   // the schema the value has. This client omits the index, so the next line inserts it.

@@ -56,7 +56,7 @@ async function firstOfKafkaJs(kafka, topic, fromBeginning) {
 
 /**
  * Returns the first offset that the Java consumer reads after a seek to offset 0, or the text 'out of range'. `policy`
- * is its offset reset policy.
+ * is the consumer's offset reset policy.
  */
 async function firstOfJava(bootstrap, topic, policy) {
   const reader = new Program({ command: ['java', QUIET, '-cp', CLASSES, 'Reader'], args: [bootstrap, topic, policy] })

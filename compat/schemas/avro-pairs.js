@@ -48,8 +48,8 @@ function schemaOf(seed, isChanged) {
       const branch = type(`${place}|${index}`, depth + 1, true)
       const key = branch.name ?? branch.type ?? branch
       if (keys.size < keys.add(key).size) return [branch]
-      // Drop this union branch, since its type is a duplicate. Also forget the named types that it declared, so that
-      // the rest of the schema cannot refer to them.
+      // Drop this union branch, since its type is a duplicate. Also forget the named types that the branch declared, so
+      // that the rest of the schema cannot refer to them.
       for (const name of declared) if (!before.has(name)) declared.delete(name)
       return []
     })

@@ -1,4 +1,4 @@
-// Checks that the schema registry parses and prints .proto files in agreement with protoc, the Protobuf compiler.
+// Checks that the schema registry agrees with protoc, the Protobuf compiler, on how to parse and print .proto files.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

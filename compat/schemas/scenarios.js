@@ -34,7 +34,7 @@ scenario(
       // the registry's limits.
       if (hex === '-' || hex.length > 1000) continue
       // Decoding and re-encoding must give back the original bytes. This is trivially true if the whole schema is
-      // "bytes". Like Confluent's serializers, Odradek passes such values through unchanged.
+      // "bytes", because Odradek passes such values through unchanged, as Confluent's serializers do.
       assert.equal(writer.encode(writer.decode(Buffer.from(hex, 'hex'))).toString('hex'), hex, printed)
       counts.values++
     }

@@ -24,7 +24,10 @@ const dir = mkdtempSync(join(tmpdir(), 'odradek-security-'))
 process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
 const [oldCa, newCa] = [testCa(dir, 'old'), testCa(dir, 'new')]
 const both = oldCa.write('both.pem', oldCa.cert + newCa.cert)
-/** The producer's TLS options. It starts with a certificate from the old CA, which the test later replaces. */
+/**
+ * The producer's TLS options. At first they hold a certificate from the old CA. The test replaces that certificate
+ * later.
+ */
 const ssl = { ca: [oldCa.cert, newCa.cert], ...oldCa.issue({ name: 'node' }) }
 
 /**
@@ -52,7 +55,8 @@ async function reloadApacheKafka(port, store) {
 
 /**
  * Connects with the client certificate in `identity`, and returns the issuer of the node's certificate. Rejects if the
- * node refuses the client. This needs TLS 1.2, because in TLS 1.3 the refusal arrives after the handshake.
+ * node refuses the client. The connection uses TLS 1.2, because in TLS 1.3 a refusal arrives after the handshake and
+ * would be missed.
  */
 async function issuerAt(port, identity) {
   const socket = tls.connect({ host: '127.0.0.1', port, ca: ssl.ca, ...identity, maxVersion: 'TLSv1.2' })
@@ -138,8 +142,8 @@ scenario(
         () => newCa.cert,
         (port) => issuerAt(port, oldIdentity).then(() => false, Boolean),
       )
-      // The running nodes have reloaded their certificates, but only new connections use the new ones. Restart the
-      // nodes one by one, so that each has to reconnect to the others.
+      // The running nodes have reloaded their certificates, but the new certificates apply only to new connections.
+      // Restart the nodes one by one, so that each has to reconnect to the others.
       for (const [place, node] of nodes.entries()) {
         await node.kill()
         await node.start(PROGRAMS[place])

@@ -37,8 +37,8 @@ function certify(name, { key, subject = name, by, extensions = LEAF, days = 36_5
   if (key === undefined) makeKey(name)
   else concatenate(`${name}.key`, `${key}.key`)
   openssl(`req -new -key ${name}.key -subj /CN=${subject} -out ${name}.csr`)
-  // OpenSSL after 3.0 adds key identifiers by default. To get a certificate with no extensions, they must be turned off
-  // explicitly.
+  // OpenSSL after 3.0 adds key identifier extensions by default. Turn them off explicitly to get a certificate with no
+  // extensions.
   writeFileSync(`${name}.ext`, extensions || 'subjectKeyIdentifier=none\nauthorityKeyIdentifier=none')
   const signer = by === undefined ? `-signkey ${name}.key` : `-CA ${by}.crt -CAkey ${by}.key`
   openssl(`x509 -req -in ${name}.csr ${signer} -days ${days} -extfile ${name}.ext ${options} -out ${name}.crt`)
@@ -66,8 +66,8 @@ function pkcs12(name, leaf, issuers, { options = '', password = PASSWORD } = {})
 
 /**
  * Prepares the key stores to test. Returns:
- * - `stores`: the broker settings for each key store, by name
- * - `commands`: the keytool commands that Stores.java must still run to create some of them
+ * - `stores`: maps the name of each key store to its broker settings
+ * - `commands`: the keytool commands that Stores.java must run to create the stores that do not exist yet
  */
 export function keyStores() {
   const commands = []
@@ -177,7 +177,7 @@ export function keyStores() {
 
 /**
  * Creates the client certificates to test. Returns an object that maps each client's name to its key, its certificate,
- * and the settings of a listener that trusts its CA.
+ * and the settings of a listener that trusts the client's CA.
  */
 export function clientCertificates() {
   const client = (name, trusted, more = {}) => ({

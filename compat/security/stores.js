@@ -12,7 +12,7 @@ import { freePorts, JAVA, SharedNode } from '../apache/node.js'
 import { run, scenario } from '../lib/runner.js'
 import { clientCertificates, keyStores, PASSWORD } from './store-matrix.js'
 
-/** Key stores with which Odradek serves TLS connections, but which Apache Kafka cannot load. */
+/** Key stores that Odradek can use to serve TLS connections but that Apache Kafka cannot load. */
 const ONLY_ODRADEK_LOADS = [
   'openssl-pss-pem',
   'openssl-ed25519-pem',

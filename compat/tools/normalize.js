@@ -35,8 +35,9 @@ const sortedOptions = (line) =>
   line.replace(/(?<=one of these options: ).*/, (list) => list.split(', ').sort().join(', '))
 
 /**
- * If several directories are already formatted, Apache Kafka's message names only one of them. Which one depends on the
- * order of a hash map, and so on the Java version. The name is therefore left out of the comparison.
+ * If several directories are already formatted, Apache Kafka's message names only one of them. The choice depends on
+ * the iteration order of a hash map, which varies with the Java version. The directory's name is therefore left out of
+ * the comparison.
  */
 const withoutFormattedDirectory = (line) =>
   line.replace(/(?<=^Log directory )\S+(?= is already formatted)/, 'DIRECTORY')

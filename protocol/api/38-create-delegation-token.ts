@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, bytes, int16, int32, int53, string } from '../schema/types.ts'
 
 /**
- * CreateDelegationToken creates a token that authenticates as its owner (KIP-48). v2 is flexible. v3 can create tokens
- * for other principals (KIP-373).
+ * CreateDelegationToken creates a token with which a client can authenticate as the token's owner (KIP-48). v2 is
+ * flexible. v3 can create tokens for other principals (KIP-373).
  */
 
 export const CreateDelegationTokenRequest = message(

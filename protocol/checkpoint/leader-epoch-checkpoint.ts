@@ -7,7 +7,10 @@ export interface EpochEntry {
   startOffset: number
 }
 
-/** Returns the text of a partition's leader-epoch-checkpoint (KIP-101). Epochs and start offsets both ascend. */
+/**
+ * Returns the text of a partition's leader-epoch-checkpoint file (KIP-101). Both the epochs and the start offsets are
+ * in ascending order.
+ */
 export function encodeLeaderEpochCheckpoint(entries: Iterable<EpochEntry>): string {
   return encodeCheckpoint(Array.from(entries, ({ epoch, startOffset }) => `${epoch} ${startOffset}`))
 }

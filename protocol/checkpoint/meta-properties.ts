@@ -18,7 +18,7 @@ export interface MetaProperties {
 const NODE_ID_KEYS = ['broker.id', 'node.id'] as const
 const RESERVED_IDS = [ZERO_UUID, ONE_UUID, TWO_UUID]
 
-/** Returns the text of meta.properties. `nowMs` goes into its date comment. */
+/** Returns the text of meta.properties. `nowMs` is written as a date in a comment at the top of the file. */
 export function encodeMetaProperties(properties: MetaProperties, nowMs: number): string {
   const { version, clusterId, nodeId, directoryId } = properties
   const entries: [string, string][] = []

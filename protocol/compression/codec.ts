@@ -16,8 +16,8 @@ export interface Decoding {
 }
 
 /**
- * The values of the topic config `compression.type`, except `producer`. Note that Kafka calls no compression
- * `uncompressed` here, not `none`.
+ * The values of the topic config `compression.type`, except `producer`. In this config, the value that turns
+ * compression off is `uncompressed`, not `none`.
  */
 export type CompressionType = 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 

@@ -5,9 +5,9 @@ const FIRST_BUFFER_BYTES = 4096
 /** Data is compressed in parts of this size, which is a multiple of the block sizes of snappy and LZ4. */
 const PART_BYTES = 256 * 1024
 /**
- * Larger input is compressed with gzip instead of zstd, to save memory. The synchronous zstd APIs need all the input of
- * a frame in memory at once. Splitting a batch into several frames is not an option, because some clients read only the
- * first frame.
+ * Input larger than this limit is compressed with gzip instead of zstd, to save memory. The synchronous zstd APIs need
+ * all the input of a frame in memory at once. Splitting a batch into several frames is not an option, because some
+ * clients read only the first frame.
  */
 const MAX_ZSTD_BYTES = 8 * 1024 * 1024
 

@@ -1,13 +1,13 @@
 import { ErrorCode, ProtocolError } from '../errors.ts'
 
 /**
- * The maximum size of data that is decompressed into one buffer. It keeps a small compressed batch from exhausting the
- * memory.
+ * The maximum size of data that is decompressed into one buffer. This limit keeps a small compressed batch from
+ * exhausting memory.
  */
 export const MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024
 
 /**
- * Returns the error for malformed compressed data. Its code is UNKNOWN_SERVER_ERROR, to match Apache Kafka, which
+ * Returns the error for malformed compressed data. The error code is UNKNOWN_SERVER_ERROR, as in Apache Kafka, which
  * treats such data as an I/O error.
  */
 export function undecodable(codec: string, reason: string, cause?: unknown): ProtocolError {

@@ -10,7 +10,7 @@ const HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff])
 const TRAILER_BYTES = 8
 /**
  * Data that decompresses to at most this size is decompressed in one call to Node's zlib. Larger data is streamed
- * through pako, which takes three times as long. zlib has no synchronous streaming API.
+ * through the pako library, because zlib has no synchronous streaming API. Using pako takes three times as long.
  */
 const MAX_BYTES_AT_ONCE = 16 * 1024 * 1024
 const MAX_EXPANSION = 1032
@@ -25,8 +25,9 @@ const GZIP_WINDOW_BITS = 31
  */
 const AFTER_EMPTY_MEMBER = Buffer.concat([Buffer.alloc(TRAILER_BYTES), HEADER.subarray(0, 2)])
 /**
- * gzip data can consist of several concatenated streams, called members. Java's GZIPInputStream overflows its stack
- * after a few thousand empty members, so strict decoding rejects data with more than this many.
+ * The maximum number of empty members that strict decoding accepts. (Gzip data can consist of several concatenated
+ * streams, called members.) The limit exists because Java's GZIPInputStream overflows its stack after a few thousand
+ * empty members.
  */
 const MAX_EMPTY_MEMBERS = 1000
 
@@ -64,8 +65,9 @@ export class GzipEncoder {
 
 /** Decompresses one or more concatenated gzip members. Each yielded buffer may overwrite the previous buffer. */
 export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
-  // Gzip data may consist of several concatenated streams. Strict mode limits how many of them may be empty, as the
-  // Java client does. Node's zlib cannot count them, so if there may be an empty stream, use the decoder that can.
+  // Gzip data may consist of several concatenated streams, called members. Strict mode limits the number of empty
+  // members, because too many overflow the Java client's stack. Node's zlib cannot count empty members, so use
+  // `inflateInPieces` if the data may contain any.
   if (strict && data.includes(AFTER_EMPTY_MEMBER)) return yield* inflateInPieces(data, strict)
   // Take the shared buffer for exclusive use, so that another decompression cannot overwrite it while the caller is
   // still reading.
@@ -112,8 +114,8 @@ function inflateInto(output: Buffer, data: Buffer): Buffer | undefined {
  * output is too large for a single call, or overflows that buffer.
  */
 function inflateAtOnce(data: Buffer): Buffer | undefined {
-  // The gzip trailer states the uncompressed size. It may be wrong, but it is a good guess for the size of the output
-  // buffer, and usually lets zlib allocate just once.
+  // The gzip trailer states the uncompressed size. The stated size may be wrong, but using it for the output buffer
+  // usually lets zlib allocate just once.
   const declared = Math.min(declaredBytes(data), data.length * MAX_EXPANSION)
   if (declared > MAX_BYTES_AT_ONCE) return undefined
   const chunkSize = Math.max(declared + 1, MIN_CHUNK_BYTES)
@@ -144,7 +146,7 @@ function* inflateInPieces(data: Buffer, strict: boolean): Generator<Buffer, void
     if (status === pako.Z_OK) continue
     if (strict && stream.total_out === 0 && ++emptyMembers > MAX_EMPTY_MEMBERS)
       throw undecodable('gzip', `more than ${MAX_EMPTY_MEMBERS} empty members`)
-    // Zeros after the end of a gzip stream are ignored as padding, as Node's zlib does.
+    // As in Node's zlib, zeros after the end of a gzip stream count as padding and are ignored.
     if (!data[stream.next_in]) return
     pako.zlibInflateReset(stream)
   }

@@ -44,8 +44,8 @@ const FLAG_BLOCK_CHECKSUM = 0x10
 const FLAG_INDEPENDENT = 0x20
 
 /**
- * The WebAssembly fallback for the native package lz4-napi. It wraps an older release of the same LZ4 library, and that
- * release must be told a block's exact decompressed size.
+ * The WebAssembly fallback for the native package lz4-napi. The fallback wraps an older release of the same LZ4
+ * library, and that release must be told a block's exact decompressed size.
  */
 const FALLBACK = {
   packageName: 'lz4-wasm-nodejs',
@@ -68,8 +68,8 @@ interface BlockLayout {
 }
 
 /**
- * Returns the decompressed size of an LZ4 block, and the position of its last match (a copy of earlier output). It only
- * adds up the lengths in the block, and does not validate them.
+ * Returns the decompressed size of an LZ4 block, and the position of its last match (a copy of earlier output). This
+ * function only adds up the lengths in the block, without validating them.
  */
 function measure(block: Buffer): BlockLayout {
   let at = 0
@@ -94,7 +94,7 @@ function measure(block: Buffer): BlockLayout {
 }
 
 /**
- * Throws if an LZ4 block has a back-reference (a "match") too close to its end. liblz4 refuses such a block, but the
+ * Throws if a back-reference (a "match") is too close to the end of an LZ4 block. liblz4 refuses such a block, but the
  * npm decoders in this file would accept it.
  */
 function checkBlockEnd(block: Buffer, maxBytes: number): void {
@@ -224,8 +224,8 @@ function readFrameHeader(data: Buffer, magic: Magic): FrameHeader {
   if (sizeId < 4) throw undecodable('lz4', `unknown block size id ${sizeId}`)
   const descriptorEnd = (flags & FLAG_CONTENT_SIZE) === 0 ? 6 : 14
   if (data.length <= descriptorEnd) throw undecodable('lz4', 'truncated frame header')
-  // Do not verify the header checksum in record format 0, where some clients get it wrong. Like Kafka's first LZ4
-  // implementation, they include the frame's magic number in it.
+  // Do not verify the header checksum in record format 0. Like Kafka's first LZ4 implementation, some clients that use
+  // this format wrongly include the frame's magic number in the checksum.
   if (magic !== 0 && data[descriptorEnd] !== headerChecksum(data, 4, descriptorEnd)) {
     throw undecodable('lz4', 'wrong header checksum')
   }

@@ -34,7 +34,10 @@ export function withPackageLoader(loader: PackageLoader): () => void {
   return () => use(require)
 }
 
-/** A WebAssembly package that replaces a missing native package, and an adapter that gives it the same functions. */
+/**
+ * A WebAssembly package that replaces a missing native package, together with an adapter that provides the native
+ * package's API.
+ */
 interface Fallback<T> {
   readonly packageName: string
   adapt(exports: never): T
@@ -63,8 +66,8 @@ export function loadPackage<T>(codec: string, packageName: string, fallback?: Fa
 }
 
 /**
- * Records in `missingPackages` that a codec's npm package could not be loaded, and returns the error to send to the
- * client.
+ * Called when a codec's npm package could not be loaded. Adds the package to `missingPackages`, and returns the error
+ * to send to the client.
  */
 export function failedToLoad(codec: string, packageName: string, cause: unknown): Error {
   if (!missing.some((one) => one.packageName === packageName)) missing.push({ codec, packageName, fallback: undefined })
@@ -77,8 +80,8 @@ export function resolvePackage(packageName: string): string {
 }
 
 /**
- * Reads a source file of an npm package. This is code, not broker data, so it bypasses the broker's disk abstraction,
- * as `import` does.
+ * Reads a source file of an npm package. The file is code rather than broker data, so this function bypasses the
+ * broker's disk abstraction, just as `import` does.
  */
 export function readPackageFile(path: string): Buffer {
   return require('node:fs').readFileSync(path)

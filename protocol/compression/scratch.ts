@@ -5,13 +5,13 @@ const SCRATCH_BYTES = 8 * 1024 * 1024
 /** The maximum size of a block in an LZ4 frame. */
 const MAX_BLOCK_BYTES = 4 * 1024 * 1024
 /**
- * The number of spare bytes after the input area and after the output area. They are needed because the WebAssembly
- * decoders read and write a little beyond the end of each area.
+ * The number of spare bytes after the input area and after the output area. This padding is needed because the
+ * WebAssembly decoders read and write a little beyond the end of each area.
  */
 const SLACK_BYTES = 64
 /**
- * Where the compressed input block goes in the WebAssembly memory. It follows the output area, which starts at address
- * 0.
+ * The address of the compressed input block in the WebAssembly memory. The block comes after the output area, which
+ * starts at address 0.
  */
 const BLOCK_AT = SCRATCH_BYTES + SLACK_BYTES
 

@@ -68,8 +68,8 @@ function xerialHeader(): Buffer {
 }
 
 /**
- * Decompresses data in the block format of the Java library snappy-java. It also accepts a single raw snappy block,
- * which some clients send.
+ * Decompresses data in the block format of the Java library snappy-java. The data may also be a single raw snappy
+ * block, which some clients send.
  */
 export function* snappyBlocks(data: Buffer, strict: boolean, scratch?: Scratch): Generator<Buffer, void, void> {
   if (isXerial(data)) yield* xerialBlocks(data, strict, scratch)

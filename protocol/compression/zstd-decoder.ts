@@ -5,8 +5,8 @@ import { INPUT_BYTES, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zs
 import { canDecodeNatively, nativePieces } from './zstd-native.ts'
 
 /**
- * Decompresses zstd with a WebAssembly build of libzstd, which works on every Node version. It takes over when Node's
- * native decoder (zstd-native.ts) is missing or fails. It is also used for large or concatenated frames.
+ * Decompresses zstd with a WebAssembly build of libzstd, which works on every Node version. This decoder is used when
+ * Node's native decoder (zstd-native.ts) is missing or fails, and also for large or concatenated frames.
  */
 
 /** The C functions of libzstd. Their pointer arguments are addresses in `memory`. */
@@ -92,9 +92,9 @@ class Decoder {
   }
 
   /**
-   * The output buffer size to use in strict mode, which must reject the same frames as the Java client. The buffer size
-   * affects what is rejected: libzstd skips its check of a frame's window size when the whole output fits in the
-   * buffer.
+   * The size of the output buffer in strict mode. That mode must reject the same frames as the Java client, and a
+   * buffer that is too large would let more frames through: libzstd does not check a frame's window size when the whole
+   * output fits in the buffer.
    */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)

@@ -34,12 +34,13 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Returns the output buffer size for a frame, chosen so that Odradek accepts the same frames as the Java client. The
- * buffer size matters because libzstd skips its check of the window size when the whole output fits in the buffer.
+ * Returns the output buffer size for decompressing a frame. libzstd checks a frame's window size only if the output
+ * does not fit in the buffer, so the buffer size affects which frames are accepted. The size is chosen so that Odradek
+ * accepts the same frames as the Java client.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
-  // The Java client's buffer size is used only so that libzstd checks the frame's window size as it does for that
-  // client. A single-segment frame has no window size, so it can have a larger buffer.
+  // Use the same buffer size as the Java client, so that libzstd applies the same check to the frame's window size. A
+  // single-segment frame has no window size to check, so a larger buffer is safe.
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES
 
 /** Returns whether the headers in `data` describe one frame that ends exactly where `data` ends. */

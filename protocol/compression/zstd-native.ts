@@ -9,8 +9,8 @@ import { INPUT_BYTES, isOneFrame, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES 
  */
 const CONTINUE = 0
 /**
- * The text "ok", compressed with zstd. The decoder relies on private properties of Node's zlib streams, so it is tried
- * on this sample before it gets real data.
+ * The text "ok", compressed with zstd. The decoder is tested on this sample before handling real data, because the
+ * decoder relies on private properties of Node's zlib streams.
  */
 const SAMPLE_FRAME = '28b52ffd20021100006f6b'
 
@@ -27,7 +27,7 @@ export function canDecodeNatively(data: Buffer): boolean {
   return isUsable && data.length <= INPUT_BYTES && isOneFrame(data)
 }
 
-/** Tests whether this runtime's native zstd stream can be reused, by decoding a sample frame with it twice. */
+/** Decodes a sample frame twice, to test whether this runtime's native zstd stream can be reused. */
 function decodesSample(): boolean {
   const decodes = () => Array.from(nativePieces(Buffer.from(SAMPLE_FRAME, 'hex'), true), String).join() === 'ok'
   try {

@@ -2,8 +2,9 @@ import { message } from '../schema/message.ts'
 import { array, int32, string, uuid } from '../schema/types.ts'
 
 /**
- * This record stores the partition counts of a consumer group's topics (KIP-848). Kafka releases since KIP-1101 no
- * longer create it, and neither does Odradek. Odradek only reads it, and writes tombstones to delete it.
+ * This record stores the partition counts of a consumer group's topics (KIP-848). Apache Kafka stopped creating such
+ * records with KIP-1101. Odradek does not create them either: it only reads existing ones, and deletes them by writing
+ * tombstones.
  */
 
 export const ConsumerGroupPartitionMetadataKey = message(

@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, int53, string } from '../schema/types.ts'
 
 /**
- * This record stores the topics that matched a consumer group's regular expression, and the offset of the metadata log
- * at which they matched (KIP-848).
+ * This record stores the topics that matched a consumer group's regular expression (KIP-848), along with the offset
+ * that the metadata log had reached when the expression was evaluated.
  */
 
 export const ConsumerGroupRegularExpressionKey = message(

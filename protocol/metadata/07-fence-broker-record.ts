@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { int32, int64 } from '../schema/types.ts'
 
 /**
- * This record fences a broker. Apache Kafka writes it only below metadata.version 6. Odradek never writes it, but
- * applies it if the metadata log contains it.
+ * This record fences a broker. Apache Kafka writes the record only if metadata.version is below 6. Odradek never writes
+ * such records, but does apply any that are in the metadata log.
  */
 
 export const FenceBrokerRecord = message(

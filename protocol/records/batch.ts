@@ -185,7 +185,10 @@ export class BatchView {
     return this.magic === 1 ? readInt64(this.buffer, this.start + MessageField.TIMESTAMP) : NO_TIMESTAMP
   }
 
-  /** The maximum timestamp without rounding. `maxTimestamp` rounds values beyond 2^53, such as times in nanoseconds. */
+  /**
+   * The exact maximum timestamp. Unlike `maxTimestamp`, this getter does not round values beyond 2^53, such as times in
+   * nanoseconds.
+   */
   get exactMaxTimestamp(): Int64 {
     const { maxTimestamp } = this
     if (Number.isSafeInteger(maxTimestamp)) return maxTimestamp

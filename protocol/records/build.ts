@@ -24,7 +24,10 @@ export interface RecordInput {
   key: Buffer | null
   value: Buffer | null
   headers?: readonly RecordHeader[]
-  /** The record's offset relative to the base offset, by default its index. It must increase from record to record. */
+  /**
+   * The record's offset relative to the batch's base offset. The deltas must increase from record to record. The
+   * default is the record's index in the batch.
+   */
   offsetDelta?: number
 }
 

@@ -18,7 +18,7 @@ const KEY_VERSION = 0
 const MARKER_BYTES = 6
 const MARKER_VERSION = 0
 
-/** Returns the key of a control record, which consists of an int16 version and an int16 type. */
+/** Returns the key of a control record. The key consists of an int16 version and an int16 type. */
 export function controlKey(type: ControlType): Buffer {
   const key = Buffer.alloc(KEY_BYTES)
   key.writeInt16BE(KEY_VERSION, 0)

@@ -113,8 +113,8 @@ function charged<T>(budget: ConversionBudget, decompress: () => T): T {
 }
 
 /**
- * Returns padding of the given length for a Fetch response. It looks like the start of a batch that was cut off, so
- * clients ignore it.
+ * Returns padding of the given length for a Fetch response. Clients ignore the padding, because it looks like the
+ * header of a batch that did not fit into the response.
  */
 function overflowHeader(bytes: number): Buffer {
   const filler = Buffer.alloc(Math.max(bytes, LOG_OVERHEAD))

@@ -13,7 +13,8 @@ export interface FilterOptions {
    */
   deleteHorizonMs?: number | undefined
   /**
-   * If set, the batch's offset range is shortened to end at this offset. The caller must not keep any record after it.
+   * If set, the batch's offset range is shortened to end at this offset. The caller must not keep any record with a
+   * higher offset.
    */
   lastOffset?: number | undefined
 }

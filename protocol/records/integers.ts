@@ -3,7 +3,9 @@
  * does not inline. Speed matters here, because the header of each batch is read many times.
  */
 
-/** An int64 without rounding: a number where that is exact, otherwise a bigint. */
+/**
+ * An exact int64 value. The value is a `number` if that type can hold it without rounding, and a `bigint` otherwise.
+ */
 export type Int64 = number | bigint
 
 const HIGH = 2 ** 32

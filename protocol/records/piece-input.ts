@@ -5,8 +5,8 @@ import { Cursor } from './varint.ts'
 /** The maximum number of decompressed bytes that `PieceInput` reads before it pauses to let other work run. */
 const MAX_STEP_BYTES = 256 * 1024
 /**
- * The reader yields after a certain number of decompressed bytes. Every chunk counts as at least this many, since even
- * a tiny one costs a call to the codec.
+ * The reader counts decompressed bytes to decide when to pause for other work. Each chunk counts as at least this many
+ * bytes, since even a tiny chunk costs a call to the codec.
  */
 const MIN_STEP_BYTES = 512
 const EMPTY: Buffer = Buffer.alloc(0)

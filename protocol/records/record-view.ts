@@ -9,8 +9,8 @@ import type { ByteSink } from './piece-input.ts'
 export const MAX_SMALL_TIMESTAMP = 2 ** 50
 
 /**
- * The current record during an iteration over a batch. It exposes the offset, timestamp and key, but not the contents
- * of the value or headers. One instance is reused for all records.
+ * A view of the current record during an iteration over a batch. The view exposes the offset, timestamp and key, but
+ * not the contents of the value or headers. One instance is reused for all records.
  */
 export class RecordView {
   /** The index of this record within its batch. */
@@ -25,8 +25,8 @@ export class RecordView {
   /** True if the timestamp type is LogAppendTime, which means that a broker has set the timestamp. */
   isStamped = false
   /**
-   * The buffer that holds the record's key in the range [keyStart, keyEnd), or null if the record has no key. It is
-   * valid only while the visitor callback runs.
+   * The buffer that holds the record's key in the range [keyStart, keyEnd), or null if the record has no key. The
+   * buffer is valid only while the visitor callback runs.
    */
   keyBytes: Buffer | null = null
   keyStart = 0
@@ -38,8 +38,8 @@ export class RecordView {
   /** Size of the value and the headers together, in the encoding of a v2 record. */
   restBytes = 0
   /**
-   * To get the record's value and headers, a `walkRecords` callback sets this field. The bytes are written to the sink
-   * after the callback returns. This does not work together with the `verify` option.
+   * A `walkRecords` callback can set this field to receive the record's value and headers. The bytes are written to the
+   * sink after the callback returns. A sink cannot be combined with the `verify` option.
    */
   sink: ByteSink | undefined = undefined
 
@@ -51,7 +51,7 @@ export class RecordView {
     return this.largeTimestamp ?? BigInt(this.timestamp)
   }
 
-  /** Returns the timestamp of this record or `other`, whichever is later. */
+  /** Returns the later of two timestamps: this record's timestamp and `other`. */
   laterTimestamp(other: Int64): Int64 {
     const own = this.largeTimestamp ?? this.timestamp
     return own > other ? own : other

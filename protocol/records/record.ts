@@ -33,7 +33,7 @@ export function inflateRecords(batch: BatchView, { maxBytes }: ReadOptions = {})
 }
 
 /**
- * Decodes the records of a v2 batch one at a time. With LogAppendTime each has the batch's timestamp.
+ * Decodes the records of a v2 batch one at a time. With LogAppendTime, every record gets the batch's timestamp.
  * @param body the result of `inflateRecords`, if the caller already has it
  * @throws ProtocolError INVALID_RECORD if a record is malformed or the number of records is wrong
  * @throws any error that `decompress` throws
@@ -86,7 +86,10 @@ function readHeaders(cursor: Cursor, count: number): RecordHeader[] {
 export interface RecordScan {
   /** Largest timestamp of the records in ms; -1 if none has one. */
   maxTimestamp: number
-  /** Smallest timestamp other than -1; Infinity if no record has one. */
+  /**
+   * The smallest timestamp among the records, ignoring -1 (no timestamp). The value is Infinity if no record has a
+   * timestamp.
+   */
   minTimestamp: number
   hasNullKey: boolean
   /** True if the offset deltas are 0, 1, 2 and so on, without a gap. */

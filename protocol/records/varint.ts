@@ -142,8 +142,8 @@ export function writeVarlong(buffer: Buffer, value: number, at: number): number 
 }
 
 /**
- * Writes a bigint as a 64-bit zigzag varint, and returns the position after it. Use it for values beyond 2^52, which
- * `writeVarlong` cannot encode exactly.
+ * Writes a bigint as a 64-bit zigzag varint, and returns the position after the varint. Use this function for values
+ * beyond 2^52, which `writeVarlong` cannot encode exactly.
  */
 export function writeExactVarlong(buffer: Buffer, value: bigint, at: number): number {
   const signed = BigInt.asIntN(64, value)

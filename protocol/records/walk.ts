@@ -16,9 +16,8 @@ const MAX_VARINT_BYTES = 5
 const MAX_BYTES_BEFORE_KEY = 26
 
 /**
- * Visits the records of a batch in order, whatever its format and codec. It decompresses the batch piece by piece and
- * creates no object for a record or a header, so its memory use does not depend on the size of the records.
- *
+ * Visits the records of a batch in order, whatever the batch's format and codec. Decompresses the batch piece by piece
+ * and creates no objects for records or headers, so memory use does not depend on the size of the records.
  * @returns whether all records were visited
  * @throws ProtocolError INVALID_RECORD or CORRUPT_MESSAGE for malformed records
  * @throws any error that `decompressInPieces` throws

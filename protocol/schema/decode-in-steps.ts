@@ -9,9 +9,8 @@ const STEP_ELEMENTS = 2048
 
 /**
  * Decodes a large message in steps, so that the caller can do other work in between. Each element of a top-level array,
- * such as a topic with all its partitions, is decoded in one go. To keep the steps short, the reader limits the number
- * of nested elements in each.
- *
+ * such as a topic with all its partitions, is decoded in one go. To keep the steps short, the reader limits how many
+ * nested elements a top-level element may contain.
  * @throws DecodeError if the message is malformed or exceeds the reader's limits
  */
 export function* decodeInSteps(layout: Layout, reader: Reader): Steps<unknown> {

@@ -2,8 +2,8 @@ import { identifier, methodName, Source } from './source.ts'
 import { type FieldSpec, isPresent, minBytes, type NamedField, type StructType, type Type } from './types.ts'
 
 /**
- * Builds the JavaScript source of a decoder. The source reads from the parameter `r`, a Reader, and uses the outer
- * variable EMPTY_BYTES.
+ * Generates the JavaScript code of a decoder. The generated code takes a Reader as its parameter `r`, and expects
+ * EMPTY_BYTES to be in scope.
  */
 export class DecoderSource extends Source {
   struct(struct: StructType, flexible: boolean): string {
@@ -16,8 +16,8 @@ export class DecoderSource extends Source {
   }
 
   /**
-   * Returns the source code that gives a field its initial value. For an ordinary field, that code reads from the
-   * input. For a tagged field, or a field that this version lacks, it is the field's default.
+   * Returns the source code for a field's initial value. For an ordinary field, the code reads the value from the
+   * input. For a tagged field, or a field that this version lacks, the code evaluates to the field's default.
    */
   #initial(spec: FieldSpec, flexible: boolean): string {
     return isPresent(spec, this.version) && spec.tag === undefined ? this.#read(spec, flexible) : this.default(spec)

@@ -1,8 +1,8 @@
 import type { Writer } from '../wire/writer.ts'
 
 /**
- * An array field whose elements are already encoded. It lets the broker build a long response without keeping an object
- * in memory for each element. To all code except the encoder, it looks like an empty array.
+ * An array field whose elements are already encoded. This class lets the broker build a long response without keeping
+ * an object in memory for each element. To all code except the encoder, an instance looks like an empty array.
  */
 export class EncodedArray extends Array<never> {
   count = 0

@@ -147,7 +147,8 @@ function structWriter(struct: StructType, version: number, flexible: boolean): W
 }
 
 /**
- * Wraps a write function so that its errors name the field. The generated encoders leave out this step, to be faster.
+ * Wraps a write function so that its error messages include the field name. For speed, the generated encoders leave out
+ * this step.
  */
 const within =
   (name: string, write: Write): Write =>
@@ -211,7 +212,10 @@ function arrayWriter(element: Type, version: number, flexible: boolean, nullable
   }
 }
 
-/** Returns the default for a missing optional field. A missing required field stays undefined, so encoding fails. */
+/**
+ * Returns `value`, or the field's default if the value is missing and the field is optional. A missing required value
+ * stays undefined, which makes the encoding fail.
+ */
 const valueOrDefault = (spec: FieldSpec, value: unknown): unknown =>
   value === undefined && isOptional(spec) ? defaultOf(spec) : value
 

@@ -8,7 +8,9 @@ import { type Fields, type InputOf, StructType, type ValueOf } from './types.ts'
 export type Decoder<T> = (reader: Reader) => T
 export type Encoder<In> = (writer: Writer, value: In) => void
 
-/** Describes the wire format of one version of a message. The encoder and the decoder are created from it. */
+/**
+ * Describes the wire format of one version of a message. The encoder and the decoder are built from this description.
+ */
 export interface Layout {
   readonly name: string
   readonly struct: StructType

@@ -47,8 +47,8 @@ export abstract class Source {
   }
 
   /**
-   * Adds a helper function for this `purpose` and `type` to the generated code, unless it is already there, and returns
-   * its name. `body` supplies the source text that follows the name: `(params) { ... }`.
+   * Returns the name of the helper function for this `purpose` and `type`. The function is added to the generated code
+   * if it is not there yet. `body` supplies the source text that follows the name: `(params) { ... }`.
    */
   protected function(purpose: 'struct' | 'array' | 'isDefault', type: Type, body: () => string): string {
     const names = this.#names[purpose]

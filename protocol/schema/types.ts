@@ -125,7 +125,7 @@ export type Fields = { readonly [name: string]: AnyField }
 export type ValueOf<F extends Fields> = { -readonly [K in keyof F]: F[K]['T'] }
 
 type OptionalKeys<F extends Fields> = { [K in keyof F]: F[K]['optional'] extends true ? K : never }[keyof F]
-/** Type that encode accepts for a struct. */
+/** The TypeScript type of the object that `encode` accepts for a struct with the fields `F`. */
 export type InputOf<F extends Fields> = {
   readonly [K in Exclude<keyof F, OptionalKeys<F>>]: F[K]['Input']
 } & { readonly [K in OptionalKeys<F>]?: F[K]['Input'] | undefined }

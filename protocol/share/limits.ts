@@ -43,8 +43,8 @@ export const STATE_RANGES = {
    */
   ofBroker: 250_000,
   /**
-   * Share partitions track delivery state as ranges of offsets. Each may keep this many ranges, even when the
-   * broker-wide limit on ranges has been reached.
+   * Share partitions track delivery state as ranges of offsets. Each share partition may keep this many ranges, even
+   * when the broker-wide limit on ranges has been reached.
    */
   guaranteed: 500,
 } as const

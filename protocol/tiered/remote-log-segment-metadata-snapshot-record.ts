@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, boolean, bytes, int8, int32, int53, uuid } from '../schema/types.ts'
 
 /**
- * This record describes a remote log segment in a broker's snapshot file (KIP-405). It does not name the partition,
- * which follows from the file's directory.
+ * This record is stored in a broker's snapshot file, and describes a remote log segment (KIP-405). The record does not
+ * name the partition, because the file's directory already identifies the partition.
  */
 
 export const RemoteLogSegmentMetadataSnapshotRecord = message(

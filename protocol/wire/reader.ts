@@ -8,7 +8,7 @@ import { uuidFromBytes } from './uuid.ts'
  */
 export const MAX_EMPTY_ELEMENTS = 1024
 
-/** The maximum length of a string in Apache Kafka. It also applies to compact strings. */
+/** The maximum length of a string in Apache Kafka. The limit also applies to compact strings. */
 const MAX_STRING_BYTES = 0x7fff
 
 const TWO_POW_32 = 4294967296
@@ -23,8 +23,8 @@ export interface ElementLimits {
    */
   readonly pieceElements: number
   /**
-   * The maximum of (array elements in a message) * (bytes in its longest string). A topic name may be copied once per
-   * partition, so a request with a long name and many partitions could otherwise exhaust memory.
+   * The limit on (array elements in a message) * (bytes in the message's longest string). A topic name may be copied
+   * once per partition, so without this limit a request with a long name and many partitions could exhaust memory.
    */
   readonly elementTextBytes: number
 }
@@ -50,8 +50,9 @@ export class Reader {
    */
   limits: ElementLimits | undefined
   /**
-   * The number of array elements read before the current piece of a large request, such as one topic. It is the
-   * baseline for the limit on elements per piece. Infinity turns that limit off.
+   * A large request is read in pieces, such as one topic at a time, and each piece may have only a limited number of
+   * array elements. This field records how many elements had been read when the current piece began. Infinity turns the
+   * limit off.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0

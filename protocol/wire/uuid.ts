@@ -23,8 +23,8 @@ const UUID_BYTES = 16
 const UUID_CHARACTERS = 22
 
 /**
- * A cache of recently read UUIDs, indexed by their last byte. Requests repeat the same few topic ids. Reusing their
- * strings saves the native base64 call, and V8 need not hash them again for Map look-ups.
+ * A cache of recently read UUIDs, indexed by their last byte. Requests repeat the same few topic ids. Reusing a cached
+ * string saves the native base64 call, and V8 need not hash the string again for Map look-ups.
  */
 const recentBytes = new Uint8Array(256 * UUID_BYTES)
 const recentTexts = new Array<string>(256).fill(ZERO_UUID)
@@ -67,8 +67,8 @@ export function uuidToBytes(text: string): Buffer {
 }
 
 /**
- * Returns a version 4 (random) UUID from 16 random bytes. As in Apache Kafka, its text never starts with a dash, which
- * a command line would take for a flag.
+ * Returns a version 4 (random) UUID made from 16 random bytes. As in Apache Kafka, the UUID never starts with a dash,
+ * so that a command-line tool cannot mistake it for a flag.
  */
 export function uuidFromRandom(random: Buffer): string {
   const bytes = Buffer.from(random.subarray(0, 16))

@@ -16,8 +16,8 @@ const TWO_POW_32 = 4294967296
 const INT64 = new DataView(new ArrayBuffer(8))
 
 /**
- * Stands for bytes that are not in memory, such as a range of a file. A `Writer` includes their length in the message
- * size, and puts this object into its output where the bytes belong.
+ * A placeholder for bytes that are not in memory, such as a range of a file. A `Writer` counts those bytes in the
+ * message size, but outputs the placeholder instead of the bytes.
  */
 export interface ExternalBytes {
   readonly length: number
@@ -28,8 +28,8 @@ export interface ExternalBytes {
 export type BytesInput = Uint8Array | readonly (Uint8Array | ExternalBytes)[]
 
 /**
- * Writes Kafka's primitive types into a list of chunks, for a vectored write. A method throws an EncodeError if its
- * value is outside the range of the type, because passing such a value is a bug in the calling code.
+ * Writes Kafka's primitive types into a list of chunks, for a vectored write. Passing a value that is out of range for
+ * its type is a bug in the calling code, so the methods throw an EncodeError for such a value.
  */
 export class Writer {
   readonly #chunks: (Buffer | ExternalBytes)[] = []
@@ -65,8 +65,8 @@ export class Writer {
   }
 
   /**
-   * Returns everything written as one buffer, copying it if there are several chunks. The writer must not be used
-   * afterwards.
+   * Returns all written bytes in one buffer. The bytes are copied if they are spread over several chunks. The writer
+   * must not be used afterwards.
    */
   finishContiguous(): Buffer {
     const chunks = this.finish()
@@ -110,8 +110,8 @@ export class Writer {
   }
 
   /**
-   * Writes an int64 that is given as a number or a bigint. The number 2^63 is written as Long.MAX_VALUE, because that
-   * is how Long.MAX_VALUE gets rounded in JavaScript.
+   * Writes an int64 that is given as a number or a bigint. JavaScript rounds Long.MAX_VALUE up to 2^63, so the number
+   * 2^63 is written as Long.MAX_VALUE.
    */
   int53(value: Int64): void {
     if (typeof value === 'bigint') this.int64(value)

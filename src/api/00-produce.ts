@@ -122,8 +122,8 @@ const isTransactional = (topicData: ProduceRequest['topicData']): boolean =>
   )
 
 /**
- * Returns the request's transactional id. Throws a ProtocolError with TRANSACTIONAL_ID_AUTHORIZATION_FAILED if the
- * request has no such id or the client may not write to it.
+ * Returns the request's transactional id. Throws a ProtocolError with TRANSACTIONAL_ID_AUTHORIZATION_FAILED if the id
+ * is missing, or if the client lacks the WRITE permission on that id.
  */
 function authorizedId(services: Services, { transactionalId }: ProduceRequest, context: RequestContext): string {
   if (transactionalId === null) throw new ProtocolError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)

@@ -17,7 +17,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { handlerFor } from './handler.ts'
 import type { LogDirUsage, Services } from './services.ts'
 
-/** The lag that is reported for a future replica when the directory of the current replica is offline. */
+/** The lag to report for a future replica if the current replica's log directory is offline. */
 const UNKNOWN_LAG = -1
 
 export const describeLogDirs = (services: Services) =>

@@ -86,8 +86,8 @@ function controllersOf({ image, quorum }: Services) {
     throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
   return {
     nodes: [...cluster.controllers.values()].map(({ id, endpoints }) => ({ id, endpoints, rack: null, fenced: false })),
-    // The response lists only registered controllers. If the quorum leader has not registered yet, the client could not
-    // look up its address, so report -1.
+    // Report -1 if the quorum leader has not registered yet. The response lists only registered controllers, so the
+    // client would be unable to look up the leader's address.
     controllerId: cluster.controllers.has(quorum.leader.id) ? quorum.leader.id : -1,
   }
 }

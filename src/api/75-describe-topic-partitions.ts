@@ -1,12 +1,11 @@
 /**
  * DescribeTopicPartitions: v0
- *
  * Behavior:
  * - Returns topics sorted by name, one page at a time (KIP-966). If more partitions remain, the response has a cursor
- *   to the next one.
+ *   that marks the start of the next page.
  * - The number of partitions in a page is limited by the request's `response_partition_limit`, and by the broker's
  *   `max.request.partition.size.limit`.
- * - An empty list requests all topics. A missing topic gets UNKNOWN_TOPIC_OR_PARTITION.
+ * - An empty topic list means all topics. A missing topic gets UNKNOWN_TOPIC_OR_PARTITION.
  * - Requires DESCRIBE on each topic; a request for all topics returns only those the client may describe.
  */
 import {

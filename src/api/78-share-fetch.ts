@@ -120,8 +120,8 @@ async function fetchAll(
   for (const [place, failure] of refused.entries()) {
     if (failure) results.push([all[place]!, { failure, records: [], acquiredRecords: [] }])
   }
-  // Leave out partitions that have nothing to report. The exception is a partition that has just joined the session or
-  // recovered from an error: it is listed once, to show the client that it works.
+  // Leave out partitions that have nothing to report. As an exception, a partition is listed once after joining the
+  // session or recovering from an error, to show the client that the partition works.
   return results.filter(([id, { failure, records }]) => {
     const isReported = id.isUnreported || failure !== undefined || records.length > 0
     id.isUnreported = failure !== undefined

@@ -2,7 +2,8 @@
  * InitializeShareGroupState: v0
  *
  * Behavior:
- * - Sets the start offset of share partitions and clears their delivery states. Group coordinators send it (KIP-932).
+ * - Sets the start offset of share partitions and clears their delivery states. Group coordinators send this request
+ *   (KIP-932).
  * - Returns FENCED_STATE_EPOCH if the stored state has a higher epoch.
  * - Requires CLUSTER_ACTION. Each partition succeeds or fails separately.
  */

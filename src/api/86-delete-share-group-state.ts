@@ -2,7 +2,7 @@
  * DeleteShareGroupState: v0
  *
  * Behavior:
- * - Deletes the state of share partitions. Group coordinators send it (KIP-932).
+ * - Deletes the state of share partitions. Group coordinators send this request (KIP-932).
  * - A partition without state is not an error.
  * - Requires CLUSTER_ACTION. Each partition succeeds or fails separately.
  */

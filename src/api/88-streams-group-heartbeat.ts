@@ -30,7 +30,7 @@ import { isLegalTopicName } from './topics.ts'
 
 const MISSING_INTERNAL_TOPICS = 3
 /**
- * The response's `statusDetail` text is cut to this length. It can list any number of topics, and could otherwise
+ * The response's `statusDetail` text is cut to this length. The text can list any number of topics, and could otherwise
  * exceed the protocol's size limit for strings.
  */
 const MAX_DETAIL_CHARACTERS = 8000

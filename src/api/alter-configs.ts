@@ -127,8 +127,8 @@ function problemOfTls(services: Services, context: RequestContext, resource: Res
   const { resourceType, resourceName, configs } = resource
   if (resourceType !== RESOURCE.BROKER || resourceName === '') return undefined
   if (!replacesAll && !configs.some(({ name }) => name.includes('ssl.'))) return undefined
-  // Skip the check for an unauthorized client, which must not be able to make the broker read key store files. The
-  // controller will refuse its request anyway.
+  // Skip the check if the client is not authorized, because such a client must not be able to make the broker read key
+  // store files. The controller will refuse the request anyway.
   if (refusalOfConfigs(services, context, 'ALTER_CONFIGS')(resource) !== NONE) return undefined
   const kept = new Map(replacesAll ? [] : services.image().configs.of(resourceType, resourceName))
   for (const { name, configOperation } of configs) if (configOperation === OPERATION.DELETE) kept.delete(name)
@@ -156,7 +156,7 @@ function changeLevels(services: Services, context: RequestContext, resource: Res
   return alterLoggers(services.logger.levels, resource.configs, validateOnly)
 }
 
-/** Passes the resources that the client may alter to `alter`, and rejects the others. */
+/** Calls `alter` with the resources that the client is authorized to change. The other resources get an error. */
 export async function whereAllowed<R extends Resource>(
   services: Services,
   context: RequestContext,

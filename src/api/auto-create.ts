@@ -16,8 +16,8 @@ export const errorOfMissing = (name: string): ErrorCode =>
   isLegalTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
 
 /**
- * Auto-creates missing topics, and returns an error code (NONE on success) by topic name. Existing topics are skipped,
- * and so are topics that the client may not describe.
+ * Auto-creates missing topics, and returns a map from topic name to error code (NONE on success). Existing topics are
+ * skipped, and so are topics that the client is not authorized to describe.
  */
 export async function createMissingTopics(
   services: Services,
@@ -41,8 +41,8 @@ export async function createMissingTopics(
 }
 
 /**
- * Auto-creates a topic with the broker's defaults, and waits until this broker knows the topic and hosts its own
- * replicas of it. Returns NONE on success, or if another request has created the topic in the meantime. Returns
+ * Auto-creates a topic with the broker's defaults, and waits until this broker knows the topic and has set up its local
+ * replicas. Returns NONE on success, or if another request has created the topic in the meantime. Returns
  * INVALID_TOPIC_EXCEPTION if the name collides with another topic. Any other failure is reported as
  * UNKNOWN_TOPIC_OR_PARTITION, as in Apache Kafka.
  */

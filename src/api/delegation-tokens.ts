@@ -53,7 +53,7 @@ export function fieldsOf(principal: string): PrincipalFields {
   return { principalType: type, principalName: name }
 }
 
-/** Returns the fields of a response that name the owner and, from v3 on, the requester of a token. */
+/** Returns the response fields that name a token's owner. From v3 on, the fields also name the token's requester. */
 export function ownerFields({ owner, requester }: { owner: string; requester: string }, apiVersion: number) {
   const { principalType, principalName } = fieldsOf(apiVersion >= 3 ? requester : '')
   return { ...fieldsOf(owner), tokenRequesterPrincipalType: principalType, tokenRequesterPrincipalName: principalName }

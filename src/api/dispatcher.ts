@@ -28,7 +28,7 @@ import type { Respond } from './respond.ts'
 import type { Services } from './services.ts'
 import { contextOf, throttled } from './throttling.ts'
 
-/** Finds the handler of a request, runs it, and encodes its response or error. */
+/** Finds and runs the handler for each request, and encodes the resulting response or error. */
 export class Dispatcher {
   readonly kind: ListenerKind
   /** The APIs and versions that an ApiVersions response lists. */
@@ -36,7 +36,7 @@ export class Dispatcher {
   readonly #handlers: ReadonlyMap<number, Handler>
   readonly #services: Services
   readonly #decoder: RequestDecoder
-  /** Forwards requests to the active controller. It is undefined on controller listeners. */
+  /** Forwards requests to the active controller. This field is undefined on controller listeners. */
   readonly #forwarding: ForwardingToController | undefined
   readonly #limits: ReleaseLimits | undefined
   /**
@@ -158,8 +158,8 @@ export class Dispatcher {
   }
 
   #close(incoming: IncomingRequest, reason: string): Reply {
-    // Keep the real reason out of the client diagnostics. It may name a topic that a user reading the diagnostics is
-    // not authorized to describe.
+    // Keep the real reason out of the client diagnostics. The reason may name a topic, and a user reading the
+    // diagnostics may lack DESCRIBE permission on that topic.
     this.#observer?.closed(incoming, "see the broker's log")
     return { kind: 'close', reason }
   }

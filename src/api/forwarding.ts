@@ -96,8 +96,9 @@ export async function handleForwarded(
     if (!(error instanceof ProtocolError) || error.code === ErrorCode.NOT_CONTROLLER) throw error
     response = handler.refuse(request, error.code, context)
   }
-  // Only report the throttle time. The broker that forwarded the request mutes the client. Muting that broker's
-  // connection to the controller would throttle all of the broker's clients.
+  // Report the throttle time, but do not mute this connection. The connection belongs to the broker that forwarded the
+  // request, so muting it would throttle all of that broker's clients. The forwarding broker mutes the one client
+  // instead.
   if (usage !== undefined) response = withThrottleTime(response, usage)
   return Buffer.concat(buffersOf(encodeResponse(handler, version, correlationId, response)))
 }

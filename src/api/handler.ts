@@ -12,9 +12,11 @@ export interface RequestContext {
   readonly apiVersion: number
   readonly clientId: string
   readonly connection: ClientConnection
-  /** Charges the request to the quotas of its client. It is undefined if the client has no quotas. */
+  /** Used to charge the request against the client's quotas. Undefined if the client has no quotas. */
   readonly usage?: RequestUsage | undefined
-  /** Returns the error that a test has injected for a partition of a share session, if any. */
+  /**
+   * Returns the error, if any, that a test has injected for a partition in a ShareFetch or ShareAcknowledge request.
+   */
   readonly faultOf?: (topic: string, partition: number, isAcknowledgement: boolean) => ErrorCode | undefined
 }
 
@@ -77,8 +79,8 @@ interface TypedHandler<Request, Response> {
    */
   readonly pipelined?: boolean
   /**
-   * True if the request's buffer may be recycled as soon as the handler has answered. To keep any of its bytes for
-   * longer, the handler must call `hold` (base/slabs.ts).
+   * True if the request's buffer may be recycled as soon as the handler has answered. To keep any part of the buffer
+   * for longer, the handler must call `hold` (base/slabs.ts).
    */
   readonly reusesRequestBuffer?: boolean
   /** The kinds of listeners that serve this API. The default is broker listeners only. */

@@ -20,8 +20,8 @@ type Division = readonly [asked: string, answered: string, elementsInPart: numbe
 export const DIVISIONS: Readonly<Record<string, Division>> = {
   MetadataRequest: ['topics', 'topics', 2048],
   FindCoordinatorRequest: ['coordinatorKeys', 'coordinators', 2048],
-  // The APIs below are handled one item at a time, so that each item's answer can be cached. A request that names the
-  // same large group thousands of times then computes that answer only once.
+  // The APIs below are handled one item at a time, so that each item's answer can be cached. If a request names the
+  // same large group thousands of times, the broker then computes that group's answer only once.
   OffsetFetchRequest: ['groups', 'groups', 1],
   DescribeGroupsRequest: ['groups', 'groups', 1],
   DescribeConfigsRequest: ['resources', 'results', 1],
@@ -39,8 +39,8 @@ export const DIVISIONS: Readonly<Record<string, Division>> = {
  */
 const MAX_UNDIVIDED = 8
 /**
- * A request may name the same topic or group twice. If its entry in the response has at least this size, the entry is
- * cached and reused. Smaller entries are cheaper to compute again.
+ * A response entry of at least this size is cached, in case the request names the same topic or group again. Smaller
+ * entries are cheaper to recompute than to cache.
  */
 const MIN_REUSED_BYTES = 1024
 /** When a response is encoded incrementally, its small buffers are concatenated into chunks of this size. */
@@ -181,8 +181,9 @@ class DividedResponse {
 }
 
 /**
- * A large Metadata response is built in parts, and a broker may be fenced between two parts. This merges the parts'
- * broker lists, so that every leader named in the response is also in its broker list.
+ * Merges the broker lists from the parts of a large Metadata response. The lists can differ, because a broker may be
+ * fenced while the parts are being built. Merging ensures that every leader named in the response is also listed as a
+ * broker.
  */
 function withBrokersOf(earlier: Struct, response: Struct): Struct {
   if (earlier.brokers === undefined) return response

@@ -4,8 +4,8 @@ import type { RequestContext } from './handler.ts'
 const MAX_PARTITIONS = 10_000
 
 /**
- * Returns how much quota it costs to create this many partitions. The controller will refuse a count above
- * MAX_PARTITIONS, so nothing is charged for it.
+ * Returns how much quota it costs to create this many partitions. A count above MAX_PARTITIONS costs nothing, because
+ * the controller will refuse that count anyway.
  */
 export const chargeForCreating = (partitions: number): number => (partitions > MAX_PARTITIONS ? 0 : partitions)
 

@@ -20,8 +20,8 @@ const ALSO_OF_NODES: readonly number[] = [
 type Rights = Pick<Services, 'authorizer'>
 
 /**
- * Returns whether a request comes from another node of the cluster, without decoding its body. With ACLs enabled, only
- * a sender with the CLUSTER_ACTION permission is recognized as a node.
+ * Returns whether a request comes from another node of the cluster, without decoding the request's body. With ACLs
+ * enabled, only a sender with the CLUSTER_ACTION permission is recognized as a node.
  */
 export function isOfCluster(services: Rights, handler: Handler, context: RequestContext, kind: ListenerKind): boolean {
   const isForNodes =

@@ -13,7 +13,7 @@ import type { Services } from './services.ts'
 
 /**
  * Returns whether a request might have too many array elements to decode without blocking the event loop. Each element
- * takes at least one byte, so the request's size is an upper bound on their number.
+ * takes at least one byte, so the request's size is an upper bound on the number of elements.
  */
 export const mayExceedPiece = (body: Reader): boolean => body.remaining > REQUEST_LIMITS.pieceElements
 
@@ -25,8 +25,8 @@ export class RequestDecoder {
   readonly #kind: ListenerKind
   /**
    * Decodes large requests one at a time. The broker caps the total number of array elements across all requests in
-   * progress. A request's elements are counted only once it is decoded, so decoding several at once could overshoot the
-   * cap.
+   * progress. Elements are counted only after a request has been decoded, so decoding several requests at once could
+   * overshoot the cap.
    */
   readonly #inSteps = new TaskQueue(1)
 
@@ -36,8 +36,8 @@ export class RequestDecoder {
   }
 
   /**
-   * Returns the decoded request, or a promise of it if it is decoded in steps. Fails with a DecodeError if the request
-   * is malformed.
+   * Returns the decoded request. A large request may be decoded in several steps, in which case the result is a
+   * promise. Fails with a DecodeError if the request is malformed.
    */
   decode(handler: Handler, body: Reader, context: RequestContext): unknown {
     if (!mayExceedPiece(body) || isOfCluster(this.#services, handler, context, this.#kind))

@@ -50,7 +50,7 @@ export interface LogDirUsage {
   }[]
 }
 
-/** Validates the values of records against their schemas before they are appended. */
+/** Validates record values against their schemas before the records are appended. */
 interface ValueCheck {
   /**
    * Checks the records that a Produce request sends to each partition. Returns one result for each partition: an error
@@ -90,7 +90,9 @@ export interface Services {
   /** The client quotas; undefined if this node throttles no client. */
   readonly quotas?: ClientQuotas | undefined
   readonly telemetry: ClientTelemetry
-  /** Validates record values against their schemas. It is set only if some topics require that. */
+  /**
+   * Validates record values against their schemas. This property is set only if some topics require schema validation.
+   */
   readonly valueCheck?: ValueCheck | undefined
   /**
    * Returns this node's current, immutable view of the cluster metadata. Do not keep the result across an await,
@@ -130,8 +132,8 @@ export interface Services {
    */
   forward(frame: Buffer, connection: ClientConnection): Promise<Buffer | ErrorCode>
   /**
-   * Asks the controller to create a topic. Resolves when this broker's metadata image contains the topic. If the
-   * creation fails, it resolves with the error code and message.
+   * Asks the controller to create a topic, and resolves once the topic appears in this broker's metadata image. If the
+   * topic cannot be created, the promise resolves with the error code and message.
    */
   createTopic(topic: TopicOnDemand): Promise<{ errorCode: ErrorCode; errorMessage: string | null }>
   /**

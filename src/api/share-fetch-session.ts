@@ -35,7 +35,10 @@ export async function sessionOf(
   throw new ProtocolError(session)
 }
 
-/** SHARE_SESSION_LIMIT_REACHED is delayed by up to this long, because clients retry it without a backoff. */
+/**
+ * A response with the error SHARE_SESSION_LIMIT_REACHED is delayed by up to this long, because clients that get this
+ * error retry without a backoff.
+ */
 const MAX_PAUSE_MS = 5000
 
 /**

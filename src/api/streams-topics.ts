@@ -10,8 +10,8 @@ import type { Services } from './services.ts'
 const CREATE_TOPICS_VERSION = 7
 const CREATION_TIMEOUT_MS = 30_000
 /**
- * A failure to create a streams group's topics is remembered, so that the next heartbeat response can report it. It is
- * forgotten this long after the retry backoff ends.
+ * If creating a streams group's topics fails, the broker keeps the error so that the next heartbeat response can report
+ * it. This constant is how long the error is kept after the retry backoff ends.
  */
 const KEEP_FAILURE_MS = 60_000
 const FRAME_SIZE_BYTES = 4
@@ -42,7 +42,7 @@ export const topicsOfTopology = (topology: Named | null | undefined): string[] =
 interface Attempt {
   /** Each topic that could not be created, with the reason. */
   failures: readonly string[]
-  /** The earliest time at which creating the topics is tried again, by the monotonic clock. */
+  /** The earliest time, on the monotonic clock, at which the broker may try again to create the topics. */
   retryAtMs: number
 }
 

@@ -21,7 +21,7 @@ export function contextOf(
   const context = { apiVersion: header.apiVersion, clientId, connection }
   const usage = services.quotas?.usageOf(connection, clientId)
   if (usage === undefined) return context
-  // Requests of other nodes are exempt, so that a default quota cannot slow down the cluster itself.
+  // Requests from other nodes are exempt from quotas, so that a default quota cannot slow down the cluster itself.
   return isOfCluster(services, handler, context, kind) ? context : { ...context, usage }
 }
 

@@ -8,8 +8,8 @@ import type { Services } from './services.ts'
 export const isLegalTopicName = (name: string): boolean => problemOfTopicName(name) === undefined
 
 /**
- * Returns a function that resolves a request's topics to their names. With `byId` it looks up the topic id, and gives
- * undefined for an unknown one.
+ * Returns a function that gives the name of a topic in a request. If `byId` is true, the function looks the name up by
+ * topic id, and returns undefined for an unknown id.
  */
 export function topicNaming(
   { image }: Services,
@@ -40,8 +40,8 @@ export function groupByTopic<R extends { topic: string; topicId?: string }>(
 type Client = Pick<ClientConnection, 'listener' | 'hostForPeer'>
 
 /**
- * Returns the host to advertise to a client. `localhost` would be useless to a client in another container, so that
- * client gets the address that it connected to instead.
+ * Returns the host to advertise to a client. A client in another container cannot reach the broker at `localhost`. For
+ * such a client, `localhost` is replaced by the address that the client connected to.
  */
 export const hostFor = ({ hostForPeer }: Client, host: string): string =>
   host === 'localhost' ? (hostForPeer ?? host) : host
@@ -78,8 +78,8 @@ export function offlineReplicas(image: MetadataImage, { replicas, directories }:
 }
 
 /**
- * Returns the live brokers, sorted by node id. Each broker's address is the one for the listener name that this client
- * uses.
+ * Returns the live brokers, sorted by node id. Each broker is listed with its address on the listener that this client
+ * is using.
  */
 export function liveBrokers(image: MetadataImage, client: Client) {
   return [...image.cluster.brokers.values()]

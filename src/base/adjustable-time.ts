@@ -19,8 +19,9 @@ interface Step {
 export const REAL_TIME: readonly Step[] = [{ sinceMs: Number.NEGATIVE_INFINITY, aheadMs: 0 }]
 
 /**
- * `sessions` timers are the session timeouts of group members. A test can exempt them from a clock jump, so that the
- * members do not expire. Ordinary timers have the kind `all`, because they follow all jumps.
+ * Determines which clock jumps affect a timer. Ordinary timers have the kind `all`, and are affected by all jumps. The
+ * session timeouts of group members have the kind `sessions`. A test can exempt those timeouts from a jump, so that the
+ * members do not expire.
  */
 type TimerKind = 'all' | 'sessions'
 
@@ -40,8 +41,8 @@ export class ClockShift {
 
   /**
    * Sets the wall clock and the monotonic clocks forward by `ms`.
-   *
-   * @param realMs the real time of the jump. It is stored to tell later which records were created before the jump.
+   * @param realMs the real time at which the clocks jump. This time is stored so that records created before the jump
+   *   can be identified later.
    * @param keepSessions if true, the clock for session timeouts does not jump, so no group member expires
    */
   add(ms: number, realMs: number, keepSessions = false): void {
@@ -83,8 +84,8 @@ export class AdjustableTime implements Clock, Timers {
    * created.
    */
   ageMs(timestampMs: number): number {
-    // Work out which clock the timestamp came from. Producers normally use the real clock. A timestamp in the real
-    // future is assumed to come from this adjustable clock, which a test can set ahead.
+    // Work out which clock the timestamp came from. Producers normally use the real clock. A timestamp that is later
+    // than the real time is assumed to come from this adjustable clock, which a test can set ahead.
     const realMs = this.#clock.wallMs()
     // Tests can make this clock jump ahead, but producers still stamp their records with the real time. Subtract the
     // jumps made before the record was produced. Otherwise a record produced just after a one-hour jump would look an

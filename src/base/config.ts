@@ -94,7 +94,10 @@ export interface ConfigKey<T = unknown> {
   readonly unlisted: boolean
   readonly inert: boolean
   readonly needsRestart: boolean
-  /** True for a secret. DescribeConfigs returns null instead of its value, and error messages omit the value. */
+  /**
+   * True if the config's value is a secret. DescribeConfigs then returns null instead of the value, and error messages
+   * omit the value.
+   */
   readonly sensitive: boolean
   /** The phrase with which error messages describe the accepted values, for example "a whole number, at least 1". */
   readonly accepts: string
@@ -108,7 +111,10 @@ export interface ConfigKey<T = unknown> {
   readonly format: (value: T) => string | null
 }
 
-/** The definitions of configuration keys by name, from one module or merged from several modules. */
+/**
+ * Maps the name of each configuration key to its definition. A table may hold the keys of one module or of several
+ * modules.
+ */
 // biome-ignore lint/suspicious/noExplicitAny: a table holds keys of every type; each entry keeps its own
 export type ConfigTable = Readonly<Record<string, ConfigKey<any>>>
 
@@ -412,7 +418,7 @@ export function defaultsOf<Table extends ConfigTable>(table: Table): ConfigOf<Ta
 /**
  * Returns the defaults that the configs in `table` inherit from the broker configuration. For example, a topic's
  * retention.ms inherits from log.retention.ms, log.retention.minutes or log.retention.hours. These broker settings are
- * its `synonyms`, and the first one that is set wins. If none is set, the built-in default applies.
+ * the `synonyms` of retention.ms, and the first synonym that is set wins. If none is set, the built-in default applies.
  */
 export function defaultsFromSynonyms<Table extends ConfigTable>(
   table: Table,

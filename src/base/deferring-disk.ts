@@ -5,8 +5,8 @@ import type { Clock, Timers } from './time.ts'
 /** Creating a directory on disk is deferred for at most this long. Until then, the directory exists only in memory. */
 export const DEFER_MS = 2000
 /**
- * Creating a new directory on disk is put off while its files are no larger than this. The limit is just below the size
- * of a batch header (61 bytes), so records always go straight to disk.
+ * A new directory may be kept in memory, instead of being created on disk, only while its files are no larger than
+ * this. The limit is just below the size of a batch header (61 bytes), so records always go straight to disk.
  */
 const MAX_DEFERRED_BYTES = 60
 
@@ -14,8 +14,9 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether `dir` may be kept in memory for a while, instead of being created on disk at once. It is called
-   * again when that time is up. If it returns false then, the directory is discarded without being written.
+   * Returns whether `dir` may be kept in memory for a while, instead of being created on disk at once. This callback is
+   * called again when the delay is over. If the second call returns false, the directory is discarded without being
+   * written.
    */
   mayDefer(dir: string): boolean
 }
@@ -136,8 +137,8 @@ export class DeferringDisk implements Disk {
   }
 
   /**
-   * Returns the real disk for an operation on `file`. If that path or its parent directory exists only in memory so
-   * far, it is written out first.
+   * Returns the real disk for an operation on `file`. First writes that path and its parent directory to the real disk,
+   * if they exist only in memory so far.
    */
   #diskFor(file: string): Disk {
     this.#store(file)
@@ -146,8 +147,8 @@ export class DeferringDisk implements Disk {
   }
 
   /**
-   * Returns the real disk, ready for an operation on the whole tree at `root`. This class creates directories lazily,
-   * so it first creates any that are still pending: `root`, its parent and its descendants.
+   * Returns the real disk, ready for an operation on the whole tree at `root`. Directories are created lazily, so this
+   * method first creates any that are still pending: `root`, its parent and its descendants.
    */
   #diskForTree(root: string): Disk {
     const prefix = root + path.sep
@@ -160,8 +161,8 @@ export class DeferringDisk implements Disk {
     try {
       this.#store(dir)
     } catch (error) {
-      // Ignore a failed write, since the directory's files are still in memory. The write is retried when they are next
-      // needed on disk, and a failure is reported then.
+      // Ignore a failed write, since the directory's files are still in memory. The write is retried the next time the
+      // files are needed on disk. If that retry fails too, the error is reported.
       if (!(error instanceof DiskError)) throw error
     }
   }
@@ -189,12 +190,12 @@ export class DeferringDisk implements Disk {
 }
 
 /**
- * A handle to a lazily created file. Small writes are buffered in memory. The first read or large write creates the
- * file on disk, and later calls go straight to it.
+ * A handle to a lazily created file. Small writes are buffered in memory. The file is created on disk at the first read
+ * or large write, and later calls go straight to the real file.
  */
 class Handle implements DiskFile {
   readonly path: string
-  /** The real file on disk. Its creation is deferred, and this field is undefined until then. */
+  /** The real file on disk, or undefined while the file's creation is still deferred. */
   stored: DiskFile | undefined
   readonly #file: DeferredFile
   readonly #clock: Clock

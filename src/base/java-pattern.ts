@@ -14,7 +14,10 @@ export class JavaPattern {
   readonly #whole: RegExp
   #test: ((text: string) => boolean) | undefined
 
-  /** Compiles a pattern in Java's syntax. Throws a SyntaxError with a short reason if it is invalid or unsupported. */
+  /**
+   * Compiles a pattern written in Java's syntax. If the pattern is invalid or unsupported, throws a SyntaxError with a
+   * short reason.
+   */
   constructor(pattern: string) {
     this.#translation = translateJavaPattern(pattern)
     try {
@@ -25,8 +28,9 @@ export class JavaPattern {
   }
 
   /**
-   * Returns whether the whole text matches. To prevent exponential backtracking on client input, it uses the RE2 engine
-   * whenever RE2 supports the pattern. A text that exceeds Odradek's length limit for RE2 is treated as no match.
+   * Returns whether the whole text matches. The RE2 engine is used for every pattern that it supports, so that client
+   * input cannot cause exponential backtracking. A text that exceeds Odradek's length limit for RE2 is treated as not
+   * matching.
    */
   matches(text: string): boolean {
     this.#test ??= this.#compile()

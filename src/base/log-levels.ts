@@ -4,7 +4,7 @@ import { LOG_LEVELS, type LogLevel } from './logger.ts'
 export const LOG_THRESHOLDS = ['fatal', ...LOG_LEVELS] as const
 export type LogThreshold = (typeof LOG_THRESHOLDS)[number]
 
-/** Name of the root logger, whose level is the default of all others. */
+/** The name of the root logger. Its log level is the default for all other loggers. */
 export const ROOT = 'root'
 
 /**

@@ -14,7 +14,7 @@ export interface Logger {
    * it shares the name and level of this logger.
    */
   child(fields: LogFields, name?: string): Logger
-  /** Levels that can be changed at runtime; undefined if they are fixed. */
+  /** Allows the log levels to be changed at runtime. Undefined if this logger's levels are fixed. */
   readonly levels?: LogLevels
 }
 

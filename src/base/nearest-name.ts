@@ -21,8 +21,8 @@ export function nearestName(
 }
 
 /**
- * Returns the edit distance between `a` and `b`, capped at `limit`. Inserting, deleting or replacing a character and
- * swapping two adjacent characters each count as one edit.
+ * Returns the edit distance between `a` and `b`, capped at `limit`. Inserting, deleting or replacing a character counts
+ * as one edit, and so does swapping two adjacent characters.
  */
 function editDistance(a: string, b: string, limit: number): number {
   let beforePrevious: number[] = []

@@ -48,11 +48,11 @@ export interface TlsContext {
 }
 
 /**
- * An extra check of a peer's certificate, run after OpenSSL's own. Returns a reason to refuse the peer, or undefined.
- * It cannot overrule a refusal by OpenSSL.
- * @param readChain returns, in DER, the peer's certificate, its issuers, and possibly other certificates that the peer
- *   sent
- * @param reason why OpenSSL refused the certificate; undefined if it was accepted
+ * An extra check of a peer's certificate, which runs after OpenSSL's verification and cannot overrule a refusal by
+ * OpenSSL. Returns a reason to refuse the peer, or undefined.
+ * @param readChain returns the peer's certificate, its issuers, and possibly other certificates that the peer sent, all
+ *   in DER
+ * @param reason why OpenSSL refused the certificate; undefined if the certificate was accepted
  */
 export type PeerCheck = (readChain: () => readonly Buffer[], reason: string | undefined) => string | undefined
 
@@ -96,8 +96,8 @@ export interface Socket {
   readonly remote: HostPort
   readonly local: HostPort
   /**
-   * The host that is advertised to this peer instead of `localhost`. It is set only if the peer cannot reach this
-   * process at `localhost`, for example from another container.
+   * The host that is advertised to this peer instead of `localhost`. This field is set only if the peer cannot reach
+   * this process at `localhost`, for example because the peer is in another container.
    */
   readonly hostForPeer?: string | undefined
   handle(handlers: SocketHandlers): void
@@ -132,13 +132,14 @@ export interface Socket {
 
 export interface SocketHandlers {
   /**
-   * Receives incoming bytes. The socket may reuse the chunk's memory after the call, so copy what you need to keep.
-   * Chunks in your own buffer (see `space`) need no copy.
+   * Receives incoming bytes. The socket may reuse the chunk's memory after the call, so the handler must copy any bytes
+   * that it keeps. No copy is needed if the chunk lies in a buffer that the handler supplied through `space`.
    */
   onData(chunk: Buffer): void
   /**
-   * The socket may call this to ask for a buffer to read into, which saves a copy. Return undefined to let the socket
-   * use its own buffer. The socket may write to a returned buffer until it calls `space` again or closes.
+   * The socket may call this method to ask for a buffer to read into, which saves a copy. If the method returns
+   * undefined, the socket uses its own buffer. The socket may write to a returned buffer until the socket closes or
+   * calls `space` again.
    */
   space?(): Buffer | undefined
   onDrain(): void

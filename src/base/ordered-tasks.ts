@@ -1,6 +1,6 @@
 /**
- * Runs asynchronous tasks that have the same key one after the other. The queues are unbounded, so callers must limit
- * the number of waiting tasks.
+ * Queues asynchronous tasks by key, so that tasks with the same key run one after the other. The queues are unbounded,
+ * so callers must limit the number of waiting tasks.
  */
 export class OrderedTasks<Key> {
   /** Maps each key to a promise that resolves when the task most recently queued for that key has finished. */

@@ -7,8 +7,9 @@ const MAX_LENGTH = 50_000
 /** A pattern whose estimated cost (see `patternCost`) is above this limit is refused. */
 const MAX_COST = 40_000
 /**
- * The limit on the cost of one match: pattern size in RE2 instructions, times text length. It is just enough to match
- * the largest allowed pattern against the longest topic name (249 characters).
+ * The maximum cost of one match. The cost is the pattern's size in RE2 instructions, multiplied by the length of the
+ * text. The limit is just high enough to match the largest allowed pattern against the longest topic name (249
+ * characters).
  */
 const MAX_MATCH_COST = MAX_COST * 250
 /**
@@ -77,8 +78,9 @@ function compile(pattern: string, translate = (text: string): string => text): C
       `the pattern is too large: with its repetitions and classes written out, its size is above ${MAX_COST}`,
     )
   }
-  // RE2 runs an extra analysis on patterns that begin with ^. It takes cubic time, which is too slow for large
-  // patterns. An empty group `()` in front hides the ^ from that analysis, and does not change what matches.
+  // RE2 runs an extra analysis on patterns that begin with ^. The analysis takes cubic time, which is too slow for
+  // large patterns. Prepending an empty group `()` hides the ^ from the analysis without changing what the pattern
+  // matches.
   const source = cost > SMALL_COST && !/^[*+?{]/.test(translated) ? `()${translated}` : translated
   const run: Compiled['run'] = (use) => programs.run(source, cost, use)
   return { cost, run, size: orInvalid(() => run((program) => program.programSize())) }

@@ -44,7 +44,8 @@ export function parseRecordFile(bytes: Uint8Array, source: string): PlacedRecord
  * RecordJsonError whose message begins with `place`.
  */
 export function parseRecordLine(line: string, place: string): PlacedRecord | undefined {
-  // `trim` also removes a byte-order mark. One can appear at the start of any line if several files were concatenated.
+  // `trim` also removes a byte-order mark, which can appear at the start of any line if several files were
+  // concatenated.
   const text = line.trim()
   if (text === '') return undefined
   const hint = text === '{' || text === '[' ? '; write each record on one line, as jq -c does' : ''
@@ -58,8 +59,8 @@ export function parseRecordLine(line: string, place: string): PlacedRecord | und
 export const parseWithRecords = (text: string): unknown => parseRecords(text, 'the text')
 
 /**
- * Parses JSON text that contains Kafka records. Unlike JSON.parse, it keeps the numbers in keys, values and headers as
- * written: `1.0` does not become `1`.
+ * Parses JSON text that contains Kafka records. Unlike JSON.parse, this function keeps the numbers in keys, values and
+ * headers as written: `1.0` does not become `1`.
  */
 function parseRecords(text: string, place: string, hint = '', convert = withTextsInRecords): unknown {
   try {

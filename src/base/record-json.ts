@@ -9,7 +9,7 @@ import { nearestName } from './nearest-name.ts'
 
 /**
  * A record in JSON output. Bytes that are not valid UTF-8 are written as base64, and the matching `...Encoding` field
- * indicates that.
+ * then names that encoding.
  */
 export interface RecordJson {
   readonly topic: string
@@ -39,7 +39,7 @@ export interface NewRecord {
   readonly subjects?: RecordSubjects
 }
 
-/** Selects the schema in the registry with which to serialize a key or value that is given as JSON. */
+/** Identifies the registry schema to use when serializing a key or value that is given as JSON. */
 export interface RecordSubject {
   readonly subject: string
   /** The name of the Protobuf message type. The default is the first message type in the schema. */
@@ -94,10 +94,10 @@ const MAX_PARTITION = 2 ** 31 - 1
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-]\d\d):?(\d\d))$/
 
 /**
- * Converts parsed JSON into a record. It accepts the output of `toRecordJson`, and also shorter hand-written forms in
+ * Converts parsed JSON into a record. The JSON may be the output of `toRecordJson`, or a shorter hand-written form in
  * which only `value` is required. A key or value that is not a string is stored as its JSON text. `headers` may be an
- * object, `timestamp` may be an ISO 8601 time, and `offset` is ignored. Throws a RecordJsonError that names the invalid
- * field. The error does not say which record of the input is invalid.
+ * object, `timestamp` may be an ISO 8601 time, and `offset` is ignored. If a field is invalid, throws a RecordJsonError
+ * that names the field but does not identify the record.
  */
 export function fromRecordJson(json: unknown): NewRecord {
   if (!isObject(json)) throw new RecordJsonError('a record is an object such as {"key":"a","value":"b"}')

@@ -1,9 +1,9 @@
 import type { Disk } from './disk.ts'
 
 /**
- * This suffix must differ from that of the synchronous `Disk.replaceFile`, which may be replacing the same file at the
- * same time. Otherwise that method could rename the temporary file into place while `replaceFileAsync` still has it
- * open. Windows cannot replace an open file.
+ * The suffix of the temporary file. The synchronous `Disk.replaceFile` must use a different suffix, because it may be
+ * replacing the same file at the same time. With a shared suffix, that method could rename the temporary file into
+ * place while `replaceFileAsync` still has the file open. On Windows, that open file could then not be replaced.
  */
 const TEMPORARY_SUFFIX = '.next.tmp'
 

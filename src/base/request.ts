@@ -82,8 +82,8 @@ export interface Authenticator {
   /** True if the next frame is a SASL token without a request header. */
   readonly takesToken: boolean
   /**
-   * Why an OAUTHBEARER login has failed. It is set while the broker waits for the client to acknowledge the failure, so
-   * that the reason can be logged even if the client just disconnects.
+   * Why an OAUTHBEARER login has failed. This field is set while the broker waits for the client to acknowledge the
+   * failure, so that the reason can be logged even if the client just disconnects.
    */
   readonly refusal?: string | undefined
   token(token: Buffer, connection: ClientConnection): Reply | Promise<Reply>

@@ -16,15 +16,15 @@ import { type Chunk, isFileRange } from './chunks.ts'
  */
 export const MIN_SLAB_BYTES = 8 * 1024
 /**
- * The size of the largest pooled buffer. It fits a follower's Fetch response at the default
- * replica.fetch.response.max.bytes. Larger buffers are too rare to be worth keeping.
+ * The size of the largest pooled buffer. This size is enough to hold a follower's Fetch response when
+ * replica.fetch.response.max.bytes has its default value. Larger buffers are too rare to be worth keeping.
  */
 export const MAX_SLAB_BYTES = 12 * 1024 * 1024
 /** The maximum total size of the unused slabs (pooled buffers) that are kept for reuse. */
 const MAX_FREE_BYTES = 16 * 1024 * 1024
 /**
- * A buffer can be reserved for a request as soon as its size is known, before its body arrives. At most this many bytes
- * in total may be reserved in advance.
+ * A buffer can be reserved as soon as a request's size is known, before the request's body arrives. At most this many
+ * bytes in total may be reserved in advance.
  */
 const MAX_AHEAD_BYTES = 16 * 1024 * 1024
 
@@ -38,8 +38,8 @@ const slabs = new WeakMap<ArrayBufferLike, Slab>()
 const lent = new WeakMap<Uint8Array, Slab>()
 
 /**
- * Keeps `part` from being overwritten. If it is a slice of a pooled buffer (a slab), the pool will not reuse that slab
- * until `release` is called with any slice of it. Does nothing for unpooled memory.
+ * Keeps `part` from being overwritten. If `part` is a slice of a pooled buffer (a slab), the pool will not reuse the
+ * slab until `release` is called with any slice of the same slab. Does nothing for unpooled memory.
  */
 export function hold(part: Uint8Array): void {
   const slab = slabs.get(part.buffer)
@@ -141,10 +141,10 @@ export class SlabPool {
   }
 
   /**
-   * Lends out a free buffer for a request whose size is known but whose body is still to come. Returns undefined if
-   * none is available. Call `arrived` once the body is complete or the request is abandoned.
-   * A client could announce large requests and never send them. So this method never allocates, and limits the total
-   * bytes that it lends out.
+   * Lends out a buffer for a request whose size is known but whose body has not arrived yet. Returns undefined if no
+   * buffer is available. The caller must call `arrived` once the body is complete or the request is abandoned. A client
+   * could announce large requests and never send them, so this method never allocates memory, and it limits the total
+   * bytes on loan.
    */
   takeAhead(bytes: number): Buffer | undefined {
     if (bytes < MIN_SLAB_BYTES || this.#aheadBytes + bytes > this.#maxAheadBytes) return undefined

@@ -8,8 +8,8 @@ const DEFAULT_SLICE_MS = 2
  */
 const IDLE_TURN_MS = 0.05
 /**
- * After a background task notices other work on the event loop, such as client requests, it treats the loop as busy for
- * this long. During that time it sleeps between its time slices.
+ * How long a background task treats the event loop as busy after noticing other work there, such as client requests.
+ * During that period, the task sleeps between its time slices.
  */
 const BUSY_MS = 100
 
@@ -24,7 +24,7 @@ export class Slices {
    */
   urgency = 1
   #startMs: number
-  /** When the event loop was last seen to be busy with other work. */
+  /** The last time that the event loop was found busy with other work. */
   #othersMs = Number.NEGATIVE_INFINITY
 
   constructor(system: { readonly clock: Clock; readonly timers: Timers }, sliceMs = DEFAULT_SLICE_MS) {
@@ -34,7 +34,9 @@ export class Slices {
     this.#startMs = this.#clock.monotonicMs()
   }
 
-  /** Begins a new time slice. Call it after yielding to the event loop in some other way than `pause` or `rest`. */
+  /**
+   * Begins a new time slice. Call this method if you have yielded to the event loop without using `pause` or `rest`.
+   */
   begin(): void {
     this.#startMs = this.#clock.monotonicMs()
   }

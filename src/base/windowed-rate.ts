@@ -42,9 +42,9 @@ export class WindowedRate {
   }
 
   /**
-   * Returns the time span to divide by when computing a rate. A very short span would inflate the rate, so whole
-   * windows are added to it, as in Kafka's Rate class. For example, a rate measured over 11 windows always uses a span
-   * of at least 10.
+   * Returns the time span to divide by when computing a rate. A very short span would inflate the rate, so the span is
+   * padded with whole windows, as in Kafka's Rate class. For example, if 11 windows are configured, the span is always
+   * at least 10 windows long.
    */
   paddedSpanMs(nowMs: number): number {
     const elapsedMs = this.#elapsedMs(nowMs)

@@ -49,7 +49,8 @@ export interface ChaosReport extends Judgement {
 }
 
 /**
- * Lets a test inject failures into a cluster, and learn how they affected the records of the application under test.
+ * Lets a test inject failures into a cluster, and learn how those failures affected the records of the application
+ * under test.
  */
 export interface ChaosControls {
   /**
@@ -64,8 +65,8 @@ export interface ChaosControls {
    */
   verdict(): Promise<ChaosReport>
   /**
-   * Tells the chaos run that the application has processed these input records. Use it if the result is stored outside
-   * Kafka, for example in a database, where the run cannot observe it.
+   * Tells the chaos run that the application has processed these input records. Call this method if the application
+   * stores its results outside Kafka, for example in a database, where the run cannot see them.
    */
   processed(records: readonly ProcessedRecord[]): Promise<void>
 }

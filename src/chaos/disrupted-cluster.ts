@@ -14,8 +14,8 @@ const LOOK_AGAIN_MS = 50
 /** The time limit for the cluster to elect a leader, or to have all replicas in sync again. */
 const RECOVERY_MS = 120_000
 /**
- * The longest time to wait for followers to catch up with their leaders. A limit is needed because they may never fully
- * catch up while a producer keeps writing.
+ * The longest time to wait for followers to catch up with their leaders. A limit is needed because the followers may
+ * never fully catch up while a producer keeps writing.
  */
 const REPLICATION_MS = 2000
 const MIN_ISR = 'min.insync.replicas'
@@ -70,8 +70,7 @@ export class DisruptedCluster {
   }
 
   /**
-   * Aborts the chaos run when the cluster stops. From now on, every wait in the run rejects with a ChaosError,
-   * including those in progress.
+   * Aborts the chaos run when the cluster stops. All pending and future waits in the run then reject with a ChaosError.
    */
   close(): void {
     this.#isClosed = true
@@ -93,8 +92,8 @@ export class DisruptedCluster {
   }
 
   /**
-   * Polls `holds`, and resolves with true as soon as it returns true, or with false after `limitMs`. The limit is
-   * measured by counting polls instead of reading a clock, so a stalled machine does not cause a timeout.
+   * Polls the condition `holds`. Resolves with true as soon as the condition is met, or with false after `limitMs`.
+   * Time is measured by counting polls instead of reading a clock, so a stalled machine does not cause a timeout.
    */
   async holdsWithin(limitMs: number, holds: () => boolean | Promise<boolean>): Promise<boolean> {
     for (let waitedMs = 0; !(await holds()); waitedMs += LOOK_AGAIN_MS) {

@@ -34,8 +34,8 @@ export interface FailureContext extends PlannedFailure {
   /** Returns whether the chaos run is ending early, for example because the application has exited. */
   isCancelled(): boolean
   /**
-   * Records that the injected failure begins now. `text` describes the failure, and `aim` names the partitions or the
-   * group that it affects.
+   * Marks the start of the injected failure. `text` describes the failure, and `aim` names the affected partitions or
+   * group.
    */
   begin(text: string, aim?: { partitions?: TopicPartition[]; groupId?: string }): void
 }
@@ -80,7 +80,7 @@ async function loseLeader(context: FailureContext, how: 'cut off' | 'killed'): P
   return `${how === 'cut off' ? ' and then killed' : ''}; ${outcome}`
 }
 
-/** Makes responses get lost: the broker handles a request, and then closes the connection instead of answering. */
+/** Simulates lost responses: the broker handles a request, and then closes the connection instead of answering. */
 async function loseAnswers({ cluster, recorder, begin, holdMs }: FailureContext): Promise<string | undefined> {
   const { partitions, groups, transactionalIds } = recorder.inUse()
   const lose = (api: string, clientId?: string) => ({
@@ -203,7 +203,10 @@ async function killApplication(context: FailureContext): Promise<undefined> {
   await cluster.holdsWithin(RESTART_WITHIN_MS, () => isCancelled() || recorder.inUse(startedMs).partitions.length > 0)
 }
 
-/** Chooses a partition that the application writes to or, if it only reads, a partition that it reads. */
+/**
+ * Chooses a partition that the application writes to. If the application only reads, chooses a partition that it reads
+ * from.
+ */
 function choosePartition({ cluster, recorder, choose }: FailureContext) {
   const inUse = recorder.inUse().partitions.filter((one) => cluster.leaderOf(one.topic, one.partition) !== undefined)
   const written = inUse.filter(({ produced }) => produced > 0)

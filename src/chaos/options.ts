@@ -5,8 +5,8 @@ import type { ChaosOptions } from './controls.ts'
 
 const MAX_SEED = 2 ** 31 - 1
 /**
- * The upper bound for randomly generated seeds. It is small, so that a user can easily type a seed to inject the same
- * failures again.
+ * The upper bound for randomly generated seeds. The bound is low, so that a user can easily retype a seed to inject the
+ * same failures again.
  */
 const RANDOM_SEEDS = 1_000_000
 

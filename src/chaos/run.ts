@@ -68,7 +68,10 @@ export class ChaosRun {
     return this.recorder.hasTraffic
   }
 
-  /** Injects no further failure after the current one, and stops waiting for the application. */
+  /**
+   * Cancels the chaos run. The run injects no further failures after the current one, and stops waiting for the
+   * application to catch up.
+   */
   cancel(): void {
     this.#isCancelled = true
   }

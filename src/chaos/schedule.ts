@@ -22,8 +22,8 @@ export type FailureKind = keyof typeof USUAL_MS
 
 const ALL_KINDS = Object.keys(USUAL_MS) as FailureKind[]
 /**
- * A chaos run injects these failures first, in random order, because they expose the most common application bugs. It
- * skips `application killed` if it is not allowed to kill the application.
+ * A chaos run injects these failures first, in random order, because they expose the most common application bugs.
+ * `application killed` is skipped if the run is not allowed to kill the application.
  */
 const FIRST_KINDS: readonly FailureKind[] = ['leader cut off', 'answer lost', 'application killed']
 

@@ -74,8 +74,8 @@ export function resourcesOf(args: ResourceArguments): Resource[] {
 /** Returns the ACLs named by the arguments: those that --producer and --consumer imply, or one for each --operation. */
 export function bindingsOf(args: EntryArguments): { resource: Resource; entries: Entry[] }[] {
   const { producer, consumer, idempotent, operation } = args
-  // Without --producer, --idempotent could grant every operation on the cluster. The flag itself just creates a cluster
-  // ACL, and relies on --producer to narrow it to IdempotentWrite.
+  // Without --producer, --idempotent could grant every operation on the cluster. That is because --idempotent only adds
+  // an ACL for the cluster, and it is --producer that limits this ACL to IdempotentWrite.
   if (idempotent && !producer) throw new CommandError('--idempotent needs --producer.')
   const resources = resourcesOf({ ...args, cluster: args.cluster || idempotent })
   if (resources.length === 0)

@@ -79,8 +79,8 @@ async function serve(args: ConsoleArguments): Promise<void> {
   // The console's HTTP server and its timers do not keep the process alive. Without this interval, the process could
   // exit before it receives a signal.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)
-  // Try the cluster once, and only warn if it is unreachable: under Docker Compose it may start after the console. With
-  // --login, skip this check, because there are no credentials until a user logs in.
+  // Try to reach the cluster once. A failure is only a warning, because under Docker Compose the cluster may start
+  // later than the console. With --login, skip this check, because there are no credentials until a user logs in.
   if (login === undefined)
     withClient(bootstrap, (client) => client.topics([])).catch((error: Error) =>
       process.stderr.write(`${error.message}\nThe console keeps trying.\n`),

@@ -34,7 +34,7 @@ export class Printer {
     return isOutputClosed() ? 0 : this.#left
   }
 
-  /** Prints the records until --max-messages is reached, and returns how many it printed. */
+  /** Prints records until the --max-messages limit is reached, and returns how many were printed. */
   async write(records: readonly DecodedRecord[], source: Parameters<RecordFormat>[1]): Promise<number> {
     const chosen = records.slice(0, this.#left)
     if (chosen.length > 0) await this.#write(chosen, source)

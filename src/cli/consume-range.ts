@@ -48,8 +48,8 @@ function startOf({ offset, fromBeginning, timestamp, exit }: RangeArguments): St
 }
 
 /**
- * Parses the value of --offset. Like the tool kcat, it accepts `beginning`, `end`, an offset, `-N` for the last N
- * offsets, and `s@` followed by a time. Like Redpanda's tool rpk, it also accepts `@` followed by a time.
+ * Parses the value of --offset. As in kcat, the value may be `beginning`, `end`, an offset, `-N` for the last N
+ * offsets, or `s@` followed by a time. As in Redpanda's tool rpk, the value may also be `@` followed by a time.
  */
 function parseOffset(text: string): Start {
   if (/^(?:beginning|earliest|start)$/.test(text)) return { kind: 'beginning' }

@@ -9,8 +9,8 @@ import { type DecodedRecord, readRecords } from '../../protocol/records/record.t
 import { decodeTransactionRecord } from '../../protocol/transaction/index.ts'
 
 /**
- * Returns the output line that describes a batch. It has the same fields as the output of kafka-dump-log, so that one
- * script can parse the output of both tools.
+ * Returns the output line that describes a batch. The line has the same fields as in kafka-dump-log, so that one script
+ * can parse the output of both tools.
  */
 export function batchLine(batch: BatchView, position: number): string {
   const stamped = batch.timestampType === TimestampType.LOG_APPEND_TIME ? 'LogAppendTime' : 'CreateTime'

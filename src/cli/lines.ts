@@ -95,8 +95,8 @@ function utf16Decoder(encoding: string): Decode {
 }
 
 /**
- * Returns whether the sample looks like UTF-16 without a byte-order mark. Such text is recognized by having two-byte
- * line ends and mostly ASCII characters.
+ * Returns whether the sample looks like UTF-16 without a byte-order mark. When decoded as UTF-16, the sample must
+ * contain a line break and consist mostly of ASCII characters.
  */
 function isUnmarkedUtf16(sample: Buffer): boolean {
   const units = Buffer.from(sample.subarray(0, sample.length & ~1))

@@ -3,7 +3,7 @@ import { readTextFile } from './text-input.ts'
 
 /** A line of the CSV that kafka-consumer-groups writes with --export and reads with --from-file. */
 export interface FileOffset {
-  /** The group id, if the line begins with one. Lines have this field in an export of several groups. */
+  /** The group id, if the line begins with one. A file has this column if several groups were exported together. */
   readonly group: string | undefined
   readonly topic: string
   readonly partition: number

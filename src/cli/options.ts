@@ -75,8 +75,8 @@ function timeoutOf(text: unknown): number | undefined {
 }
 
 /**
- * Splits an option's `key=value` argument into the key and the value. Throws a CommandError if it does not have that
- * form.
+ * Splits an option's `key=value` argument into the key and the value. Throws a CommandError if the argument is not of
+ * that form.
  */
 export function keyValue(option: string, pair: string): [key: string, value: string] {
   const equals = pair.indexOf('=')

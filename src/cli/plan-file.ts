@@ -2,8 +2,8 @@ import type { Move } from '../controller/balance/view.ts'
 import { type FilePartition, readPartitionFile } from './partition-file.ts'
 
 /**
- * Returns a reassignment plan in the JSON format of kafka-reassign-partitions. `side` selects whether it lists the
- * replicas before (`from`) or after (`to`) the reassignments.
+ * Returns a reassignment plan in the JSON format of kafka-reassign-partitions. `side` selects whether the plan lists
+ * the replicas as they are before (`from`) or after (`to`) the reassignments.
  */
 export function planJson(moves: readonly Move[], side: 'from' | 'to'): string {
   const partitions = moves.map((move) => ({

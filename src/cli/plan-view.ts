@@ -12,8 +12,8 @@ export interface ViewOptions {
 }
 
 /**
- * Fetches the input of the reassignment planner: the brokers, the replicas and the replica sizes. A fenced broker is
- * marked to keep its replicas, unless the user asked to drain it.
+ * Fetches what the reassignment planner needs: the brokers, the replicas and the replica sizes. The planner is told to
+ * leave a fenced broker's replicas in place, unless the user asked to drain that broker.
  */
 export async function planView(client: Client, { drain, topics: wanted }: ViewOptions): Promise<PlanView> {
   const { brokers } = await clusterInfo(client)

@@ -98,8 +98,8 @@ export class TextLines implements LineParser {
 }
 
 /**
- * Yields the items of `source`, with `undefined` mixed in as a signal to flush buffered records. The signal comes after
- * every `waitMs` spent waiting for input, so that records are not held back when input is slow.
+ * Yields the items of `source`, with `undefined` mixed in as a signal to flush buffered records. The signal comes
+ * whenever the time spent waiting for input adds up to `waitMs`, so that records are not held back when input is slow.
  */
 export async function* withPauses<T>(source: AsyncIterator<T>, waitMs: number): AsyncGenerator<T | undefined> {
   let leftMs = waitMs

@@ -132,7 +132,10 @@ export const produceCommand: CommandModule = {
   },
 }
 
-/** Returns whether the value schema rejects an empty input line. Some schemas, such as a plain string, accept one. */
+/**
+ * Returns whether the value schema rejects an empty input line. Some schemas, such as a plain string schema, accept
+ * empty lines.
+ */
 async function refusesEmptyValue(options: ProduceArguments): Promise<boolean> {
   if (options.valueSubject === undefined) return false
   // A missing registry or subject is ignored here. It is reported later, when the first record is encoded.

@@ -32,7 +32,7 @@ export function createProgram(args: readonly string[], addTools?: (program: Argv
       if (error instanceof Error && error.name !== 'YError') throw error
       throw usageError(message, currentCommand(program, usage))
     })
-  // Stop yargs from formatting the help text before every command. It does that in case the command fails, but the
+  // By default, yargs formats the help text before every command, in case the command fails. Turn that off, because the
   // error handler above never prints the help.
   const usage = (program as unknown as ParsedProgram).getInternalMethods().getUsageInstance()
   usage.cacheHelpMessage = () => {}

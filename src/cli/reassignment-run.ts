@@ -17,8 +17,8 @@ export interface RunOptions {
   /** The maximum number of partitions that are copied at the same time. */
   readonly maxMoves: number
   /**
-   * The limit in bytes per second on the replica data that each broker sends, and on the data that it receives.
-   * Undefined means no limit.
+   * How many bytes of replica data each broker may send per second. The same limit applies to receiving. Undefined
+   * means no limit.
    */
   readonly throttle: number | undefined
 }
@@ -77,8 +77,8 @@ export async function unthrottle(client: Client, moves: readonly Move[]): Promis
 }
 
 /**
- * Takes the next reassignments to start from the queue. `free` is the number of free slots. Only a reassignment that
- * copies data needs a slot; merely reordering replicas does not.
+ * Removes and returns the queued reassignments that can start now. `free` is how many more reassignments may copy data
+ * at the same time. A reassignment that only reorders replicas does not count toward that limit.
  */
 function take(waiting: Move[], free: number): Move[] {
   let left = free
@@ -98,8 +98,8 @@ async function electPreferred(client: Client, moves: readonly Move[]): Promise<v
 }
 
 /**
- * Changes the throttle configs. It skips fenced brokers, which need no throttle, and topics that were deleted
- * meanwhile.
+ * Changes the throttle configs. Skips fenced brokers, which need no throttle, and topics that have been deleted in the
+ * meantime.
  */
 async function alterThrottles(client: Client, changes: readonly ConfigChange[]): Promise<void> {
   const { brokers } = await clusterInfo(client)

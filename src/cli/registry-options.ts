@@ -20,7 +20,7 @@ export interface RegistryArguments {
   schemaRegistryCa: string | undefined
 }
 
-/** Returns a client for the registry that the options name. No request is sent yet. */
+/** Returns a client for the schema registry given in the options. No request is sent yet. */
 export function registryClient({ schemaRegistry, schemaRegistryCa }: RegistryArguments): RegistryClient {
   const given = (schemaRegistry ?? (process.env.ODRADEK_SCHEMA_REGISTRY_URL || DEFAULT_URL)).trim()
   const url = /^\d+$/.test(given) ? `http://localhost:${given}` : given.includes('://') ? given : `http://${given}`

@@ -133,8 +133,8 @@ async function requestOf(client: RegistryClient, { file, type, reference }: Argu
 }
 
 /**
- * Returns a `catch` handler that rewords the registry's rejection of a schema for the command line. It adds the file
- * name, and refers to --type instead of the REST field `schemaType`.
+ * Returns a `catch` handler for when the registry rejects a schema. The handler rewords the error for command-line
+ * users: the new message names the file, and refers to --type instead of the REST field `schemaType`.
  */
 const inFile =
   ({ file }: Arguments) =>

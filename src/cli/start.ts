@@ -13,7 +13,10 @@ import { DEFAULT_REGISTRY_PORT } from '../registry/config.ts'
 import { CommandError } from './command-error.ts'
 import { keyValue } from './options.ts'
 
-/** The most brokers that one process may run. They all share one thread, so more would only slow each other down. */
+/**
+ * The maximum number of brokers in one process. The brokers share one thread, so adding more would only slow them all
+ * down.
+ */
 const MAX_BROKERS = 16
 const MAX_PROCESSES = 64
 const CONSOLE_KEY = 'odradek.console.listener'

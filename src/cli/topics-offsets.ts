@@ -46,8 +46,9 @@ export const offsetsOptions = (yargs: Argv) =>
 type Row = Pick<LedPartition, 'topic' | 'partition'> & Readonly<Record<string, number | string | null>>
 
 /**
- * Implements `odradek topics offsets`, which prints both the start offset and the end offset of each partition.
- * kafka-get-offsets needs two runs for that. With --time, the command prints the offset at that time instead.
+ * Implements `odradek topics offsets`, which prints both the start offset and the end offset of each partition. Apache
+ * Kafka's kafka-get-offsets needs two runs to print both. With --time, this command prints the offset at the given time
+ * instead.
  */
 export async function showOffsets(args: unknown): Promise<void> {
   const { bootstrapServer, topics, time, internal, json } = args as OffsetsArguments
@@ -66,7 +67,7 @@ export async function showOffsets(args: unknown): Promise<void> {
 }
 
 /**
- * Parses a time. The values -1, -2 and -3 are special timestamps of ListOffsets, so they are returned as those numbers.
+ * Parses a time. The values -1, -2 and -3 have special meanings in ListOffsets, so they are passed through as numbers.
  */
 const parseNumberOrTime = (text: string): number => (/^-[123]$/.test(text) ? Number(text) : parseTime('time', text))
 

@@ -92,8 +92,9 @@ async function beforeOffset(
 }
 
 /**
- * Translates `--to-datetime` into the offset to delete up to in each partition. A time that is both in the future and
- * after the last record is probably a typo, so this throws rather than delete everything.
+ * Translates `--to-datetime` into an offset for each partition. The records before that offset are to be deleted.
+ * Throws if the time is both in the future and after the last record, because such a time is probably a typo and would
+ * delete everything.
  */
 async function beforeTime(client: Client, partitions: readonly LedPartition[], text: string): Promise<Truncation[]> {
   const timeMs = parseTime('to-datetime', text)

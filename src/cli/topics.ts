@@ -12,7 +12,8 @@ import { truncateOptions, truncateTopics } from './topics-truncate.ts'
 import { withClient } from './with-client.ts'
 
 /**
- * Defines `odradek topics create|list|describe|offsets|alter|truncate|delete`. Its output follows that of kafka-topics.
+ * Defines `odradek topics create|list|describe|offsets|alter|truncate|delete`. The output format is modeled on Apache
+ * Kafka's kafka-topics tool.
  */
 export const topicsCommand: CommandModule = {
   command: 'topics',

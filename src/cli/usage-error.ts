@@ -1,7 +1,7 @@
 import { nearestName } from '../base/nearest-name.ts'
 import { CommandError } from './command-error.ts'
 
-/** Maps the command names of other programs to the `odradek` commands that do the same. */
+/** Maps command names that users know from other programs, such as `ls`, to the equivalent `odradek` commands. */
 const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   ls: ['list'],
   show: ['describe', 'list'],
@@ -28,14 +28,15 @@ export interface CurrentCommand {
   readonly words: readonly string[]
 }
 
-/** Rewrites an error message of yargs, and adds the usage of the command. */
+/** Rewrites a yargs error message, and appends the command's usage text. */
 export function usageError(message: string, at: CurrentCommand): CommandError {
   const path = commandPath(at.usage)
   const { text, isSolved = false } = problem(message, path, at)
   const lines = [text]
   if (at.commands.length === 0) lines.push(`Usage: ${at.usage}`)
-  // Add the list of subcommands to the error message. Skip it at the top level, where it is so long that the error
-  // would scroll off the screen. Also skip it if the message already suggests a fix (`isSolved`).
+  // Add the list of subcommands to the error message. Omit the list for the top-level command, which has so many
+  // subcommands that the error would scroll off the screen. Also omit the list if the message already suggests a fix
+  // (`isSolved`).
   else if (path.length > 1 && !isSolved) lines.push('Commands:', ...commandLines(path, at.commands))
   lines.push(`See ${path.join(' ')} --help.`)
   return new CommandError(lines.join('\n'))

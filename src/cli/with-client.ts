@@ -39,8 +39,8 @@ export async function withClient<T>(
 }
 
 /**
- * Returns the message to print for an error. If the user tried to change an internal topic, it adds a hint about
- * --allow-internal.
+ * Returns the message to print for an error. If the user tried to change an internal topic, the message includes a hint
+ * about --allow-internal.
  */
 export const messageOf = (error: Error): string =>
   error instanceof InternalTopicError ? `${error.message} To do it anyway, add --allow-internal.` : error.message

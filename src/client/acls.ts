@@ -38,8 +38,8 @@ export async function createAcls(sender: Sender, acls: readonly Acl[]): Promise<
 }
 
 /**
- * Deletes the ACLs that match any of the filters, and returns them. An ACL that matches several filters is returned
- * only once. Throws ClientError if the broker returns an error.
+ * Deletes and returns the ACLs that match any of the filters. An ACL that matches several filters is returned only
+ * once. Throws ClientError if the broker returns an error.
  */
 export async function deleteAcls(sender: Sender, filters: readonly AclFilter[]): Promise<Acl[]> {
   const { filterResults } = await sender.send(API_KEY.DELETE_ACLS, { filters: filters.map(requestFilter) })

@@ -71,8 +71,9 @@ export interface ClientOptions {
   /** Whether a broker runs in the same process. If so, the client must not block the event loop for long. */
   readonly isBesideBroker?: boolean | undefined
   /**
-   * Returns a version number for the bootstrap server's metadata, or undefined if none is available. The client caches
-   * the list of all topics until this number changes, so it must change with every metadata update.
+   * Returns a version number for the bootstrap server's metadata, or undefined if no number is available. The number
+   * must change with every metadata update, because the client caches the list of all topics for as long as the number
+   * stays the same.
    */
   readonly metadataVersion?: ((server: HostPort) => number | undefined) | undefined
 }
@@ -146,7 +147,7 @@ export class Connection {
 /** Client of one cluster. Sends requests to the bootstrap server, to other brokers and to coordinators. */
 export class Client {
   readonly system: System
-  /** The time limit for a request. It is also sent to the broker, in the request's `timeoutMs` field. */
+  /** The time limit for a request. The limit is also sent to the broker, in the request's `timeoutMs` field. */
   readonly timeoutMs: number
   readonly software: ClientOptions['software']
   readonly isBesideBroker: boolean
@@ -249,8 +250,9 @@ export class Client {
       return await this.#bootstrap.send(key, body, options)
     } catch (error) {
       const { closedHint } = this.#options
-      // If the server hangs up before its first Metadata response, add `closedHint`, which suggests a likely cause, to
-      // the error. Later on the hint would mislead, because the server has already accepted this client.
+      // If the server hangs up before its first Metadata response, append a hint about the likely cause (`closedHint`)
+      // to the error message. After that response the hint would be misleading, because the server has already accepted
+      // this client.
       if (
         closedHint === undefined ||
         this.#brokers.size > 0 ||
@@ -269,8 +271,8 @@ export class Client {
   }
 
   /**
-   * Returns the connection to the broker with this node id, and opens it on first use. The broker's address comes from
-   * the most recent Metadata response.
+   * Returns the connection to the broker with this node id. The connection is opened on first use, to the address given
+   * in the most recent Metadata response.
    */
   broker(nodeId: number): Promise<Connection> {
     return this.#connection(nodeId, `${nodeId}`)

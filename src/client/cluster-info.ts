@@ -12,8 +12,8 @@ export interface BrokerInfo {
 export interface ClusterInfo {
   readonly clusterId: string
   /**
-   * The controller id that DescribeCluster reports. Despite its name, it is the id of a broker that forwards requests
-   * to the controller. It is -1 if there is no such broker.
+   * The controller id that DescribeCluster reports. Despite the name, this id belongs to a broker that forwards
+   * requests to the controller. The id is -1 if there is no such broker.
    */
   readonly controllerId: number
   readonly brokers: readonly BrokerInfo[]

@@ -11,9 +11,9 @@ import { assignRanges, encodeSubscription } from './range-assignor.ts'
 
 const PROTOCOL_TYPE = 'consumer'
 /**
- * The assignor names that this client offers in JoinGroup. It needs a name in common with the other members, so it
- * offers several (kafkajs knows only `RoundRobinAssigner`). When this client leads the group, it ignores the chosen
- * name and always assigns by range. The protocol allows that.
+ * The assignor names that this client offers in JoinGroup. The client offers several, because it must have a name in
+ * common with the other members (kafkajs knows only `RoundRobinAssigner`). As group leader, the client ignores the
+ * chosen name and always assigns by range, which the protocol allows.
  */
 const ASSIGNORS = ['range', 'roundrobin', 'RoundRobinAssigner']
 const SESSION_TIMEOUT_MS = 30_000
@@ -21,8 +21,8 @@ const REBALANCE_TIMEOUT_MS = 60_000
 const HEARTBEAT_MS = 3_000
 
 /**
- * The errors after which the member must join again. They mean that its generation has ended, that the coordinator has
- * moved, or that the member has been removed from the group.
+ * The errors after which the member must join again. They mean that the member's generation has ended, that the
+ * coordinator has moved, or that the member has been removed from the group.
  */
 const REJOIN: ReadonlySet<number> = new Set([
   ErrorCode.REBALANCE_IN_PROGRESS,

@@ -22,7 +22,7 @@ export interface CommittedOffset extends TopicPartition {
   readonly offset: number
   readonly metadata?: string | null
   /**
-   * A share group's lag as the broker reports it, or null if unknown. The client cannot compute it from offsets,
+   * A share group's lag as the broker reports it, or null if unknown. The client cannot compute the lag from offsets,
    * because members acknowledge records out of order.
    */
   readonly lag?: number | null

@@ -1,4 +1,4 @@
-// Each type of group is described by a different API. This file converts their responses to one common form.
+// Each type of group has its own describe API. This file converts the responses of those APIs to one common form.
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { Connection } from './client.ts'
@@ -32,8 +32,8 @@ export interface GroupInfo extends Outcome {
   readonly assignor: string
   readonly members: readonly GroupMember[]
   /**
-   * The topics that the group reads: those to which any member subscribes or, for a streams group, those of its
-   * topology.
+   * The topics that the group reads, which are all the topics that its members subscribe to. For a streams group, the
+   * topics come from the topology instead.
    */
   readonly topics: readonly string[]
 }

@@ -46,11 +46,12 @@ export async function listGroupsAt(broker: Connection): Promise<ListedGroup[]> {
 }
 
 /**
- * Lists the groups of all brokers. If a broker is still loading its groups, this function waits for it. Throws
- * ClientError if a broker returns another error.
+ * Lists the groups of all brokers, waiting for any broker that is still loading its groups. Throws ClientError if a
+ * broker returns an error for any other reason.
  */
 export async function listGroups(client: Client): Promise<ListedGroup[]> {
-  // Remove duplicates: while a group moves to another coordinator, both brokers may list it.
+  // Remove duplicates. While a group is moving between coordinators, both the old and the new coordinator may list the
+  // group.
   const byId = new Map<string, ListedGroup>()
   for (const [nodeId, { errorCode, groups }] of await client.everyBroker(tryListGroups)) {
     check(errorCode, `Groups of broker ${nodeId}`)

@@ -12,8 +12,9 @@ const PART_SIZE = { besideBroker: 50, elsewhere: 2000 }
 const MAX_TURN_MS = 20
 
 /**
- * Makes a client inside a broker's process send the parts of large requests one at a time. The next part waits for this
- * promise, which resolves when the previous part has finished or has taken MAX_TURN_MS.
+ * A client inside a broker's process sends the parts of large requests one at a time. This map holds the promise that
+ * the client's next part must wait for. The promise resolves when the previous part has finished or has run for
+ * MAX_TURN_MS.
  */
 const lastTurns = new WeakMap<Client, Promise<void>>()
 

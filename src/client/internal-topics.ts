@@ -1,5 +1,5 @@
-// Checks that protect internal topics from data loss. The client runs one of them before any operation that could
-// delete records.
+// This file protects internal topics from data loss. The client runs one of these checks before any operation that
+// could delete records.
 import { ClientError } from './client-error.ts'
 
 interface InternalTopic {

@@ -14,7 +14,7 @@ export type ResetTarget =
 export interface OffsetChange {
   readonly topic: string
   readonly partition: number
-  /** The group's committed offset before the reset, or undefined if it has none. */
+  /** The group's committed offset before the reset, or undefined if no offset has been committed. */
   readonly current: number | undefined
   readonly offset: number
 }

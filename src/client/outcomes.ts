@@ -4,7 +4,7 @@ import { ClientError } from './client-error.ts'
 
 /** The result for one item of a request that can partly fail, such as one topic in CreateTopics. */
 export interface Outcome {
-  /** The name of the item, such as `Topic orders`. An error message about the item begins with it. */
+  /** The name of the item, such as `Topic orders`. Error messages about the item begin with this name. */
   readonly about: string
   readonly errorCode: number
   readonly errorMessage?: string | null

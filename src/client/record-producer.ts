@@ -43,7 +43,7 @@ export class RecordProducer {
   readonly #client: Client
   readonly #options: ProducerOptions
   #batches: Batch[] = []
-  /** For each partition, the newest unsent batch, to which further records are added while it has room. */
+  /** Maps each partition to its newest unsent batch. New records are added to that batch until it is full. */
   readonly #open = new Map<string, Batch>()
   #round: number
 

@@ -1,4 +1,4 @@
-// Functions that create, truncate and delete topics, and add partitions to them. They throw InternalTopicError if the
+// Functions that create, truncate and delete topics, and add partitions. Each function throws InternalTopicError if the
 // change could damage an internal topic.
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -39,10 +39,9 @@ function topicOutcome(result: { name: string | null; errorCode: number; errorMes
 }
 
 /**
- * Looks up topics by name. The result for each name says that the topic exists, or gives the error that prevents its
- * use.
- *
- * @param create lets the broker create missing topics, if its auto.create.topics.enable allows that
+ * Looks up topics by name. Each result either confirms that the topic exists, or has an error that says why the topic
+ * cannot be used.
+ * @param create lets the broker create missing topics, provided that auto.create.topics.enable is true
  */
 export async function lookUpTopics(
   sender: Sender,

@@ -41,9 +41,9 @@ export interface TransactionListing {
 export interface TransactionFilters {
   readonly producerIds?: readonly bigint[]
   /**
-   * The duration filter of ListTransactions. It selects the ids whose latest transaction began more than this many
-   * milliseconds ago, even if it has since ended. Ids that have never begun a transaction always match. A negative
-   * value turns the filter off.
+   * The duration filter of ListTransactions. The filter selects the transactional ids whose latest transaction began
+   * more than this many milliseconds ago, even if that transaction has since ended. Ids that have never begun a
+   * transaction always match. A negative value turns the filter off.
    */
   readonly openForMs?: number | undefined
   readonly idPattern?: string | undefined
@@ -87,8 +87,8 @@ export async function describeOpenTransactions(coordinator: Connection): Promise
 }
 
 /**
- * Fences the producer of a transactional id, which makes the coordinator abort its transaction. Throws ClientError if
- * the coordinator refuses the request.
+ * Fences the producer that uses a transactional id, so that the coordinator aborts the producer's transaction. Throws
+ * ClientError if the coordinator refuses the request.
  */
 export async function fenceProducer(client: Client, transaction: TransactionInfo): Promise<void> {
   const { coordinatorId, transactionalId, transactionTimeoutMs } = transaction

@@ -19,10 +19,9 @@ export class Access {
   readonly guard: Guard
   readonly #hasUsers: boolean
   /**
-   * A cache of the users who were authorized to stop and start nodes. Authorization needs a running broker, so without
-   * the cache, a user who stopped the last broker could not start it again.
-   * The key is a hash of the user's credentials. The value is a hash of their permissions, used to detect that those
-   * have changed.
+   * A cache of the users that were authorized to stop and start nodes. Authorization needs a running broker, so without
+   * the cache, a user could stop the last broker but not start it again. The key is a hash of the user's credentials.
+   * The value is a hash of the user's permissions, so that a change of permissions can be detected.
    */
   readonly #operators = new Map<string, string>()
   readonly #images: () => NodeImages
@@ -62,8 +61,8 @@ export class Access {
   }
 
   /**
-   * Returns whether the user may call the test endpoints, such as those that inject faults. They bypass all ACLs, so
-   * they require ALTER on the cluster. A user with that permission could rewrite the ACLs anyway.
+   * Returns whether the user may call the test endpoints, such as those that inject faults. These endpoints bypass all
+   * ACLs, so the user needs ALTER on the cluster. A user with that permission could rewrite the ACLs anyway.
    */
   async mayControl(request: HttpRequest): Promise<boolean> {
     const login = this.loginOf(request)

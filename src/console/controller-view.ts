@@ -19,10 +19,9 @@ const UNKNOWN: ControllerView = { quorum: undefined, moves: [] }
 const underWay = new WeakMap<Client, Promise<ControllerView>>()
 
 /**
- * Fetches the state of the quorum and the running reassignments from the active controller, with a short timeout. While
- * there is no controller, a broker keeps these requests waiting, which blocks all later requests on the same
- * connection.
- *
+ * Asks the active controller for the quorum state and the running reassignments, with a short timeout. While there is
+ * no active controller, the broker that forwards these requests keeps them waiting. This blocks all later requests on
+ * the same connection.
  * @param client a client that is used for nothing else, so that no other requests are blocked
  */
 export function controllerView(client: Client): Promise<ControllerView> {

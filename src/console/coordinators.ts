@@ -46,8 +46,8 @@ async function withoutCoordinator(client: Client, kind: Kind): Promise<string[]>
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     if (error.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return []
-    // The console cannot tell which brokers are coordinators, typically because the user may not describe the internal
-    // topic. Any fenced broker could be one, so warn about each.
+    // The console cannot tell which brokers are coordinators, typically because the user lacks permission to describe
+    // the internal topic. Warn about every fenced broker, since any of them could be a coordinator.
     const fenced = (await clusterInfo(client)).brokers.filter(({ isFenced }) => isFenced)
     return fenced.map(({ id }) => `Some ${kind} may be missing: broker ${id} is down.`)
   }

@@ -8,8 +8,8 @@ import type { Registry } from './registry.ts'
 /** The context object that each route handler of the console receives with a request. */
 export interface Call {
   /**
-   * The Kafka client for this request. If users log in with SASL, it is logged in as the requesting user, so that the
-   * user's ACLs apply.
+   * The Kafka client for this request. If users log in with SASL, the client authenticates as the requesting user, so
+   * that the user's ACLs apply.
    */
   readonly client: Client
   /**
@@ -18,7 +18,7 @@ export interface Call {
    */
   readonly topic: string
   readonly registry: Registry | undefined
-  /** The brokers' clock, which a test can set forward. */
+  /** The brokers' clock, which a test can advance. */
   readonly clock: Pick<System['clock'], 'wallMs'>
   controller(): Promise<ControllerView>
 }

@@ -5,8 +5,8 @@ import type { Route } from '../http/routes.ts'
 import { ConfigError } from '../node/config/config.ts'
 
 /**
- * Where the console's static files may be, relative to this module. There is one path for each way it can run: in the
- * bundled program, in the bundled library, and unbundled.
+ * The possible locations of the console's static files, relative to this module. There is one path for each way in
+ * which the console can run: in the bundled program, in the bundled library, and unbundled.
  */
 const FOLDERS = ['console/', 'program/console/', '../../program/console/']
 

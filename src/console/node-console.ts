@@ -84,7 +84,7 @@ const mechanismsOf = ({ security }: Node, listener: string) =>
   security.mechanismsOf(listener).filter(isPasswordMechanism)
 
 /**
- * Chooses the listener that the console connects to. It prefers a listener on which users log in, so that their ACLs
+ * Chooses the listener that the console connects to. Prefers a listener on which users log in, so that each user's ACLs
  * apply.
  */
 function listenerOf(node: Node): string {
@@ -98,8 +98,8 @@ function listenerOf(node: Node): string {
 }
 
 /**
- * Returns whether the broker's TLS certificate could give a client of `listener` more rights than an anonymous client
- * has. This matters because the console connects with that certificate.
+ * Returns whether a client that presents the broker's TLS certificate on `listener` could get more rights than an
+ * anonymous client. The console connects with that certificate, so its users would get those rights too.
  */
 function givesMoreRights(config: BrokerConfig, { security }: Node, listener: string): boolean {
   const clientAuth = security.tls?.listener(listener)?.server.clientAuth

@@ -4,13 +4,13 @@ import { formatHostPort } from '../net/listener.ts'
 import type { Target } from './sessions.ts'
 
 /**
- * Tells the web console how to connect to the brokers that run in the same process. It is plain data, so that it can be
- * passed to a worker thread.
+ * Tells the web console how to connect to the brokers that run in the same process. The object holds only plain data,
+ * so that it can be passed to a worker thread.
  */
 export interface OwnListener {
   /**
-   * Each node's advertised address, and the local address to use instead: the advertised address may work only from
-   * other machines.
+   * Each node's advertised address, and the local address to which the console connects instead. The local address is
+   * needed because the advertised address may be reachable only from other machines.
    */
   readonly nodes: readonly { readonly advertised: HostPort; readonly local: HostPort }[]
   readonly mechanisms: readonly string[]

@@ -33,9 +33,9 @@ type Partition = TopicMetadata['partitions'][number]
 export const HEALTH_ORDER: readonly Health[] = ['offline', 'under-min-isr', 'under-replicated', 'healthy']
 
 /**
- * Returns the topic metadata with unreachable brokers removed as leaders and ISR members. Normally the controller does
- * this when it fences a dead broker. But while no controller is active, the cluster keeps reporting that broker as
- * alive.
+ * Returns the topic metadata, corrected so that no unreachable broker appears as a leader or in an ISR. Normally the
+ * controller makes this correction when it fences a dead broker. But while no controller is active, the cluster keeps
+ * reporting dead brokers as alive.
  */
 export async function withoutDeadBrokers(client: Client, topics: readonly TopicMetadata[]): Promise<TopicMetadata[]> {
   const ids = [...client.brokers.keys()]

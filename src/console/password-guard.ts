@@ -14,8 +14,8 @@ const MAX_ADDRESSES = 1000
 const OTHERS = ''
 
 /**
- * Returns a guard that requires a fixed password and accepts any user name. It also limits how many wrong passwords
- * each client address may try per minute.
+ * Returns a guard that requires a fixed password and accepts any user name. The guard also limits how many wrong
+ * passwords each client address may try per minute.
  */
 export function passwordGuard(realm: string, password: string, clock: Pick<Clock, 'monotonicMs'>): Guard {
   /**

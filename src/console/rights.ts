@@ -44,8 +44,8 @@ function digestOf(user: string, image: MetadataImage): string {
   clusterAcls.set(acls, onCluster)
   const own = onCluster.filter(({ principal }) => principal === `User:${user}` || principal === 'User:*')
   const credentials = [...scram].filter(([key]) => key.slice(key.indexOf(':') + 1) === user).sort()
-  // Include whether the cluster resource has any ACLs at all. With allow.everyone.if.no.acl.found, this user loses
-  // access as soon as the first ACL is added, even if it is for someone else.
+  // The hash also covers whether the cluster resource has any ACLs at all. With allow.everyone.if.no.acl.found, this
+  // user loses access as soon as the first ACL is added, even if that ACL is for another user.
   const facts = [onCluster.length > 0, own.map(aclKey).sort(), credentials]
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex')
 }

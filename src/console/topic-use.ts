@@ -12,8 +12,8 @@ const NO_RECORD = -1
 type Newest = ReadonlyMap<string, { readonly end: number; readonly timestamp: number }>
 
 /**
- * Caches each partition's highest record timestamp, because the broker has to read the log to find it. An entry stays
- * valid until the partition's end offset changes.
+ * Caches each partition's highest record timestamp, because finding that timestamp makes the broker read the log. An
+ * entry stays valid until the partition's end offset changes.
  */
 const lastNewest = new WeakMap<Client, Newest>()
 

@@ -142,8 +142,8 @@ export function deleteAcls(
 }
 
 /**
- * Returns a function that finds the ACLs matching a filter. Use the same function for all filters of a request, which
- * can number in the thousands. It indexes the ACLs only once, and limits the total work across all calls.
+ * Returns a function that finds the ACLs matching a filter. That function indexes the ACLs only once, and limits the
+ * total work across all its calls. A request can have thousands of filters, so use the same function for all of them.
  */
 function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEntry[] {
   let all: readonly AclEntry[] | undefined
@@ -170,7 +170,7 @@ function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEnt
 }
 
 /**
- * A fast path for filters with an exact resource name, principal and host: it looks the ACLs up in an index. Returns
+ * Looks up ACLs in an index. This is a fast path for filters with an exact resource name, principal and host. Returns
  * undefined for broader filters, including those with the pattern type MATCH.
  */
 function exactCandidates({ security }: MetadataImage, filter: AclFilter): readonly AclEntry[] | undefined {

@@ -151,8 +151,9 @@ function problemOfChanges(
   rules: ConfigRules,
 ): Refusal | undefined {
   if (resourceType === RESOURCE.BROKER && changes.has(MIN_ISR) && isElrEnabled(image)) {
-    // Eligible leader replicas (ELR, KIP-966) require the same min.insync.replicas on all brokers. So it may be set
-    // only as the cluster-wide default (the empty resource name), and that default may not be removed.
+    // Eligible leader replicas (ELR, KIP-966) require the same min.insync.replicas on all brokers. So this broker
+    // config may be set only as the cluster-wide default (the empty resource name), and that default may not be
+    // removed.
     const removed = resourceName === '' && changes.get(MIN_ISR) === null
     if (resourceName !== '' || removed) {
       return new Refusal(

@@ -99,8 +99,8 @@ function problemOf(
 }
 
 /**
- * Returns whether a follower may be in the ISR. It must be live, and must not have restarted since the leader saw it
- * fetch. A restart shows as a different broker epoch (KIP-903).
+ * Returns whether a follower may be in the ISR. The follower must be live, and must not have restarted since it last
+ * fetched from the leader. A restart is detected by a change in the broker epoch (KIP-903).
  */
 const isEligible = (image: MetadataImage, { brokerId, brokerEpoch }: Member): boolean =>
   isActive(image, brokerId) &&

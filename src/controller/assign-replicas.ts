@@ -71,8 +71,8 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition
   const assigned = directories[replicas.indexOf(broker.id)]!
-  // `directory` may hold an outdated copy of the replica's log. That is harmless if the partition has a leader to catch
-  // up from.
+  // `directory` may hold an outdated copy of the replica's log. That is harmless if the partition has a leader, because
+  // the replica can then catch up.
   if (leader !== NO_LEADER || assigned === directory || isOnlineDirectory(broker, assigned)) return false
   return assigned !== DIRECTORY.LOST && [...isr, ...elr, ...lastKnownElr].includes(broker.id)
 }
@@ -86,8 +86,8 @@ export function withoutLostDirectories(image: MetadataImage, partition: Partitio
   const kept = directories.map((id, place) => {
     const broker = image.cluster.brokers.get(replicas[place]!)
     const isLost = broker !== undefined && isActive(image, broker.id) && !isOnlineDirectory(broker, id)
-    // A replica whose log directory is lost needs a new one. If the broker has several usable directories, the replica
-    // is marked UNASSIGNED and the broker picks one.
+    // A replica whose log directory is lost needs a new directory. If the broker has several usable directories, the
+    // replica is marked UNASSIGNED, which leaves the choice to the broker.
     return isLost ? directoryForNewReplica(broker) : id
   })
   return kept.some((id, place) => id !== directories[place]) ? kept : undefined

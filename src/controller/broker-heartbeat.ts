@@ -48,8 +48,8 @@ export function brokerHeartbeat(
   }
   const next = nextState(image, broker, request, context)
   const failures = directoryFailures(image, broker, request, context.config)
-  // One heartbeat can both report a failed log directory and unfence the broker. Apply the failure first, or unfencing
-  // could elect a replica in that directory as leader.
+  // One heartbeat can both report a failed log directory and unfence the broker. Apply the failure first. Otherwise,
+  // unfencing the broker could make a replica in the failed directory the leader.
   const rest = failures.length === 0 ? image : replayed(image, failures)
   return {
     records: [...failures, ...transition(rest, broker, next, context.config), ...cordonChange(image, broker, request)],

@@ -14,13 +14,18 @@ type Response = typeof BrokerRegistrationResponse.Input
 
 export interface RegistrationContext extends DecisionContext {
   readonly clusterId: string
-  /** The current level of the kraft.version feature. The Raft quorum stores it, so it is not in the metadata image. */
+  /**
+   * The current level of the kraft.version feature. This level is stored by the Raft quorum, not in the metadata image.
+   */
   readonly kraftVersion: number
   /** Returns whether the broker still has an unexpired session with the controller under its current registration. */
   isLive(broker: BrokerImage): boolean
 }
 
-/** First version in which a broker sends the epoch of its last clean shutdown (KIP-966). */
+/**
+ * The first BrokerRegistration version in which a broker sends the broker epoch that it had at its last clean shutdown
+ * (KIP-966).
+ */
 const PREVIOUS_EPOCH_SINCE = 3
 
 /**
@@ -42,8 +47,8 @@ export function registerBroker(
   const level = image.features.metadataVersion
   const response = { throttleTimeMs: 0, errorCode, brokerEpoch: BigInt(broker.epoch) }
   if (again || !old) return { records: [brokerRecord(broker, level)], response }
-  // A broker proves that it shut down cleanly by sending its previous broker epoch. Without that proof, its replicas
-  // may have lost committed records.
+  // A broker sends its previous broker epoch to prove that it shut down cleanly. Without that proof, the controller
+  // must assume that the broker's replicas may have lost committed records.
   const clean = version >= PREVIOUS_EPOCH_SINCE && request.previousBrokerEpoch === BigInt(old.epoch)
   const elr = (image.features.levels.get(FEATURE.ELR_VERSION) ?? 0) > 0
   // The broker has restarted, so it gives up the leaderships and ISR memberships of its previous process.

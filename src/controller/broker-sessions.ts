@@ -18,8 +18,8 @@ interface Session {
 }
 
 /**
- * Keeps the last heartbeat and metadata offset of each broker. This state is not in the metadata log: a new controller
- * starts without it.
+ * Keeps the last heartbeat and metadata offset of each broker. This state is not stored in the metadata log, so a new
+ * controller does not inherit it.
  */
 export class BrokerSessions {
   readonly #sessions = new Map<number, Session>()
@@ -83,15 +83,16 @@ export class BrokerSessions {
     return this.#sessions.get(brokerId)?.connection?.isOpen ?? false
   }
 
-  /** Ends the session of a broker that has shut down: its id can register again at once. */
+  /** Ends the session of a broker that has shut down, so that a broker with the same id can register immediately. */
   endAfterShutdown(brokerId: number): void {
     const session = this.#sessions.get(brokerId)
     if (session) session.lastContactMs = Number.NEGATIVE_INFINITY
   }
 
   /**
-   * Ends the session of a broker that a probe has found dead. `askedMs` is when the probe began. If the broker has sent
-   * a heartbeat or registered again since then, it is alive after all, so this does nothing and returns false.
+   * Ends the session of a broker that a probe has found to be dead. `askedMs` is when the probe began. A broker that
+   * has sent a heartbeat or registered again since then is alive after all. In that case the session is kept, and the
+   * method returns false.
    */
   endStale({ id, epoch }: BrokerImage, askedMs: number): boolean {
     const session = this.#sessions.get(id)
@@ -101,9 +102,9 @@ export class BrokerSessions {
   }
 
   /**
-   * Extends all broker sessions by the time this process was suspended, since it could not read heartbeats then. Call
-   * it every `intervalMs`, before checking for expired sessions. A call that is late by a whole interval or more
-   * indicates a suspension.
+   * Extends all broker sessions by the time that this process spent suspended, because no heartbeats could be read
+   * during that time. Call this method every `intervalMs`, before checking for expired sessions. A call that is late by
+   * a whole interval or more indicates a suspension.
    */
   discountSuspension(nowMs: number, intervalMs: number): void {
     const lateMs = nowMs - (this.#checkedMs ?? nowMs) - intervalMs

@@ -28,14 +28,14 @@ type Run = <Response>(
 ) => Promise<Response>
 
 /**
- * The controller's access to the Raft quorum during UpdateFeatures. It needs this because kraft.version and the voter
- * set are stored by the quorum.
+ * Gives the controller access to the Raft quorum during UpdateFeatures. The access is needed because the quorum stores
+ * kraft.version and the voter set.
  */
 export interface QuorumFeatures
   extends Pick<UpdateFeaturesContext, 'nodeId' | 'voterIds' | 'kraftVersion' | 'asRelease'> {
   /**
-   * Raises kraft.version by appending control records with the new level and the voter set. Resolves once they are in
-   * the metadata log, so the caller's next records come after them.
+   * Raises kraft.version by appending control records with the new level and the voter set. Resolves once the control
+   * records are in the metadata log, so that they precede anything the caller appends next.
    */
   upgradeKRaftVersion(level: number, options: { validateOnly: boolean }): Promise<ErrorCode>
 }

@@ -10,9 +10,7 @@ const MAX_VALUE_LENGTH = 32_767
 const NO_REMOTE_STORAGE =
   'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.'
 
-/**
- * Builds the rules with which the controller validates and describes configs, from the tables of config definitions.
- */
+/** Uses the tables of config definitions to build the controller's rules for validating and describing configs. */
 export function configRules(
   tables: { topic: ConfigTable; broker: ConfigTable },
   effective: EffectiveConfig,
@@ -59,7 +57,10 @@ function checkTopic(table: ConfigTable, given: Readonly<Record<string, unknown>>
   return value('remote.storage.enable') === true ? NO_REMOTE_STORAGE : undefined
 }
 
-/** Returns the message for an unknown topic config. It begins with Apache Kafka's text, which clients look for. */
+/**
+ * Returns the error message for an unknown topic config. The message begins with Apache Kafka's wording, because
+ * clients look for that text.
+ */
 function unknownTopicKey(table: ConfigTable, name: string): string {
   const near = nearestKey(table, name)
   return `Unknown topic config name: ${name}${near === undefined ? '' : `; did you mean ${near}?`}`

@@ -112,7 +112,9 @@ export interface ControllerOptions {
    * expire.
    */
   readonly hasEnded?: (broker: BrokerImage) => Promise<boolean>
-  /** The metric counters that this node keeps over all its terms as controller. By default they start at zero. */
+  /**
+   * Metric counters that accumulate over all of this node's terms as controller. If omitted, counting starts at zero.
+   */
   readonly counters?: ControllerCounters
 }
 
@@ -126,8 +128,8 @@ export interface TopicOnDemand {
 }
 
 /**
- * The active controller for one term of leadership. It runs the controller's operations and periodic tasks. The logic
- * of each operation is in its own file, and decision-log.ts writes the resulting records to the metadata log.
+ * The active controller for one term of leadership. This class runs the controller's operations and periodic tasks. The
+ * logic of each operation is in a separate file, and decision-log.ts writes the resulting records to the metadata log.
  */
 export class Controller {
   /** The operations on features, quotas, SCRAM credentials, delegation tokens and ACLs. */
@@ -167,8 +169,8 @@ export class Controller {
   async activate(bootstrap: readonly MetadataRecord[], transactionOpen: boolean): Promise<void> {
     const { system, config, nodeId, isOnlyVoter = false } = this.#options
     // Give the registered brokers new sessions, since they may still be running. If this node is the only voter, leave
-    // out its own broker. That registration was made by this node's previous process, which must have exited, because
-    // the current process holds the lock on the log directory.
+    // out the broker on this node. That broker was registered by this node's previous process, which must have exited,
+    // because the current process holds the lock on the log directory.
     this.#sessions.activate(this.image, system.clock.monotonicMs(), isOnlyVoter ? nodeId : undefined)
     const records = activationRecords(this.image, bootstrap, config['min.insync.replicas'], transactionOpen)
     await this.#decisions.run(() => ({ records, response: undefined }))
@@ -333,8 +335,9 @@ export class Controller {
   ): BrokerImage | undefined {
     const former = this.image.cluster.brokers.get(brokerId)
     if (former === undefined || former.incarnationId === incarnationId) return undefined
-    // The same log directories mean that the same broker has restarted. Its old process cannot still be using them,
-    // because only one process at a time can lock a directory.
+    // If the request lists the same log directories as the old registration, the same broker has restarted. The
+    // broker's old process cannot still be using the directories, because only one process at a time can lock a
+    // directory.
     const isSame = former.logDirs.length > 0 && former.logDirs.every((id) => logDirs.includes(id))
     return isSame && this.#sessions.isLive(former, nowMs) ? former : undefined
   }
@@ -399,8 +402,8 @@ export class Controller {
   }
 
   /**
-   * Fences the broker with the oldest expired session, and returns false if no session has expired. After a result of
-   * true, the caller must call this method again at once, since more sessions may have expired.
+   * Fences the broker with the oldest expired session, and returns true. Returns false if no session has expired.
+   * Several sessions may have expired, so the caller must repeat the call without delay until the result is false.
    */
   async fenceSilentBroker(): Promise<boolean> {
     const { config, system } = this.#options
@@ -411,10 +414,9 @@ export class Controller {
   }
 
   /**
-   * Fences a broker that appears dead, because its port refused a connection at the time `askedMs`. Also ends its
-   * session, so that it can register at once after a restart.
-   * Does nothing if the broker shows signs of life: an open connection to this controller, or a heartbeat or
-   * registration since `askedMs`.
+   * Fences a broker that appears dead because its port refused a connection at the time `askedMs`. Also ends the
+   * broker's session, so that the broker can register immediately after a restart. Does nothing if the broker shows
+   * signs of life: an open connection to this controller, or a heartbeat or registration since `askedMs`.
    */
   async fenceEndedBroker({ id, epoch }: BrokerImage, askedMs: number): Promise<void> {
     const broker = this.image.cluster.brokers.get(id)

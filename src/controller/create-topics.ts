@@ -140,8 +140,8 @@ function checkedOverrides({ configs }: NewTopic): Map<string, string> | Refusal 
 }
 
 /**
- * Returns the response entry for a topic that was created. It includes the partition count, replication factor and
- * configs only if the client may describe the topic's configs (KIP-525).
+ * Returns the response entry for a topic that was created. The entry includes the partition count, replication factor
+ * and configs only if the client may describe the topic's configs (KIP-525).
  */
 function succeeded(
   image: MetadataImage,

@@ -70,16 +70,16 @@ export class DecisionLog {
     if (!this.#active) throw new ProtocolError(ErrorCode.NOT_CONTROLLER)
   }
 
-  /** Fails pending and later operations with NOT_CONTROLLER. */
+  /** Makes all pending and future operations fail with NOT_CONTROLLER. */
   deactivate(): void {
     this.#active = false
     for (const cancel of [...this.#waiting]) cancel()
   }
 
   /**
-   * Runs one controller operation: calls `decide`, appends the records that it returns, and resolves with its response
-   * once they are committed. `access` holds the client's permissions. The default permits everything, for operations
-   * that the broker starts itself.
+   * Runs one controller operation. Calls `decide`, which returns records and a response. Appends the records, waits
+   * until they are committed, and resolves with the response. `access` holds the client's permissions. The default
+   * permits everything, and is meant for operations that the broker starts itself.
    */
   async run<Response>(
     decide: (context: DecisionContext) => Decision<Response>,
@@ -108,8 +108,9 @@ export class DecisionLog {
     try {
       return decide({ random: system.random, config, rules, ignoresCase, access, nextOffset: log.nextOffset })
     } catch (error) {
-      // A ProtocolError is an expected failure. An AssertionFailure is left to the caller: during a request, it stops
-      // the node. Any other error may have corrupted the controller's state, so the controller resigns.
+      // A ProtocolError is an expected failure, and is simply rethrown. An AssertionFailure is also rethrown, and stops
+      // the node if it occurs during a request. Any other error may have corrupted the controller's state, so the
+      // controller resigns.
       if (error instanceof ProtocolError || error instanceof AssertionFailure) throw error
       logger.error('unexpected error in the controller; resigning leadership', { error })
       onUnexpectedError?.()

@@ -89,7 +89,7 @@ function secretOf({ features }: MetadataImage, { config }: TokenContext): string
   return secret
 }
 
-/** Caches the HMAC of each token, which never changes because a controller has only one secret. */
+/** Caches the HMAC of each token. A token's HMAC never changes, because a controller has only one secret. */
 const hmacs = new WeakMap<DelegationToken, Buffer>()
 
 function tokenWith(image: MetadataImage, hmac: Buffer, context: TokenContext): DelegationToken {

@@ -94,7 +94,8 @@ function isConcerned(partition: PartitionImage, brokerId: number, event: BrokerE
 }
 
 /**
- * Returns whether a replica may become leader. Its broker must be live and its log directory online.
+ * Returns whether a replica may become leader. The replica must be on a live broker, and in a log directory that is
+ * online.
  * @param event a change to the broker that is not in `image` yet, such as being fenced
  */
 export function isAcceptable(

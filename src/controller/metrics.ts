@@ -52,7 +52,7 @@ export class ControllerCounters {
    */
   electionsFromElr = 0
 
-  /** Updates the election counters from a committed metadata delta. Standby controllers call it too. */
+  /** Updates the election counters from a committed metadata delta. This method runs on standby controllers too. */
   count({ topics }: MetadataDelta): void {
     for (const { before, partitions } of topics.changed.values()) {
       for (const partition of partitions.values())

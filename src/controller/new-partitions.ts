@@ -6,7 +6,7 @@ import { Refusal } from './refusal.ts'
 import { placeReplicas } from './replica-placement.ts'
 
 /**
- * The fields of a topic in a CreateTopics request that determine how many replicas it gets and where they are placed.
+ * The fields of a CreateTopics request that determine how many replicas a topic gets and where the replicas are placed.
  */
 interface WantedTopic {
   readonly numPartitions: number
@@ -70,8 +70,8 @@ export const invalidAssignment = (message: string): Refusal =>
   new Refusal(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message)
 
 /**
- * Validates the replicas that a request assigns to one partition. Returns a reason such as "broker 4 is not
- * registered", or undefined if they are valid.
+ * Validates the replicas that a request assigns to one partition. Returns an error message such as "broker 4 is not
+ * registered", or undefined if the assignment is valid.
  */
 export function problemOfAssignment(
   image: MetadataImage,

@@ -80,8 +80,9 @@ export function changePartition(request: ChangeRequest): MetadataRecord | undefi
 }
 
 /**
- * Returns whether the leader epoch must be bumped even without a change of leader. Removing a replica bumps it, so that
- * the removed replica can no longer fetch. With old metadata versions, shrinking the ISR bumps it too.
+ * Returns whether the leader epoch must be bumped even without a change of leader. The epoch is bumped when a replica
+ * is removed, so that the removed replica can no longer fetch. With old metadata versions, the epoch is also bumped
+ * when the ISR shrinks.
  */
 function beginsEpoch({ partition, level }: ChangeRequest, { replicas, isr }: TargetState): boolean {
   if (partition.replicas.some((id) => !replicas.includes(id))) return true
@@ -193,8 +194,8 @@ class TargetState {
   }
 
   /**
-   * Returns whether the partition's last known leader may be elected again (KIP-966). This is the last resort when both
-   * the ISR and the list of eligible leader replicas are empty. That broker must be back online.
+   * Returns whether the partition's last known leader may be elected again (KIP-966). That broker must be back online,
+   * and is elected only as a last resort, when both the ISR and the list of eligible leader replicas are empty.
    */
   #mayElectLastKnown(): boolean {
     const { elrEnabled, partition, isAcceptable } = this.#request
@@ -205,8 +206,8 @@ class TargetState {
 }
 
 /**
- * Returns the new eligible leader replicas (ELR). While the ISR is below min.insync.replicas, a replica that drops out
- * of it joins the ELR. An unclean shutdown disqualifies a replica. Once the ISR is large enough again, the ELR is
+ * Returns the new eligible leader replicas (ELR). While the ISR is below min.insync.replicas, a replica that leaves the
+ * ISR joins the ELR. An unclean shutdown disqualifies a replica. Once the ISR is large enough again, the ELR is
  * cleared.
  */
 function elrFor(request: ChangeRequest, isr: readonly number[], replicas: readonly number[]): readonly number[] {

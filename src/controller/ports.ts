@@ -25,8 +25,8 @@ interface ShownConfig {
 }
 
 /**
- * The rules for config keys. They are injected, since the config tables are in folders that the controller may not
- * import.
+ * The rules for validating and describing configs. The rules are injected, because the controller is not allowed to
+ * import the modules that define the config keys.
  */
 export interface ConfigRules {
   /**
@@ -34,7 +34,10 @@ export interface ConfigRules {
    * or undefined if they are valid.
    */
   check(resourceType: number, overrides: ReadonlyMap<string, string>): string | undefined
-  /** Returns whether a key takes a list, which IncrementalAlterConfigs can append to and subtract from. */
+  /**
+   * Returns whether a config key has a list as its value. Only such keys support the APPEND and SUBTRACT operations of
+   * IncrementalAlterConfigs.
+   */
   isList(resourceType: number, key: string): boolean
   /** Returns the built-in default of a config as text. Returns null if the key is unknown or has no default. */
   defaultOf(resourceType: number, key: string): string | null
@@ -88,7 +91,7 @@ export interface Decision<Response> {
   readonly mayBeSplit?: boolean
   /**
    * Called after the records have been appended, so that the operation can update in-memory state that the metadata log
-   * does not store. It is not called if the records are refused.
+   * does not store. This callback does not run if the records are refused.
    */
   readonly onAppended?: () => void
 }

@@ -34,8 +34,8 @@ export function alterPartitionReassignments(
     const partition = topic?.partitions.get(index)
     if (topic === undefined || partition === undefined)
       return new Refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'the topic or partition does not exist')
-    // Refuse a partition that the request lists twice. Apache Kafka accepts it, but computes both changes from the same
-    // old state, and ends up with a mix of the two replica lists.
+    // Refuse a partition that the request lists twice. Apache Kafka accepts such a request, but computes both changes
+    // from the same old state, and ends up with a mix of the two replica lists.
     if (named.has(partition))
       return new Refusal(ErrorCode.INVALID_REQUEST, 'the request names this partition more than once')
     named.add(partition)
@@ -66,8 +66,8 @@ export function alterPartitionReassignments(
 }
 
 /**
- * Returns the partition change that starts a reassignment. Its replica list has the target replicas first, followed by
- * the replicas that will be removed.
+ * Returns the partition change that starts a reassignment. The new replica list has the target replicas first, followed
+ * by the replicas that will be removed.
  */
 function startReassignment(
   image: MetadataImage,

@@ -3,8 +3,8 @@ import { MetadataDelta } from '../metadata/delta.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 
 /**
- * Returns the metadata image with these records applied. A controller operation uses it when its later steps must see
- * the effects of its earlier steps.
+ * Returns the metadata image that results from applying `records`. A controller operation calls this function when
+ * later steps of the operation must see the effects of earlier steps.
  */
 export function replayed(image: MetadataImage, records: readonly MetadataRecord[]): MetadataImage {
   const delta = new MetadataDelta(image)

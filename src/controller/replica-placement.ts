@@ -52,12 +52,12 @@ function takesReplicas(broker: BrokerImage): boolean {
 }
 
 interface Rack {
-  /** The rack's live brokers. The list is rotated so that they take turns as preferred leader. */
+  /** The rack's live brokers. The list is rotated so that the brokers take turns as preferred leader. */
   readonly live: number[]
   readonly fenced: number[]
 }
 
-/** Returns racks in order of their names, with brokers in order of their ids. */
+/** Groups the brokers by rack. The racks are sorted by name, and the brokers in each rack are sorted by id. */
 function racksOf(brokers: readonly BrokerImage[]): Rack[] {
   const racks = new Map<string, Rack>()
   for (const { id, rack: name, fenced } of brokers) {

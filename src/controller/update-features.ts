@@ -36,7 +36,10 @@ export interface UpdateFeaturesContext extends DecisionContext {
   readonly voterIds: readonly number[]
   /** Level of kraft.version that the quorum runs with. */
   readonly kraftVersion: number
-  /** If this is set, features cannot be raised above the levels that this release of Apache Kafka supports. */
+  /**
+   * An optional Apache Kafka release. If one is given, features cannot be raised above the levels that the release
+   * supports.
+   */
   readonly asRelease?: KafkaRelease | null
 }
 

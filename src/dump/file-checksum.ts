@@ -32,8 +32,8 @@ function combine(first: number, second: number, secondBytes: number): number {
 }
 
 /**
- * Adds batches to the running CRC-32C `sofar`. They must be v2 batches that are adjacent in one buffer. To save time,
- * the CRCs in their headers are reused, so the caller must have verified those.
+ * Adds batches to the running CRC-32C `sofar`. The batches must be in format v2, and adjacent in one buffer. To save
+ * time, this function reuses the CRCs in the batch headers, so the caller must have verified those CRCs.
  */
 export function checksumOfBatches(batches: readonly BatchView[], sofar: number): number {
   const { buffer, start } = batches[0]!

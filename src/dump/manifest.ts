@@ -42,8 +42,8 @@ export interface DumpedPartition {
    */
   readonly startOffset: number
   /**
-   * The log end offset that the partition gets when a broker imports it. It is the last offset of the partition's final
-   * batch plus one.
+   * The last offset of the partition's final batch, plus one. When a broker imports the partition, this value becomes
+   * the log end offset.
    */
   readonly endOffset: number
   readonly segments: readonly DumpedSegment[]

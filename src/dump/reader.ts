@@ -126,8 +126,8 @@ async function sizeInside(realDir: string, file: string): Promise<number> {
 }
 
 /**
- * Yields the batches of a segment file. It verifies the file's size before the first batch, and its checksum after the
- * last batch.
+ * Yields the batches of a segment file. Verifies the file's size before the first batch, and the file's checksum after
+ * the last batch.
  */
 async function* readSegment(realDir: string, file: string, segment: DumpedSegment): AsyncGenerator<BatchView[]> {
   const size = await sizeInside(realDir, file)
@@ -159,8 +159,8 @@ async function* readSegment(realDir: string, file: string, segment: DumpedSegmen
 }
 
 /**
- * Throws if the batch is damaged, is not v2, or has the wrong offsets. It must start at `next` or later, and its last
- * offset must be in [startOffset, endOffset).
+ * Throws if the batch is damaged, is not in record format v2, or has the wrong offsets. The batch must start at offset
+ * `next` or later, and its last offset must be in [startOffset, endOffset).
  */
 function checkBatch(batch: BatchView, next: number, startOffset: number, endOffset: number): void {
   const { baseOffset, lastOffset } = batch

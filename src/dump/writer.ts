@@ -43,8 +43,8 @@ export class DumpWriter {
   readonly #changedDirs = new Set<string>()
 
   /**
-   * Creates the output directory. Throws a DumpError if it exists and is not empty, so that the exported files never
-   * replace other files or mix with them.
+   * Creates the output directory. Throws a DumpError if the directory exists and is not empty, so that the exported
+   * files never replace other files or mix with them.
    */
   constructor(dir: string) {
     this.#dir = dir

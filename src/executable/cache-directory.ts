@@ -11,12 +11,11 @@ const GROUP_WRITES = 0o020
 const OTHERS_WRITE = 0o002
 
 /**
- * Calls `unpackInto` on one directory after another until it succeeds, and returns that directory. It tries the user's
- * cache directory, then a per-user cache in the system's temporary directory, and finally a new directory that is
- * removed at exit.
- *
+ * Calls `unpackInto` on one directory after another, and returns the first directory for which the call succeeds. The
+ * order is: the user's cache directory, a per-user cache in the system's temporary directory, and finally a new
+ * directory that is removed at exit.
  * @param name the name of this build's directory inside a cache
- * @throws if all three directories fail. The message gives the reason for each one, and tells the user what to do.
+ * @throws if all three directories fail. The message gives the reason for each failure, and tells the user what to do.
  */
 export function unpackSomewhere(name: string, unpackInto: (directory: string) => void): string {
   const problems = new Set<string>()
@@ -72,7 +71,7 @@ function privateDirectory(parent: string, name: string): string {
 
 /**
  * Returns whether anyone but the owner can write to a file. Many systems give each user a private group whose gid
- * equals the uid, so such a group counts as the owner. Root's group does not, because it may have other members.
+ * equals the uid, so such a group counts as the owner. Root's group is an exception, because it may have other members.
  */
 function othersMayWrite({ mode, uid, gid }: fs.Stats): boolean {
   return (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITES) !== 0 && (gid !== uid || uid === 0))

@@ -10,7 +10,8 @@ import { INDEX_ASSET, type ProgramIndex, unpack } from './unpack.ts'
 const ENTRY = join('bin', 'odradek.js')
 
 /**
- * Unpacks the npm package embedded in this executable to disk if necessary, and returns the path of its entry script.
+ * Returns the path of the entry script. If necessary, the npm package that is embedded in this executable is first
+ * unpacked to disk.
  */
 function entryScript(): string {
   // If this process was started by `child_process.fork`, its first argument is the path of the entry script. The parent

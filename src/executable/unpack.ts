@@ -19,7 +19,10 @@ export interface ProgramFile {
 }
 
 export interface ProgramIndex {
-  /** The name of the directory to unpack into. It contains a hash of all files, so two builds never share a directory. */
+  /**
+   * The name of the directory to unpack into. The name includes a hash of all files, so two builds never share a
+   * directory.
+   */
   readonly name: string
   readonly files: readonly ProgramFile[]
 }
@@ -50,7 +53,7 @@ export function unpack(
       replace(target, inflateRawSync(compressed(file.path)))
     } catch (error) {
       // Another process may have unpacked and loaded the same file meanwhile, and Windows cannot replace a file in use.
-      // That is fine as long as its content is correct.
+      // Ignore the error if the existing file has the correct content.
       if (!isIntact(target, file, chunk)) throw error
     }
   }

@@ -29,8 +29,8 @@ export interface ClusterState extends Report {
    */
   readonly voters: readonly number[]
   /**
-   * The brokers that are running but that this client cannot reach at their advertised addresses. It maps each broker
-   * id to the reason.
+   * The brokers that are running but that this client cannot reach at their advertised addresses. The key is the broker
+   * id, and the value says why the broker cannot be reached.
    */
   readonly unreachable: ReadonlyMap<number, string>
 }
@@ -47,8 +47,8 @@ export interface StateOptions {
 
 /**
  * Checks the health of a cluster's nodes, quorum, disks and replicas, but not of the applications that use the cluster.
- * It sends a few small requests to each broker, and returns within the time limit even if nodes are dead or hang. It
- * throws only if the bootstrap server fails and `client` knows no other broker.
+ * Sends a few small requests to each broker, and returns within the time limit even if nodes are dead or unresponsive.
+ * Throws only if the bootstrap server fails and `client` knows no other broker.
  */
 export async function clusterState(client: Client, options: StateOptions = {}): Promise<ClusterState> {
   const { withinMs = 2000, canAsk = () => true } = options

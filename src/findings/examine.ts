@@ -36,7 +36,7 @@ export interface ExamineOptions extends Pick<StateOptions, 'canAsk'> {
 type Check = (survey: Survey) => Finding[] | Promise<Finding[]>
 
 /**
- * Checks a cluster and its clients, and returns the problems that it finds. It changes nothing in the cluster, and
+ * Checks a cluster and its clients, and returns any problems found. This function changes nothing in the cluster, and
  * throws only if the bootstrap server fails.
  */
 export async function examine(

@@ -1,4 +1,5 @@
-// Finds out, within a time limit, which nodes of a cluster run and whether the cluster has an active controller.
+// Finds out, within a time limit, which of a cluster's nodes are running and whether the cluster has an active
+// controller.
 
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { NodeEvidence } from '../../protocol/observations.ts'
@@ -25,8 +26,8 @@ const ASK_AGAIN_MS = 100
 const SHARE = { bootstrap: 0.25, brokers: 0.65 }
 
 /**
- * A registered broker, with its responses to the health check's requests. If a request has failed, its field holds an
- * Error instead of the response.
+ * A registered broker, with its responses to the health check's requests. If a request has failed, the corresponding
+ * field holds an Error instead of the response.
  */
 export interface ProbedBroker extends BrokerInfo {
   /** The reason why the broker did not answer. It is undefined if the broker answered, or was not asked. */
@@ -67,8 +68,8 @@ export function votersOf({ brokers, quorum }: Nodes): number[] {
 }
 
 /**
- * Finds out which nodes are running by querying the brokers and the active controller. `canAsk` filters out brokers
- * that this client cannot expect to reach.
+ * Queries the brokers and the active controller to find out which nodes are running. `canAsk` filters out brokers that
+ * this client cannot expect to reach.
  */
 export async function probeNodes(client: Client, limit: TimeLimit, canAsk: (id: number) => boolean): Promise<Nodes> {
   const listed = await limit.part(SHARE.bootstrap).attempt(async () => {
@@ -116,8 +117,8 @@ async function probe(client: Client, broker: BrokerInfo, limit: TimeLimit): Prom
 }
 
 /**
- * Returns the milliseconds since a node last fetched from the quorum's leader, or undefined if the leader has seen no
- * fetch from it.
+ * Returns how many milliseconds ago a node last fetched from the quorum's leader, or undefined if the leader has seen
+ * no fetch from that node.
  */
 export function silenceOf(quorum: QuorumInfo, id: number): number | undefined {
   const lastMs = lastFetchOf(quorum, id)
@@ -136,9 +137,9 @@ const lastFetchOf = ({ currentVoters, observers }: QuorumInfo, id: number): numb
 const fetchTimeOf = ({ lastFetchTimestamp }: QuorumInfo['observers'][number]): number => Number(lastFetchTimestamp)
 
 /**
- * Finds out whether unreachable brokers are really down, by polling DescribeQuorum. A broker that still fetches the
- * metadata log is alive, and just advertises a wrong address. One that has stopped fetching counts as down, even before
- * it is fenced.
+ * Polls DescribeQuorum to find out whether unreachable brokers are really down. A broker that still fetches the
+ * metadata log is alive, and just advertises a wrong address. A broker that has stopped fetching counts as down, even
+ * before it is fenced.
  */
 async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly ProbedBroker[], limit: TimeLimit) {
   const unreachable = brokers.filter(({ failure, isFenced }) => failure && !isFenced).map(({ id }) => id)
@@ -168,8 +169,9 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
 }
 
 /**
- * Returns whether a node showed signs of life between two DescribeQuorum responses, by fetching the metadata log. A
- * fetch right after the first response does not count: it may have been in flight when the node died.
+ * Returns whether a node fetched the metadata log between two DescribeQuorum responses, which shows that the node is
+ * alive. A fetch right after the first response does not count, because that fetch may have been in flight when the
+ * node died.
  */
 const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
@@ -182,12 +184,12 @@ function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly Pro
   // Stop polling if the response has no fetch times, as in DescribeQuorum v0. Without them, polling cannot show which
   // nodes are running.
   if (!hasFetchTimes(last)) return true
-  // Stop polling DescribeQuorum. By now, every running node has had time to show up by fetching the metadata log.
+  // Stop polling DescribeQuorum once enough time has passed for every running node to have fetched the metadata log.
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
-  // A newly elected quorum leader cannot tell whether a voter is running until that voter fetches, so keep polling
-  // until then. Voters that are also brokers were already checked above.
+  // Keep polling until each voter has fetched. Before that, a newly elected quorum leader cannot tell whether the voter
+  // is running. Voters that are also brokers were already checked above.
   const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
   return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
 }

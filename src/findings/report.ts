@@ -5,7 +5,10 @@ import { ClientError, NotOffered } from '../client/client-error.ts'
 import { FINDING_KINDS, type Finding } from './finding.ts'
 import { count, sentence } from './words.ts'
 
-/** The maximum number of reported problems of one kind. A single mistake can affect thousands of topics. */
+/**
+ * The maximum number of reported problems of one kind. The limit is needed because a single mistake can affect
+ * thousands of topics.
+ */
 const MAX_OF_A_KIND = 20
 
 export interface Report {
@@ -16,8 +19,8 @@ export interface Report {
   /** Sentences for the user that say which checks could not run, and why. */
   readonly unchecked: readonly string[]
   /**
-   * Says which checks could not run because something went wrong, such as a broker not responding. It is empty for a
-   * healthy cluster: a check that is merely unsupported, or forbidden by ACLs, is not a failure.
+   * Lists the checks that could not run because something went wrong, such as a broker not responding. The list is
+   * empty for a healthy cluster. A check that is merely unsupported, or forbidden by ACLs, does not count as a failure.
    */
   readonly failures: readonly string[]
 }
@@ -40,8 +43,8 @@ export class Unchecked {
   }
 
   /**
-   * Returns `answer` unless it is an Error. For an Error, it records that `what` could not be checked, and returns
-   * undefined.
+   * If `answer` is an Error, records that `what` could not be checked, and returns undefined. Otherwise returns
+   * `answer`.
    */
   note<Answer>(what: string, answer: Answer | Error): Answer | undefined {
     if (!(answer instanceof Error)) return answer
@@ -70,7 +73,9 @@ function reasonOf(error: Error): string {
 const rank = ({ severity, kind }: Finding): number =>
   (severity === 'error' ? 0 : FINDING_KINDS.length) + FINDING_KINDS.indexOf(kind)
 
-/** Builds a report from the detected problems. It sorts them, and limits the number of problems of each kind. */
+/**
+ * Builds a sorted report of the detected problems. The report includes only a limited number of problems of each kind.
+ */
 export function reportOf(all: readonly Finding[], { sentences, failures }: Unchecked): Report {
   const findings = [...groupBy(all, ({ kind }) => kind).values()].flatMap(firstOfKind)
   findings.sort((one, other) => rank(one) - rank(other))

@@ -24,7 +24,7 @@ import { count } from './words.ts'
  * after this many fetches.
  */
 const MAX_FETCHES = 3
-/** The time that the nodes are given to answer, before they count as down. */
+/** A node counts as down if it does not answer within this time. */
 const NODES_WITHIN_MS = 5000
 
 /** A partition with its log start offset, its last stable offset and its high watermark. */
@@ -35,8 +35,8 @@ export interface Span extends LedPartition {
 }
 
 /**
- * A snapshot of a cluster. It holds the state that any Kafka broker reports through the protocol. For Odradek brokers,
- * it also holds what they have recorded about the recent behavior of clients, groups and partitions.
+ * A snapshot of a cluster's state, as any Kafka broker reports it through the protocol. If the brokers run Odradek, the
+ * snapshot also includes what they have recorded about the recent behavior of clients, groups and partitions.
  */
 export class Survey {
   readonly client: Client
@@ -45,8 +45,8 @@ export class Survey {
   readonly unchecked = new Unchecked()
   topics: ReadonlyMap<string, TopicMetadata> = new Map()
   /**
-   * The offsets of each partition, by partitionKey. Internal topics and partitions whose leader did not answer are left
-   * out.
+   * The offsets of each partition. The map's keys come from `partitionKey()`. A partition is left out if it belongs to
+   * an internal topic, or if its leader did not answer.
    */
   readonly spans = new Map<string, Span>()
   readonly groups = new Map<string, Group>()
@@ -59,14 +59,14 @@ export class Survey {
   readonly partitionHistory = new Map<string, PartitionEvidence>()
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
   /**
-   * For each partition that receives acks=1 writes, the client id of one of those producers. The keys come from
-   * `partitionKey`.
+   * Maps each partition that receives acks=1 writes to the client id of one producer that sends such writes. The keys
+   * come from `partitionKey`.
    */
   readonly acksOneClients = new Map<string, string>()
   readonly groupHistory = new Map<string, GroupEvidence>()
   /** The topics that a broker has created automatically because a client asked for them. The key is the topic name. */
   readonly autoCreated = new Map<string, Evidence['autoCreated'][number]>()
-  /** The time on each Odradek broker's clock when it was queried, by broker id. */
+  /** Maps the id of each Odradek broker to the time that the broker's clock showed when the broker was queried. */
   readonly #clocks = new Map<number, number>()
   readonly #coordinators = new Map<number, { readonly connection: Connection; readonly groupIds: string[] }>()
   #subscriptions: Map<string, { readonly group: Group }[]> | undefined
@@ -108,8 +108,8 @@ export class Survey {
   }
 
   /**
-   * Returns whether a group has been stable for at least `forMs`. If the broker keeps no history of the group, returns
-   * whether it is stable now.
+   * Returns whether a group has been stable for at least `forMs`. A group with no recorded history normally gives
+   * false. But if some broker supplied no history at all, such a group only has to be stable now.
    */
   isSettled({ groupId, isStable }: Group, forMs: number): boolean {
     const history = this.groupHistory.get(groupId)
@@ -168,8 +168,8 @@ export class Survey {
   }
 
   /**
-   * Returns the first `limit` items of a list. If the list is longer, it notes for the user that the other items were
-   * not checked.
+   * Returns the first `limit` items of a list. If there are more items, this method adds a note that tells the user how
+   * many were not checked.
    */
   firstOf<Item>(items: readonly Item[], limit: number, noun: string): readonly Item[] {
     if (items.length > limit)

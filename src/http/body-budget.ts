@@ -24,15 +24,15 @@ type Measure = keyof typeof LIMITS
 const used: Record<Measure, number> = { bytes: 0, values: 0 }
 
 /**
- * All request bodies share one memory budget, and a lease is one request's part of it. The lease lasts from the first
- * byte of the body until the reply is ready.
+ * One request's part of the memory budget that all request bodies share. The lease lasts from the first byte of the
+ * body until the reply is ready.
  */
 export class BodyLease {
   readonly #held: Record<Measure, number> = { bytes: 0, values: 0 }
 
   /**
-   * Reserves room for more of this request's body, measured in bytes or in JSON values. All pending requests share one
-   * budget. Throws an HttpError with status 429 if too little of it is left.
+   * Reserves room for more of this request's body. The amount is measured in bytes or in JSON values, and comes out of
+   * a budget that all pending requests share. Throws an HttpError with status 429 if the budget would be exceeded.
    */
   add(measure: Measure, amount: number): void {
     const { unit, most, reserve } = LIMITS[measure]

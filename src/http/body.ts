@@ -49,7 +49,7 @@ export async function readJsonBody(
   const body = await parsed(withoutItems(text, longLists), parse)
   if (!isObject(body)) throw notAnObject()
   for (const list of longLists) await addItems(body, text, list, parse)
-  // Yield to the event loop between parsing a large body and running its route.
+  // After parsing a large body, yield to the event loop before the route handler runs.
   if (text.length > TINY_BYTES) await ownLoopTurn()
   return body
 }
@@ -97,8 +97,8 @@ function readBytes(incoming: IncomingMessage, maxBytes: number, lease: BodyLease
 }
 
 /**
- * Joins the chunks into one buffer. If they begin with a UTF-16 byte-order mark, as files sent by PowerShell do, the
- * text is converted to UTF-8.
+ * Joins the chunks into one buffer. If the data begins with a UTF-16 byte-order mark, as files sent by PowerShell do,
+ * it is converted to UTF-8.
  */
 async function asUtf8(chunks: Buffer[]): Promise<Buffer> {
   if (chunks.length > 1 || (chunks[0]?.length ?? 0) > TINY_BYTES) await ownLoopTurn()
@@ -132,8 +132,8 @@ async function addItems(
 }
 
 /**
- * Decodes the bytes to text and parses the text as JSON. It yields to the event loop between these two steps, because
- * each can take 100 ms for a very long string.
+ * Decodes the bytes to text and parses the text as JSON. Each step can take 100 ms for a very long string, so this
+ * function yields to the event loop in between.
  */
 async function parsed(bytes: Buffer, parse: Parse, where = ''): Promise<unknown> {
   const isTiny = bytes.length <= TINY_BYTES

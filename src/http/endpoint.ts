@@ -19,7 +19,7 @@ export interface EndpointDescription<F extends Fields = Fields, Answer = unknown
   readonly fields?: F
   /** The size limit for this route's request body, if it differs from the server's default. */
   readonly maxBodyBytes?: number
-  /** Replaces `JSON.parse` for the body, for example to keep all digits of the numbers in records. */
+  /** Replaces `JSON.parse` for the request body, for example so that large numbers in records keep all their digits. */
   readonly parse?: (text: string) => unknown
   readonly returns: Shape<Answer>
 }
@@ -59,8 +59,8 @@ export const fieldsByPlace = ({ method, fields = {} }: EndpointDescription): { q
   method === 'POST' ? { query: {}, body: fields } : { query: fields, body: {} }
 
 /**
- * Returns the validated fields of a request. A query parameter that is sent in the body, or vice versa, is an error.
- * Silently ignoring it could turn a request to delete one item into a request to delete all items.
+ * Returns the validated fields of a request. It is an error to send a query parameter in the body, or a body field in
+ * the query. If a misplaced field were silently ignored, a request to delete one item could end up deleting all items.
  * @throws HttpError
  */
 export async function inputOf(

@@ -19,7 +19,7 @@ export interface Field {
   readonly type: keyof FieldTypes
   readonly doc: string
   readonly required?: boolean
-  /** Describes the items of an array in OpenAPI. */
+  /** For an array field, the type of the items as shown in the OpenAPI description. */
   readonly items?: Shape<unknown>
 }
 

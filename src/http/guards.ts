@@ -26,8 +26,8 @@ export const sameOrigin: Guard = ({ method, headers }) => {
   const { origin, host, 'sec-fetch-site': site = 'none' } = headers
   const isLink = method === 'GET' && headers['sec-fetch-dest'] === 'document'
   const isOwnOrigin = origin === undefined || origin.replace(/^https?:\/\//, '') === host
-  // Prefer the browser's Sec-Fetch-Site header, because it works even behind a proxy that rewrites Host. Browsers send
-  // it only over HTTPS or to loopback addresses. Without it, fall back on comparing Origin with Host.
+  // Prefer the browser's Sec-Fetch-Site header, which works even behind a proxy that rewrites Host. Browsers send
+  // Sec-Fetch-Site only over HTTPS or to loopback addresses, so if the header is missing, compare Origin with Host.
   if (site === 'same-origin' || (isOwnOrigin && (site === 'none' || isLink))) return
   throw new HttpError(403, 'web pages of other sites may not use this server')
 }

@@ -44,8 +44,8 @@ export class JsonOutline {
   #nameStart = 0
   #nameEnd = 0
   /**
-   * The JSON array that is being scanned. The two counters are snapshots of the running count of JSON values, taken at
-   * the start of the array and at the start of its current item.
+   * The JSON array that is being scanned. `valuesBefore` is the number of JSON values counted before the array began.
+   * `valuesBeforeItem` is the number counted before the array's current item began.
    */
   #list: (LongList & { readonly valuesBefore: number; valuesBeforeItem: number }) | undefined
 

@@ -44,7 +44,7 @@ export type Guard = (request: HttpRequest) => unknown
 /** Groups the HTTP routes of one feature with the access check and the error handling that they share. */
 export interface RouteTable {
   readonly routes: readonly Route[]
-  /** A check that runs before the route, for every request to a path of this table. */
+  /** A check that runs for every request to one of this table's paths, before the route's handler is called. */
   readonly guard?: Guard
   /**
    * Makes this route table a catch-all: it answers unknown paths with 404 instead of passing them on to the next table.

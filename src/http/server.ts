@@ -25,15 +25,15 @@ export interface HttpServerOptions {
   readonly key: string
   readonly tables: readonly RouteTable[]
   /**
-   * Required for HTTPS, and ignored otherwise. `secureHttp` enables TLS on the server. It returns a cleanup function,
+   * Required for HTTPS, and ignored otherwise. `secureHttp` enables TLS on the server and returns a cleanup function,
    * which closes connections that are still in their handshake.
    */
   readonly tls?: { secureHttp(server: Server): () => void } | undefined
 }
 
 /**
- * Opens an HTTP server, which does not prevent the process from exiting. Throws a NetworkError if it cannot listen at
- * the address.
+ * Opens an HTTP server that does not keep the process alive. Throws a NetworkError if the server cannot listen on the
+ * address.
  */
 export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions): Promise<HttpServer> {
   const answer = router(tables)
@@ -57,8 +57,8 @@ export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions
     const problem = portProblem({ code, holder: code === 'EADDRINUSE' ? portHolder(at.port) : undefined }, at)
     throw new NetworkError(code, `${key} ${formatHostPort(at)}: ${problem ? `${code}: ${problem}` : message}`)
   }
-  // Ignore errors in accepting a connection, such as EMFILE (too many open files). Without a listener they would end
-  // the process.
+  // Ignore errors that occur while accepting a connection, such as EMFILE (too many open files). Without this handler,
+  // such an error would crash the process.
   server.on('error', () => {})
   return {
     address: { ...at, port: (server.address() as { port: number }).port },

@@ -66,8 +66,9 @@ export class ActivityLog {
 const producerKey = (producer: SeenProducer): string => JSON.stringify(producer)
 
 /**
- * Identifies a transaction, so that it can be hidden from a test that has since reset the broker. The transaction's
- * state is not part of the key: the reset aborts open transactions, so their state may still change.
+ * Returns a key that identifies a transaction. After a test resets the broker, these keys are used to hide earlier
+ * transactions from the test. The key omits the transaction's state, which may still change because the reset aborts
+ * open transactions.
  */
 const transactionKey = ({ transactionalId, producerId, producerEpoch, startMs }: TransactionDescription): string =>
   JSON.stringify([transactionalId, producerId, producerEpoch, startMs])

@@ -20,8 +20,8 @@ const CHAOS_FIELDS = {
 }
 
 /**
- * The implementation behind the HTTP routes that control a chaos run (a test that injects failures). The routes do not
- * validate the elements of array arguments, so these methods must.
+ * The implementation behind the HTTP routes that control a chaos run (a test that injects failures). These methods must
+ * validate the elements of array arguments, because the routes do not check them.
  */
 export interface HttpChaos {
   chaos(options: Omit<InputOf<typeof CHAOS_FIELDS>, 'expect'>): Promise<{ seed: number }>

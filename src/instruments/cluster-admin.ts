@@ -73,8 +73,8 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
 }
 
 /**
- * Calls `send` with the broker on the same node as the active controller. Retries if the controller moves to another
- * node.
+ * Finds the broker that runs on the active controller's node, and passes that broker to `send`. Retries if the
+ * controller moves to another node.
  */
 export async function withController(view: ClusterView, send: (broker: BrokerPart) => Promise<void>): Promise<void> {
   for (let attempt = 1; ; attempt++) {
@@ -89,7 +89,8 @@ export async function withController(view: ClusterView, send: (broker: BrokerPar
 }
 
 /**
- * Waits until every node has applied a metadata change, which `hasChange` detects. Gives up on a node after WITHIN_MS.
+ * Waits until every node has applied a metadata change. `hasChange` returns whether a metadata image includes the
+ * change. The wait for each node's image is limited to WITHIN_MS.
  */
 export async function applied(view: ClusterView, hasChange: (image: MetadataImage) => boolean): Promise<void> {
   await Promise.all(

@@ -92,7 +92,8 @@ export class ClusterView {
     for (const broker of this.brokers) {
       const partition = broker.replicas.partition(topic, index)
       if (partition?.check(-1, true) !== ErrorCode.NONE || partition.log.topicId !== known?.id) continue
-      // A replaced leader may not know yet that it was replaced, so compare its epoch with the cluster metadata.
+      // A former leader may not know yet that it has been replaced, so compare its leader epoch with the epoch in the
+      // cluster metadata.
       const isCurrent = partition.leaderEpoch === known.partitions.get(index)?.leaderEpoch
       // Normally, wait until a new leader's high watermark has caught up. Do not wait if there are too few in-sync
       // replicas, because the high watermark cannot advance then.
@@ -145,8 +146,8 @@ export class ClusterView {
 }
 
 /**
- * A test's wait may time out because a client failed to log in or was denied by an ACL. This adds the latest such
- * refusal to `cause`, the explanation of the timeout.
+ * Appends the latest failed login or ACL denial to `cause`, the text that explains why a test timed out while waiting.
+ * Such a refusal may be the reason for the timeout.
  */
 export function withRefusal(view: ClusterView, cause: string | undefined): string | undefined {
   const refusal = cause?.includes('_AUTHORIZATION_FAILED') ? undefined : view.describeRefusal()

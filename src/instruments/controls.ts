@@ -225,9 +225,9 @@ export interface TestControls {
   messages(topic: string): Promise<StoredMessage[]>
   messages<Value = unknown>(topic: string, options: DecodeOptions): Promise<DecodedMessage<Value>[]>
   /**
-   * Waits for records in a topic. Given a number, it resolves with all records of the topic once there are at least
-   * that many. Given a predicate, it resolves with the matching records once there are `count` of them. By default it
-   * rejects after 10 seconds.
+   * Waits for records in a topic. If `goal` is a number, resolves with all of the topic's records once there are at
+   * least that many. If `goal` is a predicate, resolves with the matching records once there are `options.count` of
+   * them. By default, the promise rejects after 10 seconds.
    */
   waitForMessages<Value = unknown>(
     topic: string,
@@ -248,8 +248,8 @@ export interface TestControls {
   /** Moves the leadership of a partition to the node `nodeId`, which must have a replica of the partition. */
   moveLeader(topic: string, partition: number, nodeId: number): Promise<void>
   /**
-   * Deletes topics, schemas, groups, open transactions and injected faults. Then it recreates the schemas, topics and
-   * initial records that were passed as options at startup, and sets the broker's clock back to the real time.
+   * Deletes topics, schemas, groups, open transactions and injected faults, and then recreates the schemas, topics and
+   * initial records that were passed as options at startup. Also sets the broker's clock back to the real time.
    */
   reset(): Promise<void>
   /**
@@ -259,30 +259,33 @@ export interface TestControls {
   snapshot(name?: string): Promise<void>
   /**
    * Replaces all topics and groups with those of a snapshot. Records keep their offsets and timestamps. If the broker's
-   * clock was ahead of real time when the snapshot was taken, it is set ahead by the same amount again.
+   * clock was ahead of real time when the snapshot was taken, the clock is set ahead by the same amount again.
    */
   restore(name?: string): Promise<void>
 }
 
-/** A node of a cluster in this process. */
+/** One node of a cluster that runs inside this process. */
 export interface RunningNode {
   readonly id: number
   readonly port: number
   /** The bootstrap address, as `host:port`, of this node alone. */
   readonly bootstrapServers: string
-  /** The URL of this node's schema registry, or undefined if it runs none. */
+  /** The URL of this node's schema registry, or undefined if the node runs no registry. */
   readonly schemaRegistryUrl: string | undefined
   readonly isRunning: boolean
   /**
-   * Stops the node as `kill -9` does, without flushing its logs or handing over leadership. A later `start` reuses its
-   * data and ports.
+   * Stops the node as `kill -9` does, without flushing logs or handing over leadership. A later call to `start` reuses
+   * the node's data and ports.
    */
   kill(): Promise<void>
   /** Stops the node cleanly, after it has handed over leadership. */
   stop(): Promise<void>
-  /** Starts the node again after `kill` or `stop`, and resolves when it serves clients. Rejects if it is running. */
+  /**
+   * Restarts the node after `kill` or `stop`, and resolves once the node is serving clients. Rejects if the node is
+   * already running.
+   */
   start(): Promise<void>
-  /** Cuts the connections to all other nodes. Clients still reach the node. */
+  /** Cuts this node's connections to all other nodes. Clients can still reach this node. */
   isolate(): void
   /** Reconnects the node to the other nodes after `isolate`. */
   heal(): void

@@ -63,8 +63,8 @@ function newestBroker(view: ClusterView): BrokerPart {
 }
 
 /**
- * Returns a warning that some diagnostic checks could not run. Without it, an empty result would wrongly suggest that
- * the cluster has no problems.
+ * Returns a warning that some diagnostic checks could not run. Without this warning, an empty result would wrongly
+ * suggest that the cluster has no problems.
  */
 function notChecked(evidence: readonly string[]): Finding {
   const advice = 'Start the nodes that are down, or look in the log of the broker that did not answer.'

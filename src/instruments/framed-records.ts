@@ -36,8 +36,8 @@ export async function encodedRecords(
 }
 
 /**
- * Decodes each key or value that carries a schema id, using the schema from the registry. Throws a RangeError that
- * identifies the record if its value cannot be decoded.
+ * Decodes each key or value that carries a schema id, using the schema from the registry. If a value cannot be decoded,
+ * throws a RangeError that identifies the record.
  */
 export async function decodedMessages(
   view: ClusterView,

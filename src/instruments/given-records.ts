@@ -25,7 +25,7 @@ export function listOfRecords(records: unknown, source: string): readonly unknow
 }
 
 /**
- * Validates and yields the records one by one. For an invalid record, it throws a TypeError that gives the record's
+ * Validates and yields the records one by one. If a record is invalid, throws a TypeError that gives the record's
  * position.
  */
 export function* checkedRecords(records: readonly unknown[], source: string, from = 0): Generator<PlacedRecord> {
@@ -34,8 +34,8 @@ export function* checkedRecords(records: readonly unknown[], source: string, fro
 }
 
 /**
- * Validates all records and returns them. For an invalid record, it throws a TypeError that gives the record's
- * position.
+ * Validates all records and returns them. Throws a TypeError if a record is invalid, and gives that record's position
+ * in the error message.
  */
 export const recordsToWrite = (records: unknown, source: string): PlacedRecord[] => [
   ...checkedRecords(listOfRecords(records, source), source),

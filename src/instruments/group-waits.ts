@@ -38,7 +38,7 @@ function missingInput(view: ClusterView, group: DescribedGroup | undefined): str
   return missing ? view.describeMissing(missing) : undefined
 }
 
-/** Waits until a group has no lag in any of its topics, and resolves with its committed offsets. */
+/** Waits until a group has no lag in any of its topics, and resolves with the group's committed offsets. */
 export async function waitForNoLag(view: ClusterView, groupId: string, options: LagWaitOptions = {}) {
   checkOptionNames(options, ['timeoutMs', 'topics'])
   const { topics } = options
@@ -55,8 +55,8 @@ export async function waitForNoLag(view: ClusterView, groupId: string, options: 
 }
 
 /**
- * Returns a group's committed offsets if it has no lag. Otherwise returns a text that describes the first partition in
- * which it lags.
+ * Returns a group's committed offsets if the group has caught up. Otherwise returns a message that says why not, for
+ * example by naming the first partition with lag.
  */
 async function offsetsOrLag(
   view: ClusterView,
@@ -94,9 +94,9 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
     if (partition === undefined) return `${topic}-${index} has no leader`
     const { offset = -1 } = offsets.find((one) => one.topic === topic && one.partition === index) ?? {}
     if (!(await hasRecordsFrom(partition, offset))) {
-      // The group has read everything that consumers can see. Before calling it caught up, make sure that the high
-      // watermark is up to date. A leader that has just restarted may still have a stale value from its checkpoint
-      // file.
+      // The group has read everything that consumers can see. But the group counts as caught up only if the high
+      // watermark is up to date. A leader that has just restarted may still have a stale high watermark from its
+      // checkpoint file.
       if (partition.knowsLatest) continue
       return `the new leader of ${topic}-${index} does not know its high watermark, since too few replicas are in sync`
     }

@@ -22,7 +22,7 @@ export interface DescribedGroup extends GroupState {
   readonly topics: readonly string[]
 }
 
-/** Returns what the coordinator says about a group; undefined while the group has no coordinator. */
+/** Returns the coordinator's description of a group, or undefined if the group currently has no coordinator. */
 export async function findGroup(view: ClusterView, groupId: string): Promise<DescribedGroup | undefined> {
   const answers = await Promise.all(view.brokers.map((broker) => tryDescribeGroup(connectionTo(broker), groupId)))
   const group = answers.find(hasSucceeded)

@@ -23,8 +23,8 @@ export const openApi = (version: string): object =>
   openApiOf({ title: 'Odradek in tests', version, endpoints: ALL_ROUTES, failures: FAILURES, schemas: SCHEMAS })
 
 /**
- * Returns the HTTP routes through which a test controls the broker. Unless `token` is null, each request must carry it
- * as a bearer token.
+ * Returns the HTTP routes through which a test controls the broker. Each request must send `token` as its bearer token,
+ * unless `token` is null.
  */
 export function controlsTable(controlled: Controlled, token: string | null): RouteTable {
   const access =

@@ -16,7 +16,10 @@ import { DEFAULT_TIMEOUT_MS } from './waits.ts'
 /** The broker or cluster that a test controls through the HTTP routes in this file. */
 export interface Controlled {
   readonly controls: TestControls
-  /** Returns the nodes that a test can stop and start. It is defined only if the whole cluster runs in this process. */
+  /**
+   * Returns the nodes that a test can stop and start. This function is defined only if the whole cluster runs in this
+   * process.
+   */
   readonly members: (() => readonly RunningNode[]) | undefined
   /** Returns the timeline of the current or most recent chaos test, for display in the web console. */
   readonly timeline?: () => ChaosTimeline | undefined
@@ -95,8 +98,9 @@ async function readMessages(
 }
 
 /**
- * Before a string key or value is encoded with a schema, it is parsed as JSON. This rejects strings that hold too many
- * JSON values to parse. The limits on the request body miss them, because they count each string as a single value.
+ * Rejects record keys and values that are strings containing too many JSON values. Only strings that will be encoded
+ * with a schema are checked, since only those strings are parsed as JSON. The limits on the request body do not cover
+ * this case, because those limits count each string as a single value.
  */
 async function checkTextsToEncode(records: readonly unknown[]): Promise<void> {
   for (const record of records as readonly (RecordFields | null)[]) {

@@ -12,8 +12,8 @@ import { Waits } from './waits.ts'
  */
 export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'dump'> {
   /**
-   * The broker's data directory. A marker file there records that the output of `odradek dump` has been imported, so
-   * that a restart does not import it again. If no directory is given, the import always runs.
+   * The broker's data directory. After the output of `odradek dump` has been imported, a marker file in this directory
+   * keeps a restarted broker from repeating the import. If no directory is given, the import always runs.
    */
   readonly dataDir?: string | undefined
 }
@@ -41,8 +41,8 @@ export const startView = ({ timers }: System, nodes: ClusterView['nodes']): Clus
  * node must be the leader of every partition that receives records.
  */
 export function withInitialData(setup: NodeSetup, system: System, logger: Logger): NodeSetup {
-  // When a dump is imported, register the configured schemas only after the import. Otherwise they could take ids that
-  // belong to the dump's schemas.
+  // When a dump (the output of `odradek dump`) is imported, register the configured schemas only after the import.
+  // Otherwise they could take ids that belong to the dump's schemas.
   const [ofNode, afterDump] = setup.dump === undefined ? [setup.schemas, undefined] : [undefined, setup.schemas]
   const data = { ...setup, schemas: afterDump, dataDir: setup.dataDirs[0] }
   return {

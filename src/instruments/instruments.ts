@@ -48,7 +48,7 @@ export interface InstrumentsOptions {
 type NodeTime = Pick<System, 'clock' | 'timers'> & { readonly alive?: boolean }
 
 /**
- * Provides `TestControls`, the API through which a test controls a broker or a cluster. It also provides the hooks that
+ * Provides `TestControls`, the API through which a test controls a broker or a cluster. Also provides the hooks that
  * connect each node to that API.
  */
 export class Instruments {

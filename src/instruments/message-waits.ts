@@ -35,8 +35,8 @@ export async function messagesOf(
 }
 
 /**
- * Reads the committed records of the partitions. With `decode`, it also decodes the records' keys and values using the
- * schema registry.
+ * Reads the committed records of the partitions. If `decode` is set, the keys and values are decoded using the schema
+ * registry.
  */
 async function read(view: ClusterView, partitions: readonly Partition[], { decode }: Partial<DecodeOptions>) {
   const messages = await committedMessages(partitions)
@@ -45,7 +45,7 @@ async function read(view: ClusterView, partitions: readonly Partition[], { decod
 
 /**
  * Waits for records in a topic. If `goal` is a number, resolves with all records once there are at least that many. If
- * it is a predicate, resolves with the records that match it.
+ * `goal` is a predicate, resolves with the matching records.
  */
 export async function waitForMessages(
   view: ClusterView,
@@ -94,7 +94,10 @@ function refusedProduce(requests: RequestLog): string | undefined {
 const noProduce = (requests: RequestLog): string | undefined =>
   requests.list({ api: 'Produce' }).length === 0 ? 'no client has sent a Produce request' : undefined
 
-/** Reads a topic's committed records repeatedly. It rereads the logs only if they have changed since the last call. */
+/**
+ * A reader for polling a topic's committed records. The logs are read again only if they have changed since the last
+ * poll.
+ */
 class TopicReader {
   /** A hint for the user about why records may be missing from the last read. Undefined if no reason is known. */
   obstacle: string | undefined

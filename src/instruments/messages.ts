@@ -35,7 +35,7 @@ async function rankedMessages(partition: Partition) {
   return ranked
 }
 
-/** Yields the batches up to the first open transaction, without the batches of aborted transactions. */
+/** Yields a partition's batches, skipping those of aborted transactions. Stops at the first open transaction. */
 export async function* committedBatches(
   { log }: Partition,
   { from = 0, readBytes = READ_BYTES } = {},

@@ -14,16 +14,16 @@ export interface Recording {
 }
 
 /**
- * The interface through which a chaos run (a test that injects failures) observes the nodes of this process. It stays
- * valid when nodes are restarted.
+ * The interface through which a chaos run (a test that injects failures) observes the nodes of this process. An
+ * instance stays valid when nodes are restarted.
  */
 export interface ObservedCluster {
   readonly view: ClusterView
   readonly system: System
   readonly requests: RequestLog
   /**
-   * The recorder that is notified whenever a partition leader appends records. It is set only during a chaos run (a
-   * test that injects failures).
+   * The recorder that is notified whenever a partition leader appends records. This field is set only during a chaos
+   * run (a test that injects failures).
    */
   recording: Recording | undefined
   /**

@@ -32,8 +32,8 @@ const writesByTopic = new WeakMap<ClusterView, OrderedTasks<string>>()
 
 /**
  * Runs the writes to a topic in the order in which they were requested.
- * @param isLong true if `write` yields to the event loop before it is done. Later writes could overtake it, so they are
- *   queued.
+ * @param isLong true if `write` yields to the event loop before finishing. Later writes are then queued, so that they
+ *   cannot overtake this write.
  */
 function inOrder<T>(view: ClusterView, topic: string, isLong: boolean, write: () => Promise<T>): Promise<T> {
   if (!writesByTopic.has(view)) writesByTopic.set(view, new OrderedTasks())
@@ -181,8 +181,8 @@ class PartitionBatches {
   }
 
   /**
-   * Adds a record to the open batch, or to a new batch if it does not fit. Throws a RangeError if the topic does not
-   * accept the record.
+   * Adds a record to the open batch, or starts a new batch if the record does not fit. Throws a RangeError if the topic
+   * does not accept the record.
    */
   add(record: Placed, brokerMs: number): void {
     const { config } = this.leader.partition.log
@@ -212,7 +212,7 @@ async function append(view: ClusterView, topic: TopicImage, leader: Leader, { by
   // Allow internal topics, so that a test can import schemas by writing to `_schemas`. Broker-owned topics such as
   // `__consumer_offsets` remain protected.
   const options = { acks: ACKS.ALL, timeoutMs: TIMEOUT_MS, allowInternal: true }
-  // Wait with a time limit, since the leader will never respond if a test kills it.
+  // Wait with a time limit, because no response will ever arrive if a test kills the leader.
   const { errorCode, errorMessage, baseOffset } = await view.waits.for(
     produceBatch(connectionTo(leader.broker), batch, options),
     () => `${topic.name}-${index} has not replicated the records`,

@@ -14,8 +14,8 @@ interface SeededTopic extends TopicToCreate {
 }
 
 /**
- * Returns a copy of a topic definition with initial records added. If the definition has no partition count, it is
- * derived from the records: a record for partition 2 implies at least 3 partitions.
+ * Returns a copy of a topic definition with initial records added. A missing partition count is derived from the
+ * records: a record for partition 2 implies at least 3 partitions.
  * @param seed the records, or the path of a JSON file that holds them
  * @throws ConfigError if a record is invalid; the message names the record, or the file and the line
  */
@@ -78,8 +78,8 @@ export async function writeSeeds(
 }
 
 /**
- * Returns the first seed record that is already older than retention.ms, and that retention could therefore delete at
- * once. Seed records from an old export can be that old, because they keep their original timestamps.
+ * Returns the first seed record that is already older than retention.ms and could therefore be deleted at once. This
+ * can happen with an old export, because exported records keep their original timestamps.
  */
 function firstExpired(seed: readonly PlacedRecord[], config: TopicConfig, nowMs: number): PlacedRecord | undefined {
   const limit = config['retention.ms']

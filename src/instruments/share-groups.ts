@@ -19,7 +19,10 @@ const coordinatorOf = (view: ClusterView, groupId: string): BrokerPart | undefin
 
 export const isShareGroup = (view: ClusterView, groupId: string): boolean => coordinatorOf(view, groupId) !== undefined
 
-/** Returns a share group's stored state for each partition that has state. It is empty for other types of groups. */
+/**
+ * Returns a share group's stored state for each partition that has state. Returns an empty list if the group is not a
+ * share group.
+ */
 export async function shareProgress(view: ClusterView, groupId: string): Promise<ShareProgress[]> {
   const broker = coordinatorOf(view, groupId)
   const topics = broker?.groups.shares.offsets.partitionsOf(groupId)

@@ -54,16 +54,16 @@ const hasExpiringTransaction = (view: ClusterView, nowMs: number): boolean =>
   )
 
 /**
- * Returns whether all leaders have an up-to-date high watermark. After an election, that takes a fetch from the
- * followers. The test clock waits for this, because retention and compaction stop at the high watermark. Partitions
- * below min.insync.replicas are ignored, since their high watermark cannot advance.
+ * Returns whether all leaders have an up-to-date high watermark. A newly elected leader has one only after its
+ * followers have fetched. The test clock waits for this condition, because retention and compaction stop at the high
+ * watermark. Partitions below min.insync.replicas are ignored, since their high watermark cannot advance.
  */
 const isReplicated = (view: ClusterView): boolean =>
   view.brokers.every(({ replicas }) =>
     [...replicas.partitions()].every((one) => !one.isLeader || one.knowsLatest || !one.hasEnoughInSync),
   )
 
-/** Applies retention and compaction now, instead of at their next checks. */
+/** Applies retention and compaction now, without waiting for the next scheduled run. */
 async function cleanLogs({ logs, broker }: NodeComponents): Promise<void> {
   const compacted = [...(broker?.replicas.partitions() ?? [])].flatMap(({ log }) =>
     isCompacted(log.config) ? log : [],

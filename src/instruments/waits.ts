@@ -2,7 +2,7 @@ import type { Timers } from '../base/time.ts'
 import { pause } from '../base/time.ts'
 import type { WaitOptions } from './controls.ts'
 
-/** The error with which a wait, such as `waitForMessages`, rejects when it reaches its time limit. */
+/** The error that a method such as `waitForMessages` rejects with when it times out. */
 export class WaitTimeout extends Error {
   override readonly name = 'WaitTimeout'
 }
@@ -60,7 +60,7 @@ export class Waits {
         await pause(this.#timers, LOOK_AGAIN_MS)
       }
     }
-    // The condition is always checked once, however short the time limit is.
+    // Always check the condition at least once, even if the timeout is very short.
     const first = await look()
     if (first !== undefined) return first as T
     try {
@@ -70,7 +70,7 @@ export class Waits {
     }
   }
 
-  /** Resolves when a condition holds, or at the latest after `limitMs`. It does not reject on a timeout. */
+  /** Resolves when a condition holds, or at the latest after `limitMs`. A timeout does not cause a rejection. */
   async atMost(limitMs: number, holds: () => boolean): Promise<void> {
     for (let waitedMs = 0; waitedMs < limitMs && !holds(); waitedMs += LOOK_AGAIN_MS)
       await pause(this.#timers, LOOK_AGAIN_MS)

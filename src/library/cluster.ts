@@ -25,16 +25,16 @@ import { NodeLinks } from './node-links.ts'
 export const CLIENT_LISTENER = 'PLAINTEXT'
 export const CONTROLLER_LISTENER = 'CONTROLLER'
 /**
- * The name of an optional listener for traffic between nodes. To enable it, set inter.broker.listener.name to this
- * name.
+ * The name of an optional listener for traffic between nodes. To enable the listener, set inter.broker.listener.name to
+ * this value.
  */
 export const NODE_LISTENER = 'NODES'
 /** The default replication factor. In a cluster with fewer brokers than this, the default is the number of brokers. */
 const DEFAULT_REPLICATION_FACTOR = 3
 
 /**
- * These timeouts are shorter than Apache Kafka's defaults, so that a test need not wait nine seconds until a killed
- * broker is fenced.
+ * These timeouts are shorter than Apache Kafka's defaults, so that a test need not wait nine seconds for a killed
+ * broker to be fenced.
  */
 export const TEST_TIMES = {
   'broker.session.timeout.ms': '3000',
@@ -80,7 +80,10 @@ export class Cluster {
   readonly #freshClusterId: string
   readonly nodes: readonly ClusterMember[]
   readonly dataDirs: readonly string[]
-  /** Manages this cluster's chaos runs (tests that inject failures). It works only if the test controls are enabled. */
+  /**
+   * Manages this cluster's chaos runs (tests that inject failures). Chaos runs are possible only if the `TestControls`
+   * API is enabled.
+   */
   readonly chaos: ClusterChaos
   readonly #system: System
   readonly #warnings: Logger

@@ -91,7 +91,10 @@ export interface Running extends TestControls, AsyncDisposable {
    * `controls` option is not set.
    */
   readonly controlsUrl: string | undefined
-  /** The address of the schema registry (in a cluster, on node 1); undefined without the option `schemaRegistry`. */
+  /**
+   * The address of the schema registry, or undefined if the option `schemaRegistry` is not set. In a cluster, this is
+   * the registry's address on node 1.
+   */
   readonly schemaRegistryUrl: string | undefined
   /**
    * The address of the web console, such as `http://127.0.0.1:9080`, or undefined if the `console` option is not set.
@@ -99,6 +102,8 @@ export interface Running extends TestControls, AsyncDisposable {
   readonly consoleUrl: string | undefined
   /** The certificates that a client needs, or undefined if the `tls` option is not set. */
   readonly tls: ClientCertificates | undefined
-  /** Closes every socket, timer and file, and removes a temporary data directory. Calling it again does nothing. */
+  /**
+   * Closes every socket, timer and file, and removes the data directory if it is temporary. A second call does nothing.
+   */
   stop(): Promise<void>
 }

@@ -31,6 +31,6 @@ export interface DiskError extends Error {
 }
 export const DiskError: ErrorClass<DiskError> = Disk
 
-/** The error with which a wait, such as `waitForMessages`, rejects when it reaches its time limit. */
+/** The error that a method such as `waitForMessages` rejects with when it times out. */
 export interface WaitTimeout extends Error {}
 export const WaitTimeout: ErrorClass<WaitTimeout> = Timeout

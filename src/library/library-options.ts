@@ -14,8 +14,9 @@ const MAX_PORT = 65_535
 const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
 
 /**
- * Validates and resolves the options shared by `startBroker` and `startCluster`. The resulting broker configs have the
- * same precedence as command-line flags. It also opens and verifies the dump that the `load` option names.
+ * Validates and resolves the options shared by `startBroker` and `startCluster`. Some options are converted to broker
+ * configs, which have the same precedence as command-line flags. If the `load` option names a dump, also opens and
+ * verifies that dump.
  * @throws ConfigError for an invalid option
  */
 export async function commonSetup(options: CommonOptions) {
@@ -39,7 +40,10 @@ function checkLogLevel(level: string): void {
     throw new ConfigError(`logLevel ${level}: choose one of ${LOG_LEVELS.join(', ')}`)
 }
 
-/** Converts the `asVersion` option to a broker setting. Throws a ConfigError unless it names a known Kafka release. */
+/**
+ * Converts the `asVersion` option to a broker setting. Throws a ConfigError if the option's value is not a known Kafka
+ * release.
+ */
 function asVersionSetting(release: string | undefined): Record<string, string> {
   if (release === undefined) return {}
   if (typeof release !== 'string') throw new ConfigError("asVersion must be a string, such as '3.9'")
@@ -56,7 +60,10 @@ function controlsSettings(port: number | undefined): Record<string, string> {
   return { 'odradek.admin.listener': String(port), 'odradek.controls.enable': 'true' }
 }
 
-/** Converts the `console` option to a broker setting. Throws a ConfigError unless it is a boolean or a port number. */
+/**
+ * Converts the `console` option to a broker setting. Throws a ConfigError if the option is neither a boolean nor a port
+ * number.
+ */
 function consoleSetting(option: boolean | number | undefined, config: Config): Record<string, string> {
   const key = 'odradek.console.listener'
   if (option === undefined || option === false) return {}

@@ -25,7 +25,7 @@ export interface TlsOptions {
 export interface ClientCertificates {
   /** The certificate of the CA that has signed the certificates of the brokers. */
   readonly ca: string
-  /** Certificate of a client, whose principal is `User:CN=client`. */
+  /** A client certificate that authenticates as the principal `User:CN=client`. */
   readonly cert: string
   readonly key: string
 }
@@ -63,7 +63,7 @@ export interface SchemaOptions {
 export interface SchemaRegistryOptions {
   /**
    * The schema registry's port on the loopback interface. With the default of 0, the operating system chooses a port.
-   * In a cluster this is the port of node 1, and the other nodes use the following ports.
+   * In a cluster, node 1 uses this port, node 2 uses `port + 1`, and so on.
    */
   port?: number
   /**

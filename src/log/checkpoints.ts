@@ -38,7 +38,8 @@ export interface CheckpointsOptions {
 type LogPlace = TopicPartition & { readonly dir: string }
 
 /**
- * Writes the checkpoint files of the log directories. Each file holds one offset per log, such as its recovery point.
+ * Writes the checkpoint files of the log directories. Each file holds one offset per log, such as the log's recovery
+ * point.
  */
 export class Checkpoints {
   readonly #options: CheckpointsOptions
@@ -56,8 +57,8 @@ export class Checkpoints {
   }
 
   /**
-   * Writes a checkpoint file, but only logs a warning if the disk is full. Use this where a stale checkpoint does no
-   * harm.
+   * Writes a checkpoint file. If the disk is full, this method logs a warning instead of reporting a disk failure. Use
+   * it only where a stale checkpoint does no harm.
    */
   writeIfRoom(checkpoint: Checkpoint): Promise<void> {
     const { logger, onFailure } = this.#options
@@ -68,14 +69,14 @@ export class Checkpoints {
   }
 
   /**
-   * After a log is truncated, the checkpoint files may still hold its old, higher offsets. This method lowers them
-   * synchronously. Otherwise, after a crash, a stale recovery point could make unflushed records look flushed. Call it
-   * before the log rolls a new segment.
+   * After a log is truncated, the checkpoint files may still hold the log's old, higher offsets. This method lowers
+   * those offsets synchronously, and must be called before the log rolls a new segment. Otherwise, after a crash, a
+   * stale recovery point could make unflushed records look flushed.
    * @throws DiskError if a write fails
    */
   ensureNotAbove(log: Log): void {
-    // After a truncation, a checkpoint such as the recovery point can lie past the end of the log. Lower it. Otherwise
-    // crash recovery would assume that newly appended records had already been flushed.
+    // After a truncation, a checkpoint such as the recovery point can lie past the end of the log. Lower any such
+    // checkpoint. Otherwise crash recovery would assume that newly appended records had already been flushed.
     for (const [checkpoint, limitOf] of LIMITS) this.#lower(checkpoint, log, limitOf(log))
   }
 

@@ -39,9 +39,9 @@ export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<
 
 /**
  * Performs the file reads that the generator `reading` asks for. The generator yields a byte range, and is resumed with
- * the bytes. The buffers come from a pool, and go back to it when this function finishes. To keep a buffer longer, call
- * `hold` (base/slabs.ts).
- * @param readAhead returns a range's bytes if they have been prefetched, which saves the file read
+ * a buffer that holds those bytes. The buffers are borrowed from a pool until this function finishes. To keep a buffer
+ * longer, call `hold` (base/slabs.ts).
+ * @param readAhead returns a range's bytes if they have been prefetched, so that the file need not be read
  */
 export async function runLending<T>(
   file: DiskFile,
@@ -89,8 +89,8 @@ export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs
 }
 
 /**
- * A generator that reads from several files but leaves the I/O to its caller. It yields a file path and a byte range,
- * and is resumed with those bytes.
+ * A generator that reads from several files but leaves the I/O to its caller. The generator yields a file path and a
+ * byte range, and the caller passes those bytes back.
  */
 export type FilesReading<T> = Generator<ReadStep & { readonly path: string }, T, Buffer>
 
@@ -134,8 +134,8 @@ export interface LocatedBatch {
 }
 
 /**
- * Finds the first batch in [position, end) that `matches`, reading headers only. Returns undefined when it reaches
- * `end`, or bytes that are not a valid batch.
+ * Finds the first batch in [position, end) for which `matches` returns true. Only the batch headers are read. Returns
+ * undefined if the search reaches `end` or runs into an invalid batch.
  */
 export function* findBatch(
   position: number,

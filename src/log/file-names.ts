@@ -70,7 +70,7 @@ export function suffixedDirName({ topic, partition }: TopicPartition, hex: strin
 
 export type DirKind = 'log' | 'delete' | 'stray' | 'future'
 
-/** Parses the name of a partition directory. Returns undefined if the name does not have that form. */
+/** Parses the name of a partition directory, such as `orders-0`. Returns undefined for any other kind of name. */
 export function parseDirName(name: string): (TopicPartition & { kind: DirKind }) | undefined {
   const marked = /^(.+)\.[0-9a-f]{32}-(delete|stray|future)$/.exec(name)
   const plain = marked?.[1] ?? name

@@ -64,7 +64,7 @@ export function* findProblems(disk: Disk, dir: string): Generator<Problem> {
   }
 }
 
-/** Checks the files of a log directory that belong to no single log: checkpoints and meta.properties. */
+/** Checks the files that are shared by all logs in a log directory: the checkpoint files and meta.properties. */
 export function* findSharedProblems(disk: Disk, dir: string): Generator<Problem> {
   for (const name of filesIn(disk, dir)) {
     const problem = problemOfContent(disk, path.join(dir, name))

@@ -4,9 +4,9 @@ import type { LogState } from './log-state.ts'
 import type { Segment } from './segment.ts'
 
 /**
- * Syncs a log to disk and maintains its recovery point. All records below that offset survive a power failure, so
- * recovery can skip the segments that end below it. One flush runs at a time. All calls made meanwhile are served by
- * the next flush.
+ * Syncs a log to disk and maintains the log's recovery point. All records below the recovery point survive a power
+ * failure, so recovery can skip the segments that end below that point. Only one flush runs at a time. All flushes that
+ * are requested in the meantime are combined into the next one.
  */
 export class Flusher {
   readonly #log: LogState
@@ -18,8 +18,8 @@ export class Flusher {
   #running: Promise<void> | undefined
   #next: { promise: Promise<void>; upTo: number } | undefined
   /**
-   * If the log is truncated while a flush is running, this is the lowest offset it was cut back to. The flush may miss
-   * records appended after the truncation, so it must not move the recovery point past this offset.
+   * The lowest offset to which the log has been truncated during the current flush. The flush may miss records that
+   * were appended after the truncation, so the recovery point must not move past this offset.
    */
   #truncatedTo = Number.POSITIVE_INFINITY
   /** True if a file was created, renamed or removed in the log's directory since the directory was last synced. */

@@ -125,7 +125,7 @@ export abstract class IndexFile implements Releasable {
   }
 
   /**
-   * Removes the index file, so that the broker rebuilds it from the segment when it restarts. The entries stay in
+   * Removes the index file, so that the index is rebuilt from the segment when the broker restarts. The entries stay in
    * memory.
    */
   discard(): void {

@@ -1,14 +1,16 @@
-/** An index whose memory can be freed, because it can be read from its file again. */
+/** An index that can be dropped from memory, and read from its file again when needed. */
 export interface Releasable {
   release(): void
 }
 
-/** Indexes below this size are never freed, since the memory saved would not be worth reading them again. */
+/**
+ * Indexes below this size are never freed, since the small memory saving would not justify the cost of reloading them.
+ */
 const SMALL_BYTES = 4096
 
 /**
- * Limits the memory used for cached index files. When the limit is exceeded, it evicts the indexes that were loaded
- * first.
+ * Limits the memory used for cached index files. When the limit is exceeded, indexes are evicted in the order in which
+ * they were loaded.
  */
 export class IndexMemory {
   readonly #maxBytes: number

@@ -93,7 +93,10 @@ export class LeaderEpochs {
     this.#changed = true
   }
 
-  /** Removes the epochs before the new log start offset. The epoch that contains that offset now begins there. */
+  /**
+   * Removes the epochs before the new log start offset. If the offset falls inside an epoch, that epoch is shortened to
+   * begin there.
+   */
   truncateStart(startOffset: number): void {
     const behind = this.#entries.findIndex((entry) => entry.startOffset > startOffset)
     const inForce = (behind < 0 ? this.#entries.length : behind) - 1

@@ -173,8 +173,9 @@ class Loader {
     const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX))
     swaps.sort((one, other) => Number(isSwapLog(other)) - Number(isSwapLog(one)))
     for (const name of swaps) if ((offsetOfFile(name) ?? 0) >= firstCleaned) this.#remove(name)
-    // Remove the .cleaned files last. As long as they exist, they mark the .swap files as the output of an unfinished
-    // compaction. Without them, a restart in the middle of this cleanup would install the incomplete .swap files.
+    // Remove the .cleaned files last, because their presence marks the .swap files as the output of an unfinished
+    // compaction. If the .cleaned files were removed first, a restart in the middle of this cleanup would install the
+    // incomplete .swap files.
     for (const name of cleaned) this.#remove(name)
     const complete = swaps.filter((name) => this.#names.has(name))
     if (!this.#removeReplaced(complete)) return
@@ -187,10 +188,9 @@ class Loader {
   }
 
   /**
-   * Finishes an interrupted compaction by deleting the old segments that its .swap files replace.
-   *
-   * A damaged .swap file makes it roll the compaction back instead, provided that no old segment is gone yet. It then
-   * deletes the .swap files and returns false.
+   * Finishes an interrupted compaction by deleting the old segments that the .swap files replace. If a .swap file is
+   * damaged and all old segments still exist, this method rolls the compaction back instead: it deletes the .swap files
+   * and returns false.
    */
   #removeReplaced(swaps: readonly string[]): boolean {
     let [first, end] = [Number.POSITIVE_INFINITY, 0]
@@ -204,7 +204,7 @@ class Loader {
       end = Math.max(end, content.endOffset)
     }
     // If a compacted segment is damaged, fall back to the original segments, provided that they all still exist.
-    // Checking the oldest is enough, because compaction deletes it first.
+    // Compaction deletes the oldest segment first, so only that segment needs to be checked.
     if (damaged !== undefined && this.#names.has(path.basename(segmentFile('', first, LOG_SUFFIX)))) {
       this.#environment.logger.warn('a compacted segment is damaged; keeping the segments that it was to replace', {
         file: fileIn(this.#dir, damaged),
@@ -275,9 +275,10 @@ class Loader {
     const gaps = new SegmentGaps(disk, this.#dir)
     const hasList = this.#names.has(SEGMENT_GAP_FILE)
     if (hasList) gaps.load()
-    // An offset gap between segments means either compaction or lost records. To tell them apart, compaction lists its
-    // gaps in segment-gap-checkpoint. Logs from Apache Kafka and early Odradek releases lack that file. If such a log
-    // was closed cleanly, assume that all gaps in its compacted range are harmless.
+    // An offset gap between segments means either compaction or lost records. Compaction lists its own gaps in the file
+    // segment-gap-checkpoint, so that the two cases can be told apart. Logs from Apache Kafka and early Odradek
+    // releases lack that file. If such a log was closed cleanly, assume that all gaps in its compacted range are
+    // harmless.
     const trustedTo = this.#options.clean && !hasList ? this.#options.compactedTo : 0
     gaps.truncateEnd(endOffset)
     for (const segment of this.#segments.from(logStartOffset).slice(0, -1)) {
@@ -357,8 +358,8 @@ class Loader {
     const first = unflushed[0]
     if (first === undefined) return false
     yield* this.#replayInto(this.#producers, this.#options.logStartOffset, first.baseOffset)
-    // Recovery may truncate the unflushed segments, so forget their leader epochs. They are rebuilt from the batches
-    // that survive.
+    // Recovery may truncate the unflushed segments, so forget their leader epochs. The epochs are then rebuilt from the
+    // batches that survive.
     this.#epochs.truncateEnd(first.baseOffset)
     for (const [index, segment] of unflushed.entries()) {
       this.#producers.advanceTo(segment.baseOffset)

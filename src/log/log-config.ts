@@ -18,8 +18,8 @@ const notZero = (value: number) => (value === 0 ? 'expected at least 1, or -1 fo
 const atLeast = (least: number) => (value: number) => (value < least ? `expected at least ${least}` : undefined)
 
 /**
- * Returns the definition of a broker config that supplies the default for a topic config. It has the same type, default
- * value and bounds as the topic config.
+ * Returns the definition of a broker config that supplies the default for a topic config. The two configs have the same
+ * type, default value and bounds.
  */
 function defaultOf<Name extends keyof typeof topicConfig>(
   name: Name,

@@ -36,9 +36,12 @@ export class LogDir {
   readonly #disk: Disk
   readonly #logger: Logger
   readonly #lock: { release(): void }
-  /** The last written content of each checkpoint file. It is used to skip a write that would change nothing. */
+  /**
+   * Maps each checkpoint file to the content last written to it, so that a write that would change nothing can be
+   * skipped.
+   */
   readonly #written = new Map<Checkpoint, string>()
-  /** Offsets in each checkpoint file, by `topic-partition`. */
+  /** Maps each checkpoint file to the offsets in it. The inner map is keyed by `topic-partition`. */
   readonly #stored = new Map<Checkpoint, ReadonlyMap<string, number>>()
   /** The checkpoint that is being written asynchronously. Clearing this field cancels the write. */
   #inFlight: { readonly checkpoint: Checkpoint; readonly offsets: ReadonlyMap<string, number> } | undefined
@@ -183,8 +186,8 @@ export class LogDir {
 
   /**
    * Rewrites a checkpoint file if its content has changed, and syncs the file and its directory. Writes run one at a
-   * time, and callers share a write that is still queued for the same file. No update is lost that way, because
-   * `entries` is called only when the write starts.
+   * time. If a write of the same file is already queued, this call just waits for that write. No update is lost,
+   * because `entries` is not called until the write starts.
    */
   writeCheckpoint(checkpoint: Checkpoint, entries: () => readonly CheckpointEntry[]): Promise<void> {
     const waiting = this.#waiting.get(checkpoint)
@@ -213,7 +216,10 @@ export class LogDir {
     this.#stored.set(checkpoint, write.offsets)
   }
 
-  /** Like `writeCheckpoint`, but synchronous. A write of this checkpoint that is in progress is discarded. */
+  /**
+   * Like `writeCheckpoint`, but synchronous. If an earlier write of this checkpoint is still in progress, that write is
+   * discarded.
+   */
   writeCheckpointNow(checkpoint: Checkpoint, entries: readonly CheckpointEntry[]): void {
     const text = encodeOffsetCheckpoint(entries)
     this.#disk.replaceFile(fileIn(this.path, CHECKPOINTS[checkpoint]), text, { sync: true })

@@ -88,7 +88,7 @@ function watch(dir: LogDir, sync: Promise<void>, failed: Failed): void {
 const isOnline = (dir: LogDir | UnopenedDir): dir is LogDir => dir.isOnline
 
 /**
- * Manages the log directories of a node. It checks that they belong to this node and cluster, tracks which of them have
+ * Manages a node's log directories: checks that they belong to this node and cluster, tracks which directories have
  * failed, and chooses the directory for each new replica.
  */
 export class LogDirs {
@@ -298,8 +298,8 @@ export class LogDirs {
   // The following methods handle failed directories and the shutdown.
 
   /**
-   * Marks the log directory that contains the path `at` as offline, and returns it. Returns undefined if no online log
-   * directory contains that path.
+   * Finds the log directory that contains the path `at`, marks that directory as offline, and returns it. Returns
+   * undefined if no online log directory contains the path.
    */
   fail(at: string, error: DiskError): LogDir | undefined {
     const dir = this.#dirs.find(({ path: own }) => at === own || at.startsWith(own + path.sep))

@@ -56,7 +56,7 @@ const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
  * many of these choices, and forgets the oldest first.
  */
 const MAX_REQUESTED_DIRS = 100_000
-/** One log message names at most this many directories. */
+/** The maximum number of directories that are listed in one log message. */
 const MAX_NAMED = 10
 
 /**
@@ -362,15 +362,15 @@ export class LogManager {
   #delete(from: Map<string, Log>, name: string): void {
     const log = from.get(name)
     from.delete(name)
-    // A log on a failed disk cannot be deleted. If the broker later starts with that disk, it finds the leftover log
-    // and renames its directory with the suffix `-stray`.
+    // A log on a failed disk cannot be deleted. If the disk is available at a later start, the broker finds the
+    // leftover log and renames the log's directory with the suffix `-stray`.
     if (log === undefined || log.failure !== undefined) return
     this.#retire(log, 'delete')
   }
 
   /**
    * A deleted log's directory must be renamed before a new log can use the same name. This promise resolves when all
-   * pending renames are done, or after a timeout. It is undefined if none is pending.
+   * pending renames are done, or after a timeout. The getter returns undefined if no rename is pending.
    */
   get renaming(): Promise<unknown> | undefined {
     return this.#retired.renaming
@@ -457,9 +457,9 @@ export class LogManager {
   }
 
   /**
-   * Handles partitions that have two logs at startup: keeps the one that matches the cluster metadata better, and marks
-   * the other as stray. This happens if a directory was offline while a topic was recreated, or while a replica moved
-   * to another broker and back.
+   * Handles each partition that has two logs at startup: keeps the log that better matches the cluster metadata, and
+   * marks the other as stray. A partition can have two logs if a directory was offline while the topic was recreated,
+   * or while the replica moved to another broker and back.
    * @param rankOf how well a log matches: 0 = wrong broker, 1 = right broker, 2 = right broker and directory
    * @throws LogDirError if both logs belong on this broker and have the same rank
    */
@@ -476,8 +476,8 @@ export class LogManager {
   }
 
   /**
-   * Stops serving every log that the cluster metadata does not assign to this broker, and renames its directory with
-   * the suffix `-stray`.
+   * Stops serving the logs that the cluster metadata does not assign to this broker, and adds the suffix `-stray` to
+   * their directory names.
    */
   retainOnly(isPlacedHere: (log: Log) => boolean): void {
     const strays: Log[] = []
@@ -583,8 +583,8 @@ export class LogManager {
    * @param brokerEpoch the broker epoch to store in the marker, or -1 if the broker has no epoch
    */
   async shutdown(brokerEpoch = -1n): Promise<void> {
-    // Wait until the directories of deleted logs have been renamed. The new name is what tells a restarted broker to
-    // delete them.
+    // Wait until the directories of deleted logs have been renamed. After a restart, the broker relies on the new names
+    // to know which directories to delete.
     if (this.renaming !== undefined) await this.renaming
     if (this.#tasks.isStopped) return
     this.#tasks.stop()

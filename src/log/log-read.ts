@@ -14,8 +14,8 @@ export interface ReadOptions {
   /** The most bytes to return. As in Apache Kafka, the last batch may be cut off at the limit. */
   maxBytes: number
   /**
-   * The exclusive upper offset limit of the read: the high watermark, the last stable offset or the log end. Only
-   * batches that end below it are read.
+   * The offset at which the read stops (exclusive): the high watermark, the last stable offset or the log end. Only
+   * batches that end below this offset are read.
    */
   upTo: number
   /** Return the first batch whole even if it is larger than `maxBytes` (KIP-74). */
@@ -94,7 +94,7 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
   return slice
 }
 
-/** Smallest read, large enough for the header of the first batch. */
+/** The minimum size of a read, which is large enough for the header of the first batch. */
 const MIN_READ_BYTES = 128
 
 /**
@@ -130,8 +130,9 @@ export interface FoundRecord {
 }
 
 /**
- * A search for a record by timestamp. It gives up with 'large batch' if a batch is too big to decompress in one turn of
- * the event loop. The caller then retries it in a queue that runs these expensive searches one at a time.
+ * A search for a record by timestamp. The search gives up with 'large batch' if a batch is too big to decompress in one
+ * turn of the event loop. The caller then retries the search through a queue that runs such expensive searches one at a
+ * time.
  */
 export type Search = Reading<FoundRecord | undefined | 'large batch'>
 
@@ -143,7 +144,7 @@ const SEARCHED_AT_ONCE_BYTES = 4 * 1024 * 1024
  */
 export function* findByTimestamp(segment: Segment, timestamp: Int64, from: number, isAlone: boolean): Search {
   // Timestamps above 2^53 are bigints, but the time index stores them as doubles, with a rounding error of up to 512
-  // ms. Start the search 2048 ms earlier, so that this error cannot make it miss the record.
+  // ms. Start 2048 ms earlier, so that rounding cannot make the search miss the record.
   const indexed = typeof timestamp === 'number' ? timestamp : Number(timestamp - 2048n)
   const start = Math.max(segment.timeIndex.lookup(indexed).offset, from)
   let { position } = segment.offsetIndex.lookup(start)
@@ -167,8 +168,8 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   if (first === undefined) return undefined
   let latest = first
   if (typeof first.batch.exactMaxTimestamp === 'bigint') {
-    // The segment rounds timestamps above 2^53, so it may be wrong about which batch has the largest. Compare the exact
-    // timestamps of all batches from that one on.
+    // The segment rounds timestamps above 2^53, so the batch `first` may not really have the largest timestamp. Compare
+    // the exact timestamps of `first` and all later batches.
     yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
       if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
       return false

@@ -19,7 +19,7 @@ import type { LogState } from './log-state.ts'
 import { findExtent, isCommitted, mayBeRange } from './range-read.ts'
 import type { Segment } from './segment.ts'
 
-/** Number of bytes that `batches` reads ahead. */
+/** The number of bytes that the `batches()` method reads ahead. */
 const BATCHES_AT_A_TIME_BYTES = 1024 * 1024
 
 /** The result of a read. It either holds the bytes of the records or refers to their range in a segment file. */
@@ -92,8 +92,8 @@ export class LogReader {
   }
 
   /**
-   * Returns the batches as a byte range of the segment file. If they cannot be sent directly from the file, it reads
-   * them into buffers instead.
+   * Returns the batches as a byte range of the segment file. If the batches cannot be sent directly from the file, they
+   * are read into buffers instead.
    */
   #readRange(
     segment: Segment,
@@ -220,8 +220,8 @@ export class LogReader {
     for (const segment of this.#log.segments.from(from)) {
       if (segment.largestTimestampMs < Number(timestamp)) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
-      // The first candidate segment normally settles the search. But a timestamp above 2^53 (a bigint) is rounded when
-      // the segment is chosen, so the record may be in a later segment.
+      // Normally only the first candidate segment needs to be searched. But a timestamp above 2^53 (a bigint) is
+      // rounded when the segment is chosen, so the record may be in a later segment.
       if (found !== undefined || typeof timestamp === 'number') return found
     }
     return undefined

@@ -166,7 +166,7 @@ export class LogState {
 
   /**
    * Returns the error to throw for a failed read, and takes the log offline if the cause is a DiskError. A log that was
-   * closed meanwhile is not taken offline: the reader just gets a Kafka error that says why it was closed.
+   * closed during the read is not taken offline: the reader just gets a Kafka error that says why the log was closed.
    */
   failRead(error: unknown): unknown {
     return this.#isClosed && error instanceof DiskError ? this.#closedError(error) : this.fail(error)

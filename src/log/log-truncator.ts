@@ -53,7 +53,7 @@ export class LogTruncator {
     return true
   }
 
-  /** Removes all records. The next appended record gets `offset`. */
+  /** Removes all records, so that the next record is appended at `offset`. */
   startAt(offset: number): void {
     const log = this.#log
     log.layoutVersion++
@@ -134,10 +134,10 @@ export class LogTruncator {
   }
 
   /**
-   * Replaces the `old` segments with their compacted version. This is crash-safe: a restart finds either the old
-   * segments, or .swap files from which it finishes the job.
-   * @param compacted the new segment. Its files must already be synced and end in .cleaned. Its base offset may be
-   *   higher than that of the first old segment.
+   * Replaces the `old` segments with their compacted version. The replacement is crash-safe: after a crash, the broker
+   * either still has the old segments, or completes the replacement from the .swap files.
+   * @param compacted the new segment. Its files must already be synced and have the suffix .cleaned. Its base offset
+   *   may be higher than that of the first old segment.
    */
   replace(old: readonly Segment[], compacted: Segment): void {
     const { segments, producers, tail } = this.#log
@@ -168,8 +168,8 @@ export class LogTruncator {
   }
 
   /**
-   * Deletes the files of segments that were removed from the log and whose `file.delete.delay.ms` has passed. It yields
-   * to the event loop regularly, because thousands of segments can become due at once.
+   * Deletes the files of segments that were removed from the log and whose `file.delete.delay.ms` has passed. Yields to
+   * the event loop regularly, because thousands of segments can become due at once.
    */
   async #removeInSlices(): Promise<void> {
     const slices = new Slices(this.#log.environment)

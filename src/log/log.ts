@@ -52,7 +52,7 @@ export interface LogOptions {
    * is true.
    */
   hasTopicConfig?: boolean
-  /** True if the broker last shut down cleanly. A log whose directory is new is always treated as clean. */
+  /** True if the broker's last shutdown was clean. A log whose directory is new is always treated as clean. */
   clean?: boolean
   /** The recovery point from the checkpoint file, or 0 if the file has no entry for the partition. */
   recoveryPoint?: number
@@ -74,8 +74,8 @@ export interface LogOptions {
   onTruncation?: (log: Log) => void
   /**
    * Called before a segment roll, to update the checkpoint files. After a truncation, the offsets in those files can be
-   * past the end of the log. Crash recovery would then mistake the new segment for one that is already flushed or
-   * compacted. May throw a DiskError.
+   * past the end of the log. Without the update, crash recovery would treat the new segment as already flushed or
+   * compacted. The callback may throw a DiskError.
    */
   beforeRoll?: (log: Log) => void
   /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
@@ -331,7 +331,7 @@ export class Log {
     this.#state.guard(() => topicIdFile.write(topicId))
     this.#flusher.namesChanged()
     // Sync the topic id file in the background. Without that file, a restarted broker could not match the log to its
-    // topic, and would set it aside as stray.
+    // topic, and would set the log aside as stray.
     environment.newLogs.add(() =>
       this.#flusher.flushNames().catch(() => {
         // The error can be ignored here, because the failed sync has already taken the log offline.
@@ -396,14 +396,15 @@ export class Log {
   ): AppendInfo {
     const state = this.#state
     state.ensureOnline()
-    // A follower must accept batches larger than `segment.bytes`. The leader can legitimately have them: compaction may
-    // have enlarged a batch, or the setting may have been lowered since.
+    // A follower must accept batches larger than `segment.bytes`. The leader can legitimately have such a batch:
+    // compaction may have enlarged it, or `segment.bytes` may have been lowered after the batch was written.
     const batches = validateForFollower(records, state.logEndOffset, leaderEpoch)
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
-      // A gap in the offsets may mean that compaction has removed tombstones. Record where these batches end, in case
-      // this replica becomes leader: a follower that is behind that offset may have missed the tombstones (ADR 14).
+      // A gap in the offsets may mean that compaction has removed tombstones. Remember the end offset of these batches.
+      // If this replica becomes leader, it needs to know that any follower behind that offset may have missed the
+      // tombstones (ADR 14).
       if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
@@ -533,7 +534,7 @@ export class Log {
     return this.#reader.offsetForTimestamp(timestamp)
   }
 
-  /** Finds the first record with the largest timestamp; undefined for a log without timestamps. */
+  /** Finds the first record that has the log's largest timestamp. Returns undefined if no record has a timestamp. */
   async maxTimestamp(): Promise<FoundRecord | undefined> {
     this.#state.ensureOnline()
     return this.#reader.maxTimestamp()
@@ -624,8 +625,8 @@ export class Log {
 
   /**
    * Renames the log's directory. An open log stays open, and reads in progress continue.
-   * @throws DiskError if the rename fails. This normally takes the log offline. If the cause was only a file in use,
-   *   the log stays online and unchanged.
+   * @throws DiskError if the rename fails. The log then normally goes offline. But if the rename failed only because a
+   *   file was in use, the log stays online and unchanged.
    */
   relocate(dir: string): void {
     const state = this.#state
@@ -647,8 +648,8 @@ export class Log {
   }
 
   /**
-   * Copies the high watermark, the leader epochs and other state from `other`, so that this log can replace it. This
-   * completes a move between log directories, after the records have been copied.
+   * Copies the high watermark, the leader epochs and other state from `other`, so that this log can replace `other`.
+   * Called to complete a move between log directories, after the records have been copied.
    */
   inherit(other: Log): void {
     const state = this.#state
@@ -667,7 +668,7 @@ export class Log {
 
   // The following methods close the log or take it offline.
 
-  /** Flushes and closes the log. It also trims the index files and writes a producer snapshot at the log end offset. */
+  /** Flushes and closes the log. Also trims the index files and writes a producer snapshot at the log end offset. */
   async close(): Promise<void> {
     const state = this.#state
     if (state.isClosed) return
@@ -687,8 +688,8 @@ export class Log {
     const newest = producers.snapshots.latest()
     producers.takeSnapshot()
     if (producers.snapshots.latest() !== newest) this.#flusher.namesChanged()
-    // Make sure that a compacted log has its segment-gap-checkpoint, the list of gaps that compaction left between
-    // segments. Without it, the broker could not tell lost records from compacted ones after a restart.
+    // Make sure that a compacted log has its segment-gap-checkpoint file, which lists the gaps that compaction left
+    // between segments. Without that file, the broker could not tell lost records from compacted ones after a restart.
     if ((this.compactedTo ?? 0) > 0) this.#state.gaps.ensureFile()
   }
 
@@ -703,8 +704,7 @@ export class Log {
   }
 
   /**
-   * Takes the log and its log directory offline. Code outside this class calls it when a disk operation on the log
-   * fails.
+   * Takes the log and its log directory offline. Called from outside this class when a disk operation on the log fails.
    */
   fail(error: DiskError): void {
     this.#state.fail(error)

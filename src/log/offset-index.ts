@@ -45,7 +45,7 @@ export class OffsetIndex extends IndexFile {
     return this.count === 0 ? { offset: this.baseOffset, position: 0 } : this.entry(this.count - 1)
   }
 
-  /** Returns the last entry without loading the whole index. Use it only for the index of a closed segment. */
+  /** Returns the last entry without loading the whole index. Use this method only for the index of a closed segment. */
   peekLast(): OffsetPosition {
     if (this.isLoaded) return this.last()
     const slot = this.readLastSlot()

@@ -10,8 +10,8 @@ interface OpenFile {
   file: DiskFile
   users: number
   /**
-   * True once the file has been taken out of the cache, for example to be renamed or deleted. It is closed when its
-   * last user is done with it.
+   * True once the file has been taken out of the cache, for example to be renamed or deleted. A dropped file is closed
+   * as soon as it is no longer in use.
    */
   dropped: boolean
   /** The number of unreleased leases on this file. Each lease keeps the file open. */
@@ -19,8 +19,8 @@ interface OpenFile {
 }
 
 /**
- * A cache of open segment files, keyed by path. A file is never closed while in use. The operating system could reuse
- * its descriptor, and a pending operation would then hit the wrong file.
+ * A cache of open segment files, keyed by path. A file is never closed while in use. Otherwise the operating system
+ * could reuse the file descriptor, and a pending operation would hit the wrong file.
  */
 export class OpenFiles {
   readonly #disk: Disk
@@ -64,8 +64,9 @@ export class OpenFiles {
   }
 
   /**
-   * Keeps a file open until `release` is called, even if the file is renamed or removed. Returns undefined if leases
-   * already use half of the open-file limit. The cap is needed because a slow client can hold a lease for a long time.
+   * Leases a file, which keeps the file open until `release` is called, even after a rename or removal. Returns
+   * undefined if leased files already take up half of the open-file limit. This cap is needed because a slow client can
+   * hold a lease for a long time.
    */
   lease(path: string): { file: DiskFile; release(): void } | undefined {
     if (!this.#files.get(path)?.leases && this.#leasedFiles >= this.#limit / 2) return undefined
@@ -81,7 +82,9 @@ export class OpenFiles {
     return { file: open.file, release }
   }
 
-  /** Closes the file at `path` as soon as it is unused. Call it before a rename or removal. */
+  /**
+   * Closes the file at `path` as soon as it is no longer in use. Call this method before renaming or removing the file.
+   */
   drop(path: string): void {
     const open = this.#files.get(path)
     if (open === undefined) return
@@ -109,8 +112,8 @@ export class OpenFiles {
   }
 
   /**
-   * Releases a reference to the file, which may close it. Close errors are ignored: the descriptor is freed anyway, and
-   * there is no caller to report them to.
+   * Releases a reference to the file. If this causes the file to be closed, any error from closing is ignored: the
+   * descriptor is freed anyway, and there is no caller to report the error to.
    */
   #leaveQuietly(open: OpenFile): void {
     try {

@@ -85,7 +85,7 @@ export class ProducerState {
   }
 
   /**
-   * Validates a batch against the earlier batches of its producer in this log, and throws if it must be refused. The
+   * Validates a batch against its producer's earlier batches in this log, and throws if the batch must be refused. The
    * producer state is not changed.
    */
   check(batch: BatchView, origin: AppendOrigin): void {
@@ -135,9 +135,8 @@ export class ProducerState {
   }
 
   /**
-   * Throws if the batch would begin a transaction that the coordinator has not verified. Call it after `check`, so that
-   * a stale epoch is reported first.
-   *
+   * Throws if the batch would begin a transaction that the coordinator has not verified. Call `check` before this
+   * method, so that a stale producer epoch is reported first.
    * @param given the value that `startVerification` returned for this transaction
    */
   checkVerified(batch: BatchView, given: Verification | undefined): void {
@@ -316,8 +315,8 @@ export class ProducerState {
   }
 
   /**
-   * Loads the newest producer snapshot at or below `endOffset`. If it is unreadable, deletes it and tries the next
-   * older one.
+   * Loads the newest producer snapshot at or below `endOffset`. An unreadable snapshot is deleted, and the previous
+   * snapshot is tried instead.
    * @returns the offset from which the caller must replay the log to bring the producer state up to date
    */
   loadSnapshot(logStartOffset: number, endOffset: number, nowMs: number): number {

@@ -1,13 +1,13 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 
 /**
- * Says how far compaction has removed tombstones and transaction markers from a log. Each removal creates a new `Purge`
- * object, so comparing with `===` shows whether there has been another.
+ * The offset up to which compaction has removed tombstones and transaction markers from a log. Each removal creates a
+ * new `Purge` object, so a caller can detect a later removal by comparing objects with `===`.
  */
 export interface Purge {
   /**
    * Compaction may have removed tombstones and transaction markers below this offset. A follower that has not reached
-   * this offset could miss them, and may have to copy the whole log again (ADR 14).
+   * this offset could miss those tombstones and markers, and may have to copy the whole log again (ADR 14).
    */
   readonly to: number
 }

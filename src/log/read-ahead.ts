@@ -19,8 +19,8 @@ interface Ahead extends ReadStep {
   readonly truncations: number
   readonly startedMs: number
   /**
-   * The bytes that were read ahead. They are undefined if the read failed, in which case the consumer's own read
-   * reports the failure.
+   * Resolves to the prefetched bytes, or to undefined if the prefetch failed. The failure is then reported by the
+   * regular read for the consumer's fetch.
    */
   readonly bytes: Promise<Buffer | undefined>
 }

@@ -182,8 +182,8 @@ function timestampBounds(config: TopicConfig, nowMs: number): [earliest: number,
 }
 
 /**
- * Returns the compression codec with which a batch is stored. This is the topic's compression.type, or the codec that
- * the producer used if that config is `producer`.
+ * Returns the compression codec with which a batch is stored, according to the topic's compression.type. If that config
+ * is set to `producer`, the batch keeps the codec that the producer used.
  */
 function targetCodec(sent: number, config: TopicConfig): Codec {
   const type = config['compression.type']
@@ -196,7 +196,8 @@ function levelOf(codec: Codec, config: TopicConfig): number | undefined {
 }
 
 /**
- * Rewrites the sent records as one v2 batch with consecutive offsets. It stops as soon as that batch becomes too large.
+ * Rewrites a producer's records as one v2 batch with consecutive offsets. Gives up as soon as that batch becomes too
+ * large.
  */
 function* rewrite(sent: readonly BatchView[], check: RecordCheck, codec: Codec, config: TopicConfig): Steps<Buffer> {
   checkTimestamp(check.minTimestamp)

@@ -9,9 +9,9 @@ import type { Checkpoints } from './checkpoints.ts'
 const PAUSE_MS = 1000
 
 /**
- * Removes deleted logs from the checkpoint files in the background. Their entries must be gone before a log with the
- * same name is created, or it would inherit the old offsets. Removing them early saves a blocking rewrite at that
- * point.
+ * Removes the entries of deleted logs from the checkpoint files. An entry must be gone before a log with the same name
+ * is created, or the new log would inherit the old offsets. The entries are removed early, in the background, so that
+ * creating a log need not wait for the files to be rewritten.
  */
 export class RemovalCheckpoints {
   readonly #checkpoints: Checkpoints

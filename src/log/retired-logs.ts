@@ -39,16 +39,16 @@ export async function whenNotBusy({ timers }: LogEnvironment, rename: () => void
 }
 
 /**
- * Renames the directories of deleted, replaced and stray logs. Those of deleted and replaced logs are then removed
- * after a delay, while stray logs are kept. On Windows, renaming and removing fail while a file is open, so they may
- * have to wait for reads and syncs to finish.
+ * Renames the directories of deleted, replaced and stray logs. Deleted and replaced logs are then removed after a
+ * delay, while stray logs are kept. On Windows, a directory cannot be renamed or removed while one of its files is
+ * open, so this class may have to wait for reads and syncs to finish.
  */
 export class RetiredLogs {
   readonly #options: RetiredLogsOptions
   readonly #renaming = new Set<Promise<void>>()
   /**
-   * The partition directories that have been renamed and await deletion. The value is the directory's log, if it is
-   * still open for readers.
+   * The partition directories that have been renamed and await deletion. Each directory maps to its log if that log is
+   * still open for readers, and to undefined otherwise.
    */
   readonly #deleting = new Map<string, Log | undefined>()
   /** The directories of deleted logs whose `log.segment.delete.delay.ms` has passed. */
@@ -60,14 +60,14 @@ export class RetiredLogs {
 
   /**
    * The directories of deleted and stray logs are renamed in the background. This promise resolves when all pending
-   * renames have finished or timed out. Undefined if there are none.
+   * renames have finished or timed out. The getter returns undefined if no rename is pending.
    */
   get renaming(): Promise<unknown> | undefined {
     return this.#renaming.size === 0 ? undefined : Promise.all(this.#renaming)
   }
 
   /**
-   * Returns the path to which a deleted or stray log's directory is renamed. It contains a random id and ends in
+   * Returns the new path for the directory of a deleted or stray log. The path contains a random id and ends in
    * `-delete` or `-stray`.
    */
   pathFor(log: Log, kind: 'delete' | 'stray'): string {

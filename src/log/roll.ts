@@ -10,8 +10,8 @@ import { Segment } from './segment.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from './topic-config.ts'
 
 /**
- * Rolling a segment writes a snapshot of the producer state. With this many producers, that blocks the event loop for
- * about 10 ms. With more, the snapshot is written in several steps.
+ * Rolling a segment writes a snapshot of the producer state. With this many producers, writing the snapshot blocks the
+ * event loop for about 10 ms. With more producers, the snapshot is written in several steps.
  */
 const MAX_PRODUCERS_AT_ONCE = 5000
 
@@ -49,8 +49,9 @@ export function mustRoll(active: Segment, batches: readonly BatchView[], config:
 }
 
 /**
- * Returns whether the active segment is old enough to be rolled. Its age is measured in record timestamps, from its
- * first batch to the batch being appended (`maxTimestamp`). The clock is used only if the first batch has no timestamp.
+ * Returns whether the active segment is old enough to be rolled. The age is the difference between the timestamp of the
+ * segment's first batch and that of the batch being appended (`maxTimestamp`). The clock is used only if the first
+ * batch has no timestamp.
  */
 function isOld(active: Segment, maxTimestamp: number, config: TopicConfig, nowMs: number): boolean {
   const compaction = isCompacted(config) ? config['max.compaction.lag.ms'] : Number.POSITIVE_INFINITY

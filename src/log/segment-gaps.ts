@@ -63,8 +63,8 @@ export class SegmentGaps {
   }
 
   /**
-   * Notes an offset gap that compaction has left between two segments. The next call to `save` writes it to
-   * `segment-gap-checkpoint`.
+   * Notes an offset gap that compaction has left between two segments. The next call to `save` writes the gap to the
+   * file `segment-gap-checkpoint`.
    */
   allow(gap: SegmentGap): void {
     if (this.#legal.some((legal) => covers(legal, gap))) return
@@ -90,9 +90,9 @@ export class SegmentGaps {
   }
 
   /**
-   * Forgets the offset gaps above the log end after a truncation. This includes the gaps that `segment-gap-checkpoint`
-   * attributes to compaction, so that file is rewritten at once. New records will reuse those offsets. If they were
-   * lost, a stale entry would hide the loss.
+   * After a truncation, forgets the offset gaps above the new log end. Gaps caused by compaction are also listed in the
+   * file `segment-gap-checkpoint`, which is rewritten at once. New records will reuse the truncated offsets. If those
+   * records were later lost, a stale entry in the file would make the loss look like compaction.
    */
   truncateEnd(endOffset: number): void {
     const isKept = ({ to }: SegmentGap) => to <= endOffset
@@ -103,7 +103,7 @@ export class SegmentGaps {
     this.#disk.replaceFile(this.#path, encodeSegmentGaps(this.#legal), { sync: true })
   }
 
-  /** Ensures that the file `segment-gap-checkpoint` exists after the next `save`, even if it lists no gaps. */
+  /** Ensures that the file `segment-gap-checkpoint` exists after the next `save`, even if there are no gaps to list. */
   ensureFile(): void {
     if (!this.#hasFile) this.#isUnsaved = true
   }
@@ -113,8 +113,8 @@ export class SegmentGaps {
   }
 
   /**
-   * Saves the list of offset gaps that compaction has left between segments, if it has changed. Gaps that no longer lie
-   * between two segments are dropped first.
+   * Saves the list of offset gaps that compaction has left between segments. Gaps that no longer lie between two
+   * segments are left out. Does nothing if the list has not changed.
    * @returns true if the file was replaced, in which case the caller must sync the directory
    */
   async save(segments: Segments): Promise<boolean> {

@@ -47,8 +47,8 @@ export interface SegmentOptions {
 }
 
 /**
- * A segment remembers where recent reads ended (offset and file position), so that sequential readers can continue from
- * there. It keeps this many positions.
+ * The maximum number of read marks that a segment keeps. A read mark holds the offset and file position at which a
+ * recent read ended, so that a sequential reader can continue from there.
  */
 const MAX_READ_MARKS = 16
 
@@ -56,9 +56,10 @@ const MAX_READ_MARKS = 16
 const COPY_BYTES = 1024 * 1024
 
 /**
- * Represents one segment of a log: its data file and its indexes. It tracks sizes and positions, and adds index
- * entries. `Log` decides what may be appended, when to write and when to roll. Invariants: `writtenBytes` never exceeds
- * `sizeBytes`, all bytes below `writtenBytes` are in the file, and the segment holds only complete batches.
+ * Represents one segment of a log, which consists of a data file and its indexes. This class tracks sizes and
+ * positions, and adds index entries. `Log` decides what may be appended, when to write and when to roll. Invariants:
+ * `writtenBytes` never exceeds `sizeBytes`, all bytes below `writtenBytes` are in the file, and the segment holds only
+ * complete batches.
  */
 export class Segment {
   readonly baseOffset: number
@@ -76,8 +77,8 @@ export class Segment {
   flushedBytes = 0
   createdMs: number
   /**
-   * A random time of up to segment.jitter.ms. It is subtracted from segment.ms so that segments do not all roll
-   * together.
+   * A random duration of up to segment.jitter.ms. This duration is subtracted from segment.ms, so that segments do not
+   * all roll at the same time.
    */
   rollJitterMs = 0
   readonly #disk: Disk
@@ -218,8 +219,8 @@ export class Segment {
   }
 
   /**
-   * Adds an index entry if more than `indexIntervalBytes` have been appended since the last one. Appends and recovery
-   * share this rule.
+   * Adds an index entry if more than `indexIntervalBytes` have been appended since the previous entry. The same rule is
+   * used when appending and during recovery.
    */
   #index(batch: BatchView, position: number, indexIntervalBytes: number): void {
     if (batch.maxTimestamp > this.maxTimestamp.timestamp) {
@@ -233,7 +234,10 @@ export class Segment {
     this.#bytesSinceIndexEntry += batch.sizeInBytes
   }
 
-  /** Resets everything known about the content, before recovery reads the segment. */
+  /**
+   * Clears the indexes and other state derived from the segment's batches. Called before log recovery rereads the
+   * segment.
+   */
   beginRecovery(): void {
     this.isRecovered = true
     this.flushedBytes = 0
@@ -251,8 +255,7 @@ export class Segment {
   }
 
   /**
-   * Ends recovery, which found valid batches up to `position`, and truncates the file there.
-   *
+   * Ends recovery by truncating the file at `position`, where the valid batches end.
    * @returns the number of bytes removed
    */
   endRecovery(position: number): number {
@@ -349,16 +352,16 @@ export class Segment {
 
   /**
    * Whether an append would overwrite bytes that sendfile may still be sending. This can happen after a truncation on a
-   * full disk. Normally the segment switches to a truncated copy of its file, but without room for a copy it truncates
-   * the file in place.
+   * full disk. Normally the segment switches to a truncated copy of its file, but if there is no room for a copy, the
+   * file is truncated in place.
    */
   get endsInSentRange(): boolean {
     return this.sizeBytes < this.#sharedBytes
   }
 
   /**
-   * Returns a file range, which a socket can send with sendfile, for bytes that are already written. Each range keeps
-   * its file open, so this returns undefined if too many files are already held open that way.
+   * Returns a file range that a socket can send with sendfile. The bytes must already be written to the file. Each
+   * range keeps its file open, so this method returns undefined if too many files are already held open that way.
    */
   range(position: number, length: number): FileRange | undefined {
     const lease = this.#files.lease(this.path)
@@ -473,9 +476,8 @@ export class Segment {
 
   /**
    * Removes the batch that holds `offset` and everything after it, and reopens the segment for appends. The caller must
-   * first write any pending appends to the file.
-   * The truncation is synced to disk, so that the removed records cannot reappear after a power failure. If they did, a
-   * high watermark checkpointed since then could make them look committed.
+   * first write any pending appends to the file. The truncation is synced to disk. Otherwise the removed records could
+   * reappear after a power failure, and a newer checkpoint of the high watermark could make them look committed.
    */
   truncateTo(offset: number, nowMs: number): void {
     const position = this.readSync(this.locate(offset))?.position ?? this.#endOfBatches()
@@ -584,8 +586,8 @@ export class Segment {
   }
 
   /**
-   * Adds the suffix .deleted to the names of the segment's files. `removeFiles` removes them after
-   * file.delete.delay.ms.
+   * Adds the suffix `.deleted` to the names of the segment's files. The files are removed later by `removeFiles`, once
+   * file.delete.delay.ms has passed.
    */
   markDeleted(): void {
     this.isRemoved = true
@@ -622,9 +624,9 @@ export class Segment {
   }
 
   /**
-   * Cleans up after an earlier segment with the same base offset. Call it before `create`. The indexes are removed. The
-   * `.log` file is only emptied, because a partition without records relies on the file's name to recover its log end
-   * offset.
+   * Cleans up after an earlier segment with the same base offset. Call this method before `create`. The indexes are
+   * removed. The `.log` file is only emptied, because a partition without records relies on the file's name to recover
+   * its log end offset.
    */
   removeLeftovers(): void {
     for (const kind of SEGMENT_SUFFIXES) {

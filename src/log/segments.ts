@@ -11,7 +11,8 @@ const hasAborts = (segment: Segment): boolean => segment.txnIndex.entries().leng
 export class Segments {
   readonly #segments: Segment[] = []
   /**
-   * Cached list of the closed segments with aborted transactions. It is dropped when segments are removed or replaced.
+   * Caches the list of closed segments that contain aborted transactions. The cache is cleared when segments are
+   * removed or replaced.
    */
   #withAborts: Segment[] | undefined
 
@@ -54,7 +55,7 @@ export class Segments {
     return this.#segments[this.#after(segment.baseOffset)]
   }
 
-  /** Returns the segment that holds `offset` and all later segments. */
+  /** Returns the segment that holds `offset`, followed by all later segments. */
   from(offset: number): Segment[] {
     return this.#segments.slice(Math.max(0, this.#after(offset) - 1))
   }

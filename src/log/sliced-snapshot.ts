@@ -13,8 +13,8 @@ export class SlicedSnapshot {
   readonly offset: number
   readonly #producers: ReadonlyMap<number, ProducerEntry>
   /**
-   * Producers can change while the snapshot is being written, so their original state is saved here, by producer id.
-   * Undefined marks a producer that was added after the snapshot began.
+   * Maps each producer that changes while the snapshot is being written to its original state. The key is the producer
+   * id. The value is undefined for a producer that was added or has expired since the snapshot began.
    */
   readonly #before = new Map<number, Row | undefined>()
   readonly #writer: ProducerSnapshotWriter
@@ -26,8 +26,8 @@ export class SlicedSnapshot {
   }
 
   /**
-   * Saves a producer's current state, so that the snapshot being written is not affected by a later change. Call it
-   * before a producer is added or changed.
+   * Saves a producer's current state, so that the snapshot being written is not affected by a later change. Call this
+   * method before a producer is added or changed.
    */
   beforeChange(producerId: number): void {
     if (this.#before.has(producerId)) return
@@ -35,7 +35,7 @@ export class SlicedSnapshot {
     this.#before.set(producerId, entry && toSnapshot(entry))
   }
 
-  /** Leaves a producer out of the snapshot, because it has expired while the snapshot is being written. */
+  /** Called when a producer expires while the snapshot is being written. Leaves that producer out of the snapshot. */
   expired(producerId: number): void {
     this.#before.set(producerId, undefined)
   }

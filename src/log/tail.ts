@@ -4,16 +4,17 @@ import type { Segment } from './segment.ts'
 
 /** The most bytes of recent batches that one log keeps in memory. */
 export const MAX_TAIL_BYTES_PER_LOG = 8 * 1024 * 1024
-/** The most bytes of recent batches that all logs of a node keep in memory together. */
+/** The limit on the total size of the recent batches that a node's logs keep in memory. */
 export const MAX_TAIL_BYTES = 64 * 1024 * 1024
 /**
- * How many bytes of its newest batches a log caches while all its readers keep up. The limit is low so that buffers are
- * recycled quickly, while they are still in the CPU cache.
+ * The size limit for a log's cache of recent batches, as long as all readers of the log are caught up. The limit is low
+ * so that buffers are recycled quickly, while they are still in the CPU cache.
  */
 const SHORT_TAIL_BYTES = 256 * 1024
 /**
- * A log whose readers are caught up caches only its last few batches. This limits the total size of those small caches.
- * With a higher limit, buffers would live long enough to reach V8's old generation, which is rarely collected.
+ * A log whose readers are caught up caches only its last few batches. This constant limits the total size of those
+ * small caches. With a higher limit, buffers would live long enough to reach V8's old generation, which is rarely
+ * garbage-collected.
  */
 const ALL_SHORT_TAILS_BYTES = 4 * 1024 * 1024
 /**
@@ -44,8 +45,8 @@ const MIN_ARENA_BYTES = 4 * 1024
 const MAX_ARENA_BYTES = 64 * 1024
 
 /**
- * A buffer with cached batches of one segment. It is either a reference to a single batch, or a copy of several small
- * adjacent batches.
+ * A buffer that caches batches of one segment. The buffer is either a reference to a single batch, or a copy of several
+ * small adjacent batches.
  */
 export interface Chunk {
   readonly tail: Tail
@@ -66,9 +67,9 @@ export interface Chunk {
 }
 
 /**
- * Each log caches its newest batches in memory. This class limits the total for all logs of a node, evicting the oldest
- * data first. A cached batch keeps the whole pooled buffer around it alive, so the buffer's full size counts towards
- * the limit.
+ * Each log caches its newest batches in memory. This class limits the total size of these caches on a node, evicting
+ * the oldest data first. A cached batch is a slice of a pooled buffer and keeps that whole buffer in memory, so the
+ * buffer's full size counts towards the limit.
  */
 export class TailMemory {
   readonly nowMs: () => number
@@ -134,8 +135,8 @@ export class TailMemory {
   evictIdle(beforeMs: number): boolean {
     for (let chunk = this.#oldest; chunk !== undefined; ) {
       const { newer } = chunk
-      // `evictOldest` removes exactly this chunk of the cache. Any older chunks of the same log were idle too, so this
-      // loop has already evicted them.
+      // `chunk` is the oldest cached chunk of its log, so `evictOldest` removes the right one. Any older chunks of that
+      // log were idle too, and this loop has already evicted them.
       if (chunk.touchedMs < beforeMs) chunk.tail.evictOldest()
       chunk = newer
     }
@@ -168,7 +169,7 @@ export class Tail {
     this.#limit = limitBytes
   }
 
-  /** Adds a batch appended at `position` of `segment`. Its bytes must not change afterwards. */
+  /** Adds a batch that was appended to `segment` at `position`. The batch's bytes must not change afterwards. */
   add(
     batch: Buffer,
     firstOffset: number,
@@ -219,7 +220,7 @@ export class Tail {
 
   /**
    * Returns the size of the next buffer for caching small batches. The size doubles with each buffer, up to a limit, so
-   * only busy logs get large ones.
+   * only busy logs get large buffers.
    */
   #arenaFor(bytes: number): number {
     const arena = Math.max(this.#arenaBytes, bytes)

@@ -51,7 +51,10 @@ export class TimeIndex extends IndexFile {
     return { timestamp: this.#timestamps[entry]!, offset: this.baseOffset + this.#offsets[entry]! }
   }
 
-  /** Returns the last entry. If the index is empty, it returns the timestamp -1 with the segment's base offset. */
+  /**
+   * Returns the last entry. If the index is empty, returns an entry with the timestamp -1 and the segment's base
+   * offset.
+   */
   last(): TimestampOffset {
     return this.count === 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(this.count - 1)
   }

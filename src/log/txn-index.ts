@@ -11,7 +11,7 @@ export interface AbortedTxn {
   lastOffset: number
   /**
    * The partition's last stable offset when the abort marker was written. All later index entries are for transactions
-   * that begin at or above this offset, so a fetch of lower offsets can skip them.
+   * that begin at or above this offset, so a fetch of lower offsets can skip those entries.
    */
   lastStableOffset: number
 }

@@ -28,8 +28,8 @@ export interface ValidationContext {
   baseOffset: number
   leaderEpoch: number
   /**
-   * Lets the caller control how record validation runs, for example to abort the append if it takes too long. By
-   * default it runs to completion.
+   * Lets the caller control how record validation runs, for example to abort the append if validation takes too long.
+   * By default, validation runs to completion.
    */
   runCheck?: CheckRunner | undefined
 }

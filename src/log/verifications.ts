@@ -1,10 +1,13 @@
-/** A transaction that the coordinator is verifying before its first batch is appended (KIP-890). */
+/**
+ * A transaction that the coordinator is verifying. The verification takes place before the transaction's first batch is
+ * appended (KIP-890).
+ */
 export interface Verification {
   readonly producerId: number
   epoch: number
   /**
-   * A producer may send several batches while the coordinator is verifying its transaction. This is the base sequence
-   * of the earliest of them. That batch must be appended first, to keep the records in order.
+   * The lowest base sequence among the batches that the producer sent while the coordinator was verifying the
+   * transaction. The batch with this sequence must be appended first, to keep the records in order.
    */
   lowestSequence: number
   /**
@@ -25,7 +28,8 @@ export class Verifications {
 
   /**
    * Registers a pending verification (KIP-890), in which the coordinator confirms that a producer's transaction
-   * includes this partition. If the producer already has one pending, that one is updated and returned.
+   * includes this partition. If the producer already has a pending verification, the existing entry is updated and
+   * returned.
    */
   start(wanted: Verification): Verification {
     const pending = this.#pending.get(wanted.producerId)

@@ -2,8 +2,8 @@ import type { Acl, AclEntry } from './acls.ts'
 import { PersistentMap } from './persistent-map.ts'
 
 /**
- * Holds the ACLs of one resource name. It maps each pair of principal and host to a short list of ACLs, sorted by ACL
- * id.
+ * Holds the ACLs of one resource name, as a map from each pair of principal and host to a short list of ACLs. Each list
+ * is sorted by ACL id.
  */
 type OfName = PersistentMap<readonly AclEntry[]>
 
@@ -24,8 +24,8 @@ export class AclsByName {
   }
 
   /**
-   * Returns a short list of ACLs in which to search for duplicates of `acl`. It includes every entry with the same
-   * resource name, principal and host.
+   * Returns a short list of ACLs that could be duplicates of `acl`. The list includes every ACL with the same resource
+   * name, principal and host.
    */
   similarTo(acl: Acl): readonly AclEntry[] {
     return this.#names.get(acl.resourceName)?.get(clientKey(acl)) ?? []

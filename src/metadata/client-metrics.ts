@@ -48,8 +48,8 @@ export function problemOfSubscription(name: string, wanted: ReadonlyMap<string, 
 }
 
 /**
- * Validates the config values of a client metrics subscription. Returns an error message, or undefined if they are
- * valid.
+ * Validates the config values of a client metrics subscription. Returns an error message, or undefined if the values
+ * are valid.
  */
 export function problemOfClientMetrics(overrides: ReadonlyMap<string, string>): string | undefined {
   for (const [name, raw] of overrides) {
@@ -64,8 +64,8 @@ export function problemOfClientMetrics(overrides: ReadonlyMap<string, string>): 
 }
 
 /**
- * Parses one `selector=pattern` entry of a subscription's `match` config. If the entry is invalid, it returns the
- * reason.
+ * Parses one `selector=pattern` entry of a subscription's `match` config. Returns an error message if the entry is
+ * invalid.
  */
 export function parseMatch(match: string): { selector: Selector; pattern: JavaPattern } | string {
   const [, name = '', expression = ''] = /^([^=]*)=(.+)$/.exec(match) ?? []

@@ -2,7 +2,7 @@ import type { BrokerImage } from './image.ts'
 
 /** Reserved directory ids (KIP-858). The first hundred UUIDs never name a real directory. */
 export const DIRECTORY = {
-  /** A replica has this directory id if its broker has not reported its directory ids yet. */
+  /** The placeholder id that a replica has until the broker reports the ids of its log directories. */
   MIGRATING: 'AAAAAAAAAAAAAAAAAAAAAA',
   /** A replica has this directory id if its broker has not chosen a log directory for it yet. */
   UNASSIGNED: 'AAAAAAAAAAAAAAAAAAAAAQ',
@@ -10,7 +10,10 @@ export const DIRECTORY = {
   LOST: 'AAAAAAAAAAAAAAAAAAAAAg',
 } as const
 
-/** Returns whether the id is one of the hundred reserved ones. */
+/**
+ * Returns whether `id` is one of the 100 lowest directory ids, which are reserved for special values such as
+ * `DIRECTORY.LOST`.
+ */
 export function isReservedDirectory(id: string): boolean {
   const bytes = Buffer.from(id, 'base64url')
   return bytes.length === 16 && bytes.subarray(0, 15).every((byte) => byte === 0) && bytes[15]! < 100

@@ -3,8 +3,8 @@ import { AclsByName } from './acls-by-name.ts'
 import { PersistentMap } from './persistent-map.ts'
 
 /**
- * An immutable view of the cluster metadata at one offset of the metadata log. `MetadataDelta` builds it from metadata
- * records alone, so all nodes have the same image at the same offset.
+ * An immutable view of the cluster metadata at one offset of the metadata log. `MetadataDelta` builds the image from
+ * metadata records alone, so all nodes have the same image at the same offset.
  */
 export interface MetadataImage {
   /** The offset of the last record in this metadata image, or -1 if the image is empty. */
@@ -82,7 +82,7 @@ export interface TopicsImage {
 export interface TopicImage {
   readonly id: string
   readonly name: string
-  /** Partitions in the order of their numbers, which start at 0 without gaps. */
+  /** The partitions in ascending order. Partition numbers start at 0 and have no gaps. */
   readonly partitions: ReadonlyMap<number, PartitionImage>
 }
 

@@ -17,8 +17,8 @@ export class MetadataLoader {
   #published: MetadataImage
   #delta: MetadataDelta
   /**
-   * The offset and epoch of the next metadata image, if building it has been put off. Until the loader has a
-   * subscriber, it builds an image only when asked for one.
+   * The offset and epoch of the next metadata image, if the loader has postponed building that image. While there are
+   * no subscribers, the loader builds images only on demand.
    */
   #unpublished: { offset: Offset; epoch: number } | undefined
   #inTransaction = false

@@ -47,8 +47,8 @@ export class PersistentMap<V> implements ReadonlyMap<string, V> {
   }
 
   /**
-   * Calls `visit` for each key that has changed since `older`. For speed, it skips the subtrees that the two maps
-   * share.
+   * Calls `visit` for each key whose entry differs between this map and `older`. For speed, the comparison skips the
+   * subtrees that the two maps share.
    */
   compareWith(older: PersistentMap<V>, visit: Difference<V>): void {
     compare(older.#root, this.#root, 0, visit)
@@ -198,8 +198,8 @@ function compare<V>(
 function childOf<V>(node: Node<V> | undefined, bit: number, shift: number): Node<V> | undefined {
   if (node === undefined) return undefined
   if ('slots' in node) return node.bitmap & bit ? node.slots[indexOf(node.bitmap, bit)] : undefined
-  // `node` is a leaf, which has no slots. Pretend that it is a branch with this leaf in the slot for its hash. That
-  // lets the caller compare a leaf with a branch slot by slot.
+  // `node` is a leaf, which has no slots. Treat it as the only child of an imaginary branch, in the slot that the
+  // leaf's hash selects. That lets the caller compare a leaf with a branch slot by slot.
   return bitOf(node.hash, shift) === bit ? node : undefined
 }
 

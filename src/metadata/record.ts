@@ -58,8 +58,8 @@ type WrittenType = keyof typeof WRITTEN
 export type RecordValue<Type extends MetadataRecord['type']> = Extract<MetadataRecord, { type: Type }>['value']
 
 /**
- * Creates a metadata record, and fills omitted fields with their defaults. This node applies the result directly, so it
- * must equal the record that other nodes decode from the log.
+ * Creates a metadata record, and fills omitted fields with their defaults. The result must equal the record that other
+ * nodes decode from the log, because this node applies the result directly.
  */
 export function record<Type extends WrittenType>(
   type: Type,

@@ -18,7 +18,7 @@ export const SCRAM_HASH: Readonly<Record<ScramMechanism, 'sha256' | 'sha512'>> =
   'SCRAM-SHA-512': 'sha512',
 }
 
-/** What is stored for a SCRAM user. It is enough to check a password, but not enough to log in. */
+/** The data that is stored for a SCRAM user. This data is enough to verify a password, but not enough to log in. */
 export interface ScramCredential {
   readonly salt: Buffer
   readonly storedKey: Buffer

@@ -66,7 +66,7 @@ function* removedSecurity({ security }: MetadataImage, target: MetadataImage): G
 const missing = <Key>(from: ReadonlyMap<Key, unknown>, target: ReadonlyMap<Key, unknown> | undefined): Key[] =>
   [...from.keys()].filter((key) => !target?.has(key))
 
-/** Returns whether a topic or partition record is redundant, because `before` already has the same information. */
+/** Returns whether a topic or partition record is redundant, meaning that `before` already has the same information. */
 function isKnown(before: TopicsImage, after: TopicsImage, { type, value }: MetadataRecord): boolean {
   if (type === 'TopicRecord') return before.byId.has(value.topicId)
   if (type !== 'PartitionRecord') return false

@@ -1,13 +1,13 @@
 import type { MetadataImage } from './image.ts'
 import { collidingName } from './topics-delta.ts'
 
-/** Name of the metadata log as a topic. Clients can neither create nor see it. */
+/** The topic name of the metadata log. Clients can neither create nor see this topic. */
 export const METADATA_TOPIC = '__cluster_metadata'
 
 const MAX_LENGTH = 249
 const LEGAL = /^[a-zA-Z0-9._-]+$/
 
-/** Returns what is wrong with a topic name; undefined if it is valid. */
+/** Returns a message that says why a topic name is invalid, or undefined if the name is valid. */
 export function problemOfTopicName(name: string): string | undefined {
   if (name === '') return 'the topic name is empty'
   if (name === '.' || name === '..') return `a topic cannot be named ${name}`

@@ -271,7 +271,8 @@ export const NO_CHANGES: LocalChanges = { deletes: [], leaders: [], electedLeade
 
 /**
  * Normalizes a topic name, to detect names that collide: `My.Topic` and `my_topic` both give `my_topic`. Returns
- * undefined for a name with no capital, dot or underscore, because the collision index leaves such names out.
+ * undefined if the name has no capital letter, dot or underscore. Such a name is already normalized, and is left out of
+ * the index of colliding names.
  */
 export const collidingName = (name: string): string | undefined =>
   /[._A-Z]/.test(name) ? name.toLowerCase().replaceAll('.', '_') : undefined

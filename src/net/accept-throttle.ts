@@ -4,11 +4,11 @@ import type { Timer, Timers } from '../base/time.ts'
 /** Measures the rate of new connections, and checks it against the configured limits (KIP-612). */
 export interface AcceptRates {
   /**
-   * Applies the per-IP connection rate quota to a new connection. Returns 0 if the connection is admitted, which counts
-   * against the quota. Otherwise returns how many ms to wait before closing it.
+   * Applies the per-IP connection rate quota to a new connection. Returns 0 if the connection is admitted, or else the
+   * number of ms to wait before closing the connection. An admitted connection counts against the quota.
    */
   refusalMs(listener: string, host: string): number
-  /** Counts a new connection on `listener`, and returns how long it must wait before it is accepted. */
+  /** Counts a new connection on `listener`, and returns how long to wait before accepting the connection. */
   delayMs(listener: string): number
 }
 
@@ -66,7 +66,8 @@ export class AcceptThrottle {
 
   /** Closes a connection after a delay, which slows down a client that reconnects as soon as its connection closes. */
   #refuse(socket: Socket, delayMs: number): void {
-    // If too many refused connections are already waiting to be closed, across all listeners, close this one at once.
+    // Close this connection at once if too many refused connections, counted across all listeners, are already waiting
+    // to be closed.
     if (this.#refused.size >= MAX_HELD) {
       socket.destroy()
       return

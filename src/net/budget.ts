@@ -12,8 +12,8 @@ export interface BudgetWaiter {
   /** The number of bytes that have arrived so far for the request that the connection is receiving. */
   readonly arrivedBytes: number
   /**
-   * True if the client is throttled or is waiting for a response. If its next request arrives slowly, that may be the
-   * broker's fault, so the client is not disconnected for it.
+   * True if the client is throttled or is waiting for a response. Such a client is not disconnected for sending its
+   * next request slowly, because the delay may be the broker's fault.
    */
   readonly isHeldUp: boolean
   /** Called when request memory is available again. */

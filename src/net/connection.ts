@@ -47,15 +47,15 @@ export interface ConnectionOptions {
   /** The pool of buffers into which large requests are read. */
   slabs?: SlabPool | undefined
   dispatch: Dispatch
-  /** Called for each request, also for those that the authenticator handles. */
+  /** Called for every request, including the requests that the authenticator handles. */
   onRequest?: ((header: IncomingRequest['header']) => void) | undefined
   /** Authenticates the client. Only listeners with SASL have an authenticator. */
   authenticator?: Authenticator | undefined
   /** Returns whether the next request may start while a request of this API is still waiting for its response. */
   pipelined(apiKey: number): boolean
   /**
-   * Returns whether the buffer of a request to this API can go back to the buffer pool after the response. A handler
-   * that still needs some of the bytes must retain them with `hold` (base/slabs.ts).
+   * Returns whether, for this API, a request's buffer can go back to the buffer pool once the request has been
+   * answered. A handler that still needs some of the bytes must retain them with `hold` (base/slabs.ts).
    */
   reusesRequestBuffer(apiKey: number): boolean
   /** Called before the connection is closed because of an invalid or failed request. */
@@ -64,8 +64,8 @@ export interface ConnectionOptions {
 }
 
 /**
- * The result of trying to start a request. `blocked` means that it must wait for a response, for memory, or for the
- * next turn of the event loop.
+ * The result of trying to start a request. `blocked` means that the request must wait for an earlier request's
+ * response, for memory, or for the next turn of the event loop.
  */
 type Step = 'started' | 'needs data' | 'blocked'
 
@@ -185,7 +185,7 @@ export class Connection implements ClientConnection {
     return this.#muteTimer !== undefined
   }
 
-  /** Starts no further request of this connection for `durationMs`. Requests in flight still get their responses. */
+  /** Stops handling new requests on this connection for `durationMs`. Requests in flight still get their responses. */
   mute(durationMs: number): void {
     if (this.#state !== 'open') return
     this.#muteTimer?.cancel()
@@ -242,8 +242,8 @@ export class Connection implements ClientConnection {
   }
 
   /**
-   * Starts requests and sends responses. It also pauses or resumes reading from the socket, to stay within the
-   * connection's limits for requests in flight and buffered bytes.
+   * Starts handling received requests, and sends the responses that are ready. Also pauses or resumes reading from the
+   * socket, to stay within the connection's limits for requests in flight and buffered bytes.
    */
   advance(): void {
     // Ignore a re-entrant call, which happens when a request handler responds synchronously. The loop of the outer call
@@ -411,7 +411,7 @@ export class Connection implements ClientConnection {
    * without throwing.
    */
   #failure(error: unknown): Failure {
-    // A failed assertion must stop the process. It is thrown again in a separate task, where nothing catches it.
+    // A failed assertion must stop the process, so rethrow the error in a separate task, where it will not be caught.
     if (error instanceof AssertionFailure) {
       this.#options.timers.soon(() => {
         throw error
@@ -452,8 +452,9 @@ export class Connection implements ClientConnection {
   #readOrPause(step: Step): void {
     if (this.#state === 'closed') return
     const isFull = step === 'blocked' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
-    // A throttled (muted) connection must not read either. An acks=0 producer may close its socket right after sending.
-    // If the broker read that EOF, it would close the connection and lose the requests that are still waiting.
+    // Reading also pauses while the connection is throttled (muted), because an acks=0 producer may close its socket
+    // right after sending. If the broker read that EOF, it would close the connection and lose the requests that are
+    // still waiting.
     const pause = this.#state !== 'open' || isFull || this.isMuted
     if (pause === this.#paused) return
     this.#paused = pause

@@ -7,7 +7,8 @@ export type ClientSecurity = Pick<PeerOptions, 'login' | 'tls' | 'onRefused'>
 export type ConnectOptions = Omit<PeerOptions, 'system' | 'address' | keyof ClientSecurity>
 
 /**
- * Opens connections to a named listener on any node of the cluster, with the TLS and login that the listener requires.
+ * Opens connections to a named listener on any node of the cluster. Each connection uses TLS and logs in if the
+ * listener requires that.
  */
 export class Connector {
   readonly #system: PeerOptions['system']

@@ -45,8 +45,8 @@ export class FrameReader {
   #frame: Buffer | undefined
   #filled = 0
   /**
-   * True if the frame's whole buffer was taken from the pool early, before most of its bytes had arrived. The pool
-   * limits these early allocations, so it must be told when the frame is complete or abandoned.
+   * True if the buffer for the whole frame was taken from the pool early, before most of the frame had arrived. The
+   * pool limits these early allocations, so it must be told when the frame is complete or abandoned.
    */
   #isAhead = false
 
@@ -195,8 +195,9 @@ export class FrameReader {
   }
 
   /**
-   * Returns a buffer for a whole frame, or undefined if it is too early for one. Memory is allocated only after a good
-   * part of the frame has arrived, since the rest may never come.
+   * Returns a buffer that can hold the whole frame. New memory is allocated only after a sizable part of the frame has
+   * arrived, since the rest may never come. Before that, the result is undefined unless the pool can lend a free
+   * buffer.
    */
   #place(size: number, arrived: number): Buffer | undefined {
     if (arrived >= size / MAX_ALLOCATION_FACTOR) return this.#allocate(size)
@@ -249,7 +250,10 @@ export class FrameReader {
   }
 }
 
-/** Returns the error message for an invalid frame size. It recognizes HTTP and TLS clients by their first bytes. */
+/**
+ * Returns the error message for an invalid frame size. If the size bytes look like the start of HTTP or TLS traffic,
+ * the message says so.
+ */
 function describeSize(size: number, maxBytes: number, key: string | undefined): string {
   const bytes = Buffer.alloc(SIZE_BYTES)
   bytes.writeInt32BE(size)

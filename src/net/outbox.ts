@@ -75,7 +75,7 @@ export class Outbox {
     })
   }
 
-  /** Releases the buffers and files of all unsent responses. Call it only after the socket has closed. */
+  /** Releases the buffers and files of all unsent responses. Call this method only after the socket has closed. */
   clear(): void {
     // An unfinished socket write can consist of both buffers and references to open files. Release the files, but do
     // not return the buffers to the pool: the operating system may still be reading the buffers.

@@ -5,7 +5,10 @@ import type { ConnectOptions, Connector } from './connector.ts'
 import { formatHostPort } from './listener.ts'
 import { type Peer, PeerError } from './peer.ts'
 
-/** Connections to other nodes, one for each address, opened at the first request. */
+/**
+ * A pool of connections to other nodes, with one connection per address. Each connection is opened when a request first
+ * needs it.
+ */
 export class PeerPool {
   readonly #connector: Connector
   readonly #options: ConnectOptions
@@ -33,7 +36,8 @@ export class PeerPool {
     try {
       return await peer.send(apiKey, body, { timeoutMs })
     } catch (error) {
-      // An encoding error or a missing common API version affects only this request, so the connection stays open.
+      // If the request cannot be encoded, or the two sides have no version of its API in common, other requests are not
+      // affected. The connection therefore stays open.
       if (error instanceof EncodeError || (error instanceof PeerError && error.code === 'EVERSION')) {
         throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION, error.message, { cause: error })
       }

@@ -73,7 +73,7 @@ export interface SendOptions {
   timeoutMs?: number
 }
 
-/** Request that waits for its response. */
+/** A request that is waiting for its response. */
 interface Pending {
   readonly correlationId: number
   readonly settle: (outcome: { frame: Buffer } | { error: PeerError }) => void
@@ -105,8 +105,7 @@ export class Peer {
 
   /**
    * Connects, requests the peer's API versions, and authenticates.
-   *
-   * @throws PeerError if one of these steps fails. Its message is meant for the user.
+   * @throws PeerError if one of these steps fails. The error message is meant for the user.
    */
   static async connect(options: PeerOptions): Promise<Peer> {
     const { system, address, connectTimeoutMs = 10_000 } = options
@@ -156,7 +155,7 @@ export class Peer {
     return this.#closed !== undefined
   }
 
-  /** Number of requests without a response. */
+  /** The number of requests that are still waiting for a response. */
   get inFlight(): number {
     return this.#pending.length
   }

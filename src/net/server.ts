@@ -133,7 +133,7 @@ export class NetServer {
     return this.#listeners
   }
 
-  /** Unsent response bytes of all connections. */
+  /** The number of response bytes that are waiting to be sent, summed over all connections. */
   get unsentBytes(): number {
     return this.#unsent.total
   }
@@ -208,7 +208,7 @@ export class NetServer {
     cutOff.cancel()
   }
 
-  /** Closes all connections at once, like a crash. */
+  /** Closes all connections immediately, as if the node had crashed. */
   destroyConnections(): void {
     for (const connection of [...this.#connections]) connection.destroy()
   }
@@ -268,7 +268,10 @@ export class NetServer {
     }
   }
 
-  /** Closes a socket if its address has reached max.connections.per.ip. Returns true if it has closed the socket. */
+  /**
+   * Closes a socket if the client's IP address has reached max.connections.per.ip. Returns true if the socket was
+   * closed.
+   */
   #rejectAboveAddressLimit(socket: Socket): boolean {
     const { host } = socket.remote
     const limit = this.#overrides.get(host) ?? this.#config['max.connections.per.ip']
@@ -306,7 +309,10 @@ export class NetServer {
     return listener === this.#options.interBroker && this.#listeners.length > 1
   }
 
-  /** Closes the least recently active client connection to make room for a broker, as Apache Kafka does (KIP-402). */
+  /**
+   * Closes the least recently active client connection to make room for a connection from another broker, as Apache
+   * Kafka does (KIP-402).
+   */
   #closeLeastActiveClient(): void {
     let oldest: Connection | undefined
     for (const one of this.#connections) {

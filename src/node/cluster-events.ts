@@ -19,7 +19,10 @@ export interface ClusterEventsOptions {
   readonly nodeId: number
   readonly system: Pick<System, 'clock' | 'timers'>
   readonly logger: Logger
-  /** Returns whether this node is the active controller. Changes to brokers and partitions are logged only if it is. */
+  /**
+   * Returns whether this node is the active controller. Only the active controller logs changes to brokers and
+   * partitions.
+   */
   isActive(): boolean
 }
 

@@ -32,7 +32,10 @@ export function nodeConnectors(
   return { toBrokers: connector(interBroker, sasl.toBrokers), toControllers: connector(controller, sasl.toControllers) }
 }
 
-/** Limits how often a warning is logged: connections to other nodes are retried many times a second. */
+/**
+ * Returns a function that logs warnings at a limited rate. The limit is needed because connections to other nodes are
+ * retried many times a second.
+ */
 function warnOccasionally({ clock }: System, logger: Logger): (reason: string) => void {
   let loggedMs = Number.NEGATIVE_INFINITY
   return (reason) => {

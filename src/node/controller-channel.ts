@@ -8,8 +8,8 @@ import { PeerError } from '../net/peer.ts'
 import { PeerPool } from '../net/peer-pool.ts'
 
 /**
- * How long to wait before a request is sent again, and between checks while no controller is known. It equals the
- * reconnect backoff of Apache Kafka's connections to the controller.
+ * How long to wait before resending a request, or before checking again whether a controller is known. Apache Kafka
+ * uses the same backoff when it reconnects to the controller.
  */
 const RETRY_MS = 50
 /**

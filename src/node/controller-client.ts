@@ -75,7 +75,7 @@ export class ControllerClient {
 
   /**
    * Creates a topic, and then waits at most TOPIC_APPEARS_MS for the topic to appear in this node's metadata image. If
-   * the controller refuses the topic, the result holds its error.
+   * the controller refuses to create the topic, the result holds the controller's error.
    */
   async createTopic(topic: TopicOnDemand, timeoutMs = TOPIC_CREATION_MS): Promise<TopicOutcome> {
     const wanted = { ...topic, configs: [...topic.configs], assignments: [] }

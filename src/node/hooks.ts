@@ -16,8 +16,8 @@ export interface NodeHooks {
   readonly faults: InjectedFaults
   readonly requests: RequestLog
   /**
-   * The clock and timers for record timestamps, transactions, the record locks of share groups, retention and
-   * compaction.
+   * The clock and timers used for record timestamps, transactions, retention, compaction, and the record locks of share
+   * groups.
    */
   readonly time: AdjustableTime
   /**
@@ -26,8 +26,8 @@ export interface NodeHooks {
    */
   readonly groupTime: AdjustableTime
   /**
-   * Overrides how the node opens its HTTP server for metrics and health. A test uses it to keep that server open while
-   * the node is down.
+   * Overrides how the node opens its HTTP server for metrics and health. Tests use this hook to keep that server open
+   * while the node is down.
    */
   readonly openAdmin?: (options: AdminOptions) => Promise<OpenAdmin | undefined>
   /**
@@ -38,7 +38,8 @@ export interface NodeHooks {
   readonly onAppend: AppendListener
   onGroupEvent(event: GroupEvent): void
   /**
-   * Loads the HTTP routes through which a test controls the node. Unless `token` is null, each request must carry it.
+   * Loads the HTTP routes through which a test controls the node. Each request must carry the given token, unless
+   * `token` is null.
    */
   loadControls(token: string | null): Promise<RouteTable>
 }

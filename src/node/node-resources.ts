@@ -25,7 +25,7 @@ export interface NodeResources {
   readonly saslServer: SaslServer | undefined
   /** The node's TLS settings, or undefined if no listener uses TLS. */
   readonly tls: NodeTls | undefined
-  /** The node's schema registry, or undefined if it is not enabled. */
+  /** The node's schema registry, or undefined if the registry is not enabled. */
   readonly registry: NodeRegistry | undefined
   readonly connectors: NodeConnectors
   readonly logs: LogManager

@@ -31,8 +31,8 @@ import { metadataDirOf, SeparateMetadataDir } from './storage/data-dirs.ts'
 import type { NodeTls } from './tls.ts'
 
 /**
- * The delay between a fatal disk failure and the halt of the node. During that time, the node answers requests with the
- * disk error.
+ * How long the node keeps running after a fatal disk failure. During that time, the node answers requests with the disk
+ * error.
  */
 const DISKS_FAILED_MS = 1000
 /** A node that has not caught up with the quorum logs a warning at this interval. */
@@ -65,7 +65,10 @@ export class Node {
   #connectors: NodeConnectors | undefined
   #saslServer: SaslServer | undefined
   #logs: LogManager | undefined
-  /** The directory of the metadata log. It is undefined if that log is in one of the directories in log.dirs. */
+  /**
+   * The separate directory that holds the metadata log. Undefined if the metadata log is stored in a directory listed
+   * in log.dirs.
+   */
   #separateDir: SeparateMetadataDir | undefined
   #controllerServer: NetServer | undefined
   /**
@@ -108,7 +111,7 @@ export class Node {
     return this.#components?.broker?.server.listeners ?? []
   }
 
-  /** Address of this controller for other nodes; undefined if it has no controller listener. */
+  /** The address at which other nodes reach this controller, or undefined if this node has no controller listener. */
   get controllerEndpoint(): HostPort | undefined {
     return this.#controllerServer?.listeners[0]?.advertised
   }
@@ -125,14 +128,17 @@ export class Node {
   }
 
   /**
-   * The number of logs that `stop` has flushed so far, or undefined until it begins to flush. It shows whether a
-   * shutdown is making progress.
+   * The number of logs that `stop` has flushed so far, or undefined if flushing has not begun. This number shows
+   * whether a shutdown is making progress.
    */
   get flushedLogs(): number | undefined {
     return this.#logs?.flushed
   }
 
-  /** Address of the server for metrics and health; undefined if `odradek.admin.listener` is not set. */
+  /**
+   * The address at which the node serves metrics and health checks, or undefined if `odradek.admin.listener` is not
+   * set.
+   */
   get adminAddress(): HostPort | undefined {
     return this.#admin?.address
   }
@@ -256,8 +262,8 @@ export class Node {
       if (!hasOtherNodes) await this.#registry?.prepare(schemas, true)
       await this.#setup.beforeServing?.(components)
     })
-    // In a cluster, register the initial schemas only now that this node serves requests. The write to `_schemas`
-    // cannot complete until followers can fetch it from this node.
+    // In a cluster, the initial schemas can be registered only after this node has begun to serve requests. The write
+    // to `_schemas` cannot complete until followers can fetch from this node.
     if (hasOtherNodes) await this.#registry?.prepare(schemas, false)
     this.#registry?.load()
     this.#serves = true
@@ -330,7 +336,7 @@ export class Node {
     await this.#controllerServer?.close()
     await this.#quorum?.close()
     // The broker epoch goes into the clean shutdown marker. A broker that stops before it has registered has no epoch
-    // yet (-1), so the marker then gets the epoch of its previous run.
+    // yet (-1), so the marker then gets the epoch from the broker's previous run.
     const epoch = components?.broker?.lifecycle.epoch ?? -1n
     // Shut down the logs only after the quorum has closed the metadata log. `shutdown` unlocks the log directories, and
     // another process could then open the metadata log.
@@ -339,7 +345,7 @@ export class Node {
     await this.closeAdmin()
   }
 
-  /** Closes the node's HTTP servers. It is also called when the node is killed instead of being stopped cleanly. */
+  /** Closes the node's HTTP servers. Called both on a clean stop and when the node is killed. */
   async closeAdmin(): Promise<void> {
     const admin = this.#admin
     this.#admin = undefined

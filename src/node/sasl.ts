@@ -38,8 +38,8 @@ export interface NodeSasl {
   /** SASL settings by listener name. Listeners without SASL are left out. */
   readonly listeners: ReadonlyMap<string, SaslSettings>
   /**
-   * The credentials with which this node connects to other brokers. Undefined if the inter-broker listener does not use
-   * SASL. They may also be undefined in a one-node cluster, which has no other broker to connect to.
+   * The credentials with which this node connects to other brokers, or undefined if the inter-broker listener does not
+   * use SASL. The value may also be undefined in a one-node cluster, which has no other broker to connect to.
    */
   readonly toBrokers: OwnCredentials | undefined
   readonly toControllers: OwnCredentials | undefined

@@ -136,8 +136,9 @@ export class NodeTls {
     const loaded = this.#loaded.get(name ?? '')
     const certificate = loaded?.stores.identities[0]?.chain[0].raw
     if (loaded === undefined || certificate === undefined) return undefined
-    // If this node also accepts connections on the listener, assume that the other nodes configure it the same way.
-    // With ssl.client.auth=none, they never ask for this node's certificate, so they cannot derive a user name from it.
+    // If this node also accepts connections on the listener, assume that the other nodes have the same listener
+    // settings. With ssl.client.auth=none, those nodes never ask for this node's certificate, so they cannot derive a
+    // user name.
     if (loaded.server !== undefined && loaded.config['ssl.client.auth'] === 'none') return undefined
     return loaded.rules(subjectOf(certificate))
   }

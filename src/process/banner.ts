@@ -31,7 +31,10 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
   ])
 }
 
-/** Returns the text that is printed when a cluster whose nodes all run in this process is ready. */
+/**
+ * Returns the startup banner for a cluster whose nodes all run in this process. The banner is printed once the cluster
+ * is ready.
+ */
 export function clusterBanner(clusterId: string, nodes: readonly NodeAddresses[], data: DataDirs): string {
   return text([
     `odradek ${VERSION}  nodes ${nodes.map(({ id }) => id).join(', ')}  cluster ${clusterId}`,

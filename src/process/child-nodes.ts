@@ -3,7 +3,7 @@ import type { Logger } from '../base/logger.ts'
 import type { StartOptions } from '../node/config/options.ts'
 import type { NodeAddresses } from './ready-line.ts'
 
-/** During a shutdown, the parent process logs at this interval which child processes are still running. */
+/** During a shutdown, how often the parent process logs the child processes that are still running. */
 const REPORT_WAIT_MS = 10_000
 
 /** The message that tells a child process which node to start. It is the only message that the parent sends. */
@@ -19,8 +19,9 @@ export interface ChildReport {
 }
 
 /**
- * Starts and stops the child processes of `start --processes`. A child is stopped by closing its IPC channel. Unlike a
- * signal, that works on Windows, and it happens automatically if the parent is killed.
+ * Starts and stops the child processes of `start --processes`. The parent stops a child by closing the child's IPC
+ * channel. Unlike sending a signal, closing the channel works on Windows, and happens automatically if the parent is
+ * killed.
  */
 export class ChildNodes {
   readonly #children = new Map<ChildProcess, Promise<void>>()
@@ -50,8 +51,8 @@ export class ChildNodes {
   async #watch(child: ChildProcess, nodeId: number): Promise<void> {
     const failure = await new Promise<string | undefined>((resolve) => {
       child.on('error', ({ message }) => resolve(message))
-      // Being killed by SIGINT is not a failure. Ctrl+C in the terminal reaches the children too, and kills any child
-      // that has not installed its signal handler yet.
+      // A child process that is killed by SIGINT does not count as failed. Ctrl+C in the terminal reaches the children
+      // too, and kills any child that has not installed its signal handler yet.
       child.once('exit', (code, signal) =>
         resolve(code === 0 || signal === 'SIGINT' ? undefined : (signal ?? `exit code ${code}`)),
       )

@@ -17,8 +17,8 @@ export interface SecurityFlags {
   /** The values of --sasl, each in the form mechanism=user:password. */
   readonly sasl: readonly string[]
   /**
-   * The directory for the files that clients need. The certificate authority stored in it is reused at the next start.
-   * The default is a temporary directory.
+   * The directory for the files that clients need, by default a temporary directory. The certificate authority stored
+   * in the directory is reused at the next start.
    */
   readonly clientDir: string | undefined
   readonly brokers: number
@@ -57,7 +57,7 @@ export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags)
 
 /**
  * Adds a loopback listener for traffic between the broker processes on this machine. Throws if the cluster spans
- * several machines, because --tls and --sasl would generate different secrets on each.
+ * several machines, because --tls and --sasl would generate different secrets on each machine.
  */
 function listenerForProcesses(options: ProcessOptions): { listeners: string } {
   const { values } = resolveConfig(withContainerDefaults(options, false))
@@ -135,7 +135,8 @@ function writeClientFiles(dir: string, { protocol, tls }: LocalSecurity, login: 
 }
 
 /**
- * Escapes a value for a Java properties file, which Java reads as Latin-1 and in which a backslash begins an escape.
+ * Escapes a value for a Java properties file. Java reads such files as Latin-1, and treats a backslash as the start of
+ * an escape sequence.
  */
 const inProperties = (value: string): string =>
   value.replaceAll('\\', '\\\\').replace(/[^ -~]/g, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`)

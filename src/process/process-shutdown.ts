@@ -30,8 +30,8 @@ export class ProcessShutdown {
   constructor({ owned = false }: { readonly owned?: boolean } = {}) {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal())
     if (!isUnderNohup()) process.on('SIGHUP', () => this.#onSignal())
-    // nohup starts the process with SIGHUP ignored, but Node.js undoes that at startup. An empty handler ignores the
-    // signal again.
+    // nohup starts the process with SIGHUP ignored, but Node.js undoes that at startup. Install an empty handler, so
+    // that the signal is ignored as nohup intended.
     else process.on('SIGHUP', () => {})
     onNpmExit(() => this.begin())
     if (owned) onInputEnd(() => this.begin())
@@ -100,10 +100,10 @@ function exitUnlessProgress(withinMs: number, flushedLogs: () => number | undefi
 
 async function stopInOrder(starting: Promise<unknown>, stop: () => Promise<void>): Promise<void> {
   try {
-    // The wait for the node's start has a time limit, because the start never finishes if no controller can be reached.
+    // Wait only a limited time for the node to start, because startup never finishes if no controller can be reached.
     await Promise.race([starting, new Promise((resolve) => setTimeout(resolve, START_WITHIN_MS))])
   } catch {
-    // The start has failed. Nothing is done here, because the code that began the start reports the error and ends the
+    // The node failed to start. There is nothing to do here, because the startup code reports the error and ends the
     // process.
     return
   }

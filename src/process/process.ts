@@ -31,7 +31,10 @@ export interface ProcessOptions extends StartOptions {
    * and stops the node by closing its stdin.
    */
   readonly owned?: boolean
-  /** The directory to which the options --tls and --sasl have written the files that clients need to connect. */
+  /**
+   * The options --tls and --sasl generate files that clients need in order to connect. This is the directory that holds
+   * those files.
+   */
   readonly clientDir?: string
 }
 

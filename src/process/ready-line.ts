@@ -28,8 +28,8 @@ export function nodeAddresses(node: Node, config: BrokerConfig, consoleUrl?: str
 }
 
 /**
- * Returns the line of JSON that `start --owned` prints when the cluster is ready. Other programs parse it, so new
- * fields may be added, but existing fields must not change.
+ * Returns the line of JSON that `start --owned` prints when the cluster is ready. Other programs parse this line, so
+ * existing fields must not change. New fields may be added.
  */
 export function readyLine(clusterId: string, nodes: readonly NodeAddresses[], clientDir?: string): string {
   const ready = {

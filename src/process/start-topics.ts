@@ -16,8 +16,9 @@ export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
 }
 
 /**
- * Imports the dump given with --load, if any, into a cluster that spans several processes. Call it once this node
- * serves requests, so that the followers can replicate the imported records. A failure stops the process.
+ * Imports the dump given with --load, if any, into a cluster that spans several processes. Call this function only
+ * after the node has begun to serve requests, so that the followers can replicate the imported records. If the import
+ * fails, the process stops.
  */
 export async function loadWhileServing(node: Node, setup: NodeSetup, logger: Logger, end: ProcessShutdown) {
   if (setup.dump === undefined) return

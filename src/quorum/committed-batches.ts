@@ -5,7 +5,7 @@ import type { SnapshotId } from '../raft/types.ts'
 import type { MetadataBatch } from './batches.ts'
 import type { MetadataLog } from './metadata-log.ts'
 
-/** Called when a batch is committed. `offset` is that of its last record. */
+/** Called when a batch is committed. `offset` is the offset of the batch's last record. */
 export type CommitListener = (records: readonly MetadataRecord[], offset: Offset, epoch: number) => void
 
 type DataBatch = MetadataBatch & { readonly control: false }
@@ -39,7 +39,7 @@ export class CommittedBatches {
     return this.#lastTimestamp
   }
 
-  /** The total size of the batches delivered so far. It never decreases. */
+  /** The total size of the batches delivered so far. The total never decreases. */
   get bytes(): number {
     return this.#bytes
   }
@@ -94,8 +94,9 @@ export class CommittedBatches {
   }
 
   /**
-   * Reads committed batches below `upTo` from the log and delivers them. Returns whether it delivered any. Batches that
-   * this node appended as leader are delivered from memory instead, so reading stops at the first of those.
+   * Reads committed batches below `upTo` from the log and delivers them. Reading stops at the first batch that this
+   * node appended as leader, because such batches are delivered from memory instead. Returns whether any batch was
+   * delivered.
    */
   #passStored(upTo: Offset): boolean {
     let hasPassed = false

@@ -11,9 +11,8 @@ import { ensureBatchSupported, ensureSupported } from './supported-levels.ts'
 const SEGMENT = /^\d{20}\.log$/
 
 /**
- * Checks that this release supports the feature levels of the metadata in a directory. It changes nothing on disk.
- * Damaged files are ignored here, because they are reported when the quorum is opened.
- *
+ * Checks that this release supports the feature levels that a metadata directory uses. The check changes nothing on
+ * disk. Damaged files are ignored here, because they are reported when the quorum is opened.
  * @param dir the metadata directory (metadata.log.dir)
  * @throws QuorumError if a feature level is not supported
  */
@@ -28,9 +27,9 @@ export function ensureDirSupported(disk: Disk, dir: string): void {
   const segments = names.filter((name) => SEGMENT.test(name)).sort()
   const first = segments.findLastIndex((name) => Number.parseInt(name, 10) <= start)
   try {
-    // bootstrap.checkpoint is used only until a metadata log exists, so check it only until then. In an upgraded
-    // cluster, the file may still name an unsupported metadata.version from before Kafka 3.3, which must not stop the
-    // node from starting.
+    // Check bootstrap.checkpoint only if there is no metadata log yet, because the file is not used once a log exists.
+    // In an upgraded cluster, the file may still name an unsupported metadata.version from before Kafka 3.3, and that
+    // stale value must not stop the node from starting.
     const hasLog = start > 0 || segments.some((name) => (disk.stat(path.join(logDir, name))?.size ?? 0) > 0)
     if (!hasLog && disk.exists(bootstrapFile(dir))) ensureSupported(disk.readFile(bootstrapFile(dir)))
     if (snapshot) ensureSupported(disk.readFile(path.join(logDir, snapshot)))

@@ -104,8 +104,8 @@ export class MetadataLog implements LogView {
   }
 
   /**
-   * Call this after the log directory has been formatted. Formatting writes a snapshot with the initial voters, and
-   * this method loads them.
+   * Loads the initial voters from the snapshot that is written when the log directory is formatted. Call this method
+   * after formatting the directory.
    */
   formatted(): void {
     this.snapshots.refresh()

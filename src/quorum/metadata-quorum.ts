@@ -69,9 +69,9 @@ interface Append {
 }
 
 /**
- * This node's part in the KRaft metadata quorum. It keeps a copy of the metadata log, votes if it is a voter, and
- * appends the active controller's records. Its files and requests are the same as Apache Kafka's.
- * When a batch is committed, these are notified in order:
+ * This node's part in the KRaft metadata quorum. This class keeps a copy of the metadata log, votes if the node is a
+ * voter, and appends the active controller's records. The file formats and requests are the same as Apache Kafka's.
+ * When a batch is committed, notifications go out in this order:
  * 1. the metadata loader
  * 2. the `onCommit` listeners, in the order they were added
  * 3. the caller of `append`
@@ -93,8 +93,9 @@ export class MetadataQuorum {
   readonly #leaderListeners: ((leader: QuorumLeader) => void)[] = []
   readonly #loaded: (() => void)[] = []
   /**
-   * Whether this node has caught up with the quorum since it started. It has caught up once it has received a high
-   * watermark from a leader and applied all records below it. Until then, its metadata may be out of date.
+   * Whether this node has caught up with the quorum since startup. Becomes true once the node has received a high
+   * watermark from a leader and applied all records below that offset. Until then, the node's metadata may be out of
+   * date.
    */
   #isLoaded = false
   readonly #appends: Append[] = []
@@ -215,9 +216,9 @@ export class MetadataQuorum {
   }
 
   /**
-   * True if this voter abstains from elections because it may have lost its log. Without the log, it cannot tell
-   * whether a candidate has all committed records. It still votes for a candidate whose log is empty, so that a new
-   * cluster can elect its first leader.
+   * True if this voter abstains from elections because it may have lost its log. Such a voter cannot tell whether a
+   * candidate has all committed records. As an exception, the voter does vote for a candidate whose log is empty, so
+   * that a new cluster can elect its first leader.
    */
   get withholdsVote(): boolean {
     return this.#driver.raft?.mayHaveLostLog ?? false
@@ -297,7 +298,10 @@ export class MetadataQuorum {
     this.#resignations.push(listener)
   }
 
-  /** Calls the listener for each batch committed from now on. It is not called for the content of a loaded snapshot. */
+  /**
+   * Registers a listener that is called for each batch committed from now on. Loading a snapshot does not trigger the
+   * listener.
+   */
   onCommit(listener: CommitListener): void {
     this.#committed.onCommit(listener)
   }
@@ -311,9 +315,9 @@ export class MetadataQuorum {
   }
 
   /**
-   * Appends the records as one atomic batch. Resolves with its last offset once it is committed and all listeners have
-   * been called. Rejects with ProtocolError NOT_CONTROLLER if this node is not the leader, or loses leadership while
-   * waiting. In the second case, the next leader may still commit the batch.
+   * Appends the records as one atomic batch. Once the batch is committed and all listeners have been called, resolves
+   * with the batch's last offset. Rejects with ProtocolError NOT_CONTROLLER if this node is not the leader, or loses
+   * leadership while waiting. In the second case, the next leader may still commit the batch.
    */
   append(records: readonly MetadataRecord[]): Promise<Offset> {
     assert(records.length > 0, 'nothing to append to the metadata log')
@@ -335,7 +339,7 @@ export class MetadataQuorum {
     })
   }
 
-  /** Handles a request to a controller listener. Resolves with the response. */
+  /** Handles a request that arrived on a controller listener. Resolves with the response. */
   handle(apiKey: ApiKey, version: number, body: unknown, { listener }: { listener: string }): Promise<unknown> {
     return this.#driver.handle({ apiKey, version, body, listener } as Omit<RaftRequest, 'token'>)
   }

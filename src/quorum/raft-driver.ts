@@ -29,7 +29,7 @@ export interface DriverOptions {
   readonly stateStore: QuorumStateStore
   readonly peers: QuorumPeers | undefined
   /**
-   * The files that were just written by formatting the metadata directory. They must be synced to disk before Raft
+   * The files that were just written when the metadata directory was formatted. They must be synced to disk before Raft
    * commits anything.
    */
   readonly unsynced: readonly string[]
@@ -120,8 +120,8 @@ export class RaftDriver {
   }
 
   /**
-   * Calls `input` with the Raft state machine, and resolves with its result. Resolves with undefined if Raft is not
-   * running, or stops before the call.
+   * Passes the Raft state machine to the function `input`, and resolves with what that function returns. Resolves with
+   * undefined if Raft is not running, or if Raft stops before `input` is called.
    */
   run<T>(input: (raft: Raft) => T): Promise<T | undefined> {
     if (this.#raft === undefined || this.#isHalted) return Promise.resolve(undefined)
@@ -159,7 +159,7 @@ export class RaftDriver {
     })
   }
 
-  /** Accepts no more inputs. Resolves when a running flush has ended. */
+  /** Stops accepting inputs. Resolves once any flush in progress has finished. */
   async halt(): Promise<void> {
     this.#isHalted = true
     this.#timer?.timer.cancel()
@@ -229,8 +229,8 @@ export class RaftDriver {
     if (electionState) {
       const voters = log.voterSet?.voters ?? raft.staticVoters
       const quorum = { kraftVersion: log.kraftVersion, voterIds: voters.map(({ id }) => id) }
-      // A vote must be on disk before other nodes hear of it. A sole voter without a controller listener has no other
-      // node to tell, so it can put off the sync until the first commit.
+      // A vote must be on disk before it is announced to other nodes. A sole voter without a controller listener has no
+      // other node to tell, so the sync can wait until the first commit.
       const isAlone = raft.endpoints.length === 0 && voters.length === 1 && voters[0]!.id === raft.local.id
       stateStore.write(electionState, quorum, !isAlone)
     }
@@ -270,8 +270,8 @@ export class RaftDriver {
   }
 
   /**
-   * Calls `take`, which stores data that was fetched from the leader. If the data is corrupt, logs a warning and
-   * returns false, so that Raft fetches it again.
+   * Calls `take`, which stores data that was fetched from the leader. If the data is corrupt, this method logs a
+   * warning and returns false, so that Raft fetches the data again.
    */
   #unlessDamaged(what: string, take: () => void): boolean {
     try {
@@ -353,8 +353,8 @@ export class RaftDriver {
   }
 
   /**
-   * Flushes the metadata log to disk on a controller. A voter's next fetch acknowledges the records that it has, so
-   * they must be durable by then. A broker needs no flush, because it can simply fetch lost records again.
+   * Flushes the metadata log to disk if this node is a controller. A voter acknowledges records with its next fetch, so
+   * the records must be durable by then. A broker need not flush, because it can simply fetch lost records again.
    */
   #sync(): void {
     const { log, raft, stateStore } = this.#options

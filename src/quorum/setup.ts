@@ -57,8 +57,8 @@ export function formatIfEmpty(
   const isFresh = records.length === 0
   const files = isFresh ? [formatBootstrap(disk, dir, freshRecords(), { nowMs })] : []
   if (log.voterSet === undefined && staticVoters.length === 0) {
-    // No voters are known yet. If controller.quorum.bootstrap.servers points to other nodes, follow their quorum.
-    // Otherwise start a new one, with this node as the only voter.
+    // No voters are known yet. If controller.quorum.bootstrap.servers points to other nodes, join their quorum as an
+    // observer. Otherwise start a new quorum, with this node as the only voter.
     if (areAllLocal(bootstrapServers, endpoints)) {
       const voter: Voter = { id, directoryId, endpoints: [...endpoints], kRaftVersionFeature: KRAFT_VERSIONS }
       files.push(formatVoters(disk, dir, [voter], { nowMs }, records))
@@ -87,7 +87,7 @@ const LAST_EPOCH = 2 ** 31 - 1
 interface Found {
   /** The epoch in the quorum-state file or the last epoch of the log, whichever is higher. */
   readonly epoch: number
-  /** The voter set that is recorded in the metadata log. It is undefined under kraft.version 0. */
+  /** The voter set that is recorded in the metadata log, or undefined under kraft.version 0. */
   readonly logged: VoterSet | undefined
   readonly configured: VoterSet
   readonly bootstrapServers: readonly HostPort[]

@@ -19,8 +19,8 @@ interface GeneratorOptions {
 
 /**
  * Takes a snapshot of the metadata image once enough bytes have been committed or enough time has passed since the last
- * snapshot. It writes one batch in each turn of the event loop, so that a large image does not block the node. That is
- * safe because the image is immutable.
+ * snapshot. Writes one batch in each turn of the event loop, so that a large image does not block the node. Writing
+ * over several turns is safe because the image is immutable.
  */
 export class SnapshotGenerator {
   readonly #options: GeneratorOptions
@@ -44,7 +44,7 @@ export class SnapshotGenerator {
   }
 
   /**
-   * Starts to write a snapshot if one is due. It must not be called while a batch is only partly applied to the
+   * Starts to write a snapshot if one is due. Do not call this method while a batch is only partly applied to the
    * metadata image.
    */
   maybeGenerate(): void {

@@ -12,7 +12,7 @@ import { QuorumError } from './quorum-error.ts'
 import { listSnapshots, partialName, snapshotName } from './snapshot.ts'
 import { ensureSupported } from './supported-levels.ts'
 
-/** The most bytes that are read to find a snapshot's first batch, which holds the voters. */
+/** The maximum number of bytes to read when looking for a snapshot's first batch, which holds the voters. */
 const MAX_HEAD_BYTES = 1024 * 1024
 
 const isFormatting = ({ offset }: SnapshotId): boolean => offset === 0
@@ -41,8 +41,8 @@ export interface SnapshotWriter {
 }
 
 /**
- * Manages the snapshot files of the metadata log. One of them is the bootstrap snapshot (offset 0, epoch 0), which is
- * written by formatting and never sent to other nodes.
+ * Manages the snapshot files of the metadata log. These include the bootstrap snapshot (offset 0, epoch 0), which is
+ * written when the storage is formatted and is never sent to other nodes.
  */
 export class SnapshotStore {
   readonly #disk: Disk
@@ -168,8 +168,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Creates a writer for a new snapshot of this node's metadata. The caller writes the snapshot batch by batch, so that
-   * it does not block the event loop.
+   * Creates a writer for a new snapshot of this node's metadata. The caller writes the snapshot batch by batch, to
+   * avoid blocking the event loop.
    */
   create(id: SnapshotId): SnapshotWriter {
     const partial = this.#begin(id)
@@ -248,8 +248,8 @@ export class SnapshotStore {
 }
 
 /**
- * Verifies that a snapshot is intact: all batch checksums are right, and it begins with a header record and ends with a
- * footer record.
+ * Verifies that a snapshot is intact. The snapshot must begin with a header record and end with a footer record, and
+ * every batch must have a valid checksum.
  */
 function checkWhole(batches: Iterable<MetadataBatch>): void {
   let first: MetadataBatch | undefined

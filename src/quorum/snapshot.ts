@@ -48,8 +48,7 @@ const BATCH_RECORDS = 10_000
 export interface SnapshotContent {
   readonly records: Iterable<MetadataRecord>
   /**
-   * The voters to store in the snapshot. It is undefined under kraft.version 0, where the voters come from the
-   * configuration.
+   * The voters to store in the snapshot. Undefined under kraft.version 0, where the voters come from the configuration.
    */
   readonly voters: VoterSet | undefined
   /** Time of the last record in the snapshot, in ms. */

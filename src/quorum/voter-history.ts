@@ -5,8 +5,8 @@ import type { LogView, VoterSet } from '../raft/types.ts'
 import { votersIn } from '../raft/voters.ts'
 
 /**
- * Tracks each change of the voter set and of kraft.version in the metadata log, together with its offset. The newest
- * values take effect even before they are committed. Truncating the log restores the earlier values.
+ * Tracks how the voter set and kraft.version change in the metadata log, and at which offsets. The newest values take
+ * effect even before they are committed. Truncating the log restores the earlier values.
  */
 export class VoterHistory {
   #sets: { readonly offset: Offset; readonly voters: VoterSet }[] = []
@@ -14,7 +14,7 @@ export class VoterHistory {
 
   /**
    * Discards the history and starts again from a snapshot. `records` are the snapshot's control records, which give the
-   * voters and kraft.version. `offset` is its end offset.
+   * voters and kraft.version. `offset` is the snapshot's end offset.
    */
   restart(records: readonly ControlRecord[], offset: Offset): void {
     this.#sets = []

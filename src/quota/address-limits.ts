@@ -10,8 +10,8 @@ const IP_QUOTA = 'connection_creation_rate'
  */
 export class AddressLimits implements MapIndex<ReadonlyMap<string, number>> {
   /**
-   * The connection rate limits, keyed by canonical IP address. An address can have several limits, because quotas may
-   * spell it differently, such as `::1` and `0:0:0:0:0:0:0:1`.
+   * The connection rate limits, keyed by canonical IP address. An address can have several limits, because different
+   * quotas may spell the same address differently, for example as `::1` and as `0:0:0:0:0:0:0:1`.
    */
   readonly #limits = new Map<string | null, Map<string, number>>()
 

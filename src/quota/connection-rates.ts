@@ -17,8 +17,8 @@ export interface ConnectionRatesOptions {
   /** The static settings whose keys begin with `listener.name.`, with their unparsed values. */
   readonly ofListeners: ReadonlyMap<string, string>
   /**
-   * The listener that is exempt from the broker-wide connection rate limit, namely the inter-broker listener. A broker
-   * with only one listener exempts none.
+   * The name of the inter-broker listener, which is exempt from the broker-wide connection rate limit. If the broker
+   * has only one listener, no listener is exempt.
    */
   readonly protectedListener: string | undefined
   image(): MetadataImage
@@ -44,8 +44,8 @@ export class ConnectionRates {
   }
 
   /**
-   * Counts a new connection against its IP address's quota. Returns 0 to accept the connection. To refuse it, returns a
-   * delay in ms, after which the caller must close it.
+   * Counts a new connection against the quota of its IP address. Returns 0 if the connection is accepted. Otherwise
+   * returns a delay in ms, after which the caller must close the connection.
    */
   refusalMs(listener: string, host: string): number {
     const limits = this.#addressLimits.indexOf(this.#options.image().security.quotas)

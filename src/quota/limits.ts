@@ -26,8 +26,8 @@ export type Limits = Readonly<Partial<Record<QuotaName, Limit>>>
 const MAX_NAME_LENGTH = 200
 
 /**
- * The user part or the client-id part of a quota entity. It is a name, or null for Kafka's `<default>`, or undefined if
- * the entity has no such part.
+ * The user part or the client-id part of a quota entity. A string is a name, null stands for Kafka's `<default>`, and
+ * undefined means that the entity has no such part.
  */
 type Part = string | null | undefined
 

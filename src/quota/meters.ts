@@ -39,8 +39,8 @@ export class RateMeter {
 }
 
 /**
- * Measures partition creations and deletions against the controller mutation quota (KIP-599). It is a token bucket, and
- * a single operation may take the balance below zero.
+ * Measures partition creations and deletions against the controller mutation quota (KIP-599). The meter is a token
+ * bucket, and a single operation may take the token count below zero.
  */
 export class MutationMeter extends RateMeter {
   readonly #burstSeconds: number
@@ -86,7 +86,7 @@ export const MAX_METERS = 10_000
 /** Time after which an unused meter is dropped, as in Apache Kafka. */
 const IDLE_MS = 3_600_000
 
-/** A bounded table of rate meters, indexed by key. When it is full, the least recently used meter is dropped. */
+/** A bounded table of rate meters, indexed by key. When the table is full, the least recently used meter is dropped. */
 export class MeterTable<Meter> {
   /** The meters, with the least recently used first. */
   readonly #entries = new Map<string, { readonly meter: Meter; usedMs: number }>()

@@ -22,8 +22,8 @@ export interface ClientMeters {
 const MAX_THROTTLE_MS = 2 ** 31 - 1
 
 /**
- * Charges one request to the quotas of its client, and computes its throttle time. If several quotas are exceeded, the
- * longest throttle time applies.
+ * Charges one request to the quotas of its client, and computes the request's throttle time. If several quotas are
+ * exceeded, the longest throttle time applies.
  */
 export class RequestUsage {
   #limits: Limits
@@ -66,7 +66,10 @@ export class RequestUsage {
     if (limit !== undefined) this.#charge(this.#meters.produce, limit, bytes)
   }
 
-  /** The largest Fetch response that the client's full quota allows, in bytes. */
+  /**
+   * The size in bytes of the largest Fetch response that fits in the client's quota, assuming that none of the quota
+   * has been used.
+   */
   get maxFetchBytes(): number {
     const { count, sizeMs } = this.#meters.windows
     const perSecond = this.#limits.consumer_byte_rate?.perSecond ?? Number.POSITIVE_INFINITY
@@ -74,8 +77,8 @@ export class RequestUsage {
   }
 
   /**
-   * Charges the records of a Fetch response to the client's fetch quota. Returns false if they exceed the quota and
-   * must be left out of the response.
+   * Charges the records of a Fetch response to the client's fetch quota. Returns false if the records exceed the quota
+   * and must be left out of the response.
    */
   admitFetch(records: readonly Chunk[]): boolean {
     const limit = this.#limits.consumer_byte_rate
@@ -158,9 +161,9 @@ export class RequestUsage {
   }
 
   /**
-   * Charges the client for the costs that are known only after a response is encoded. Encoding time goes to the request
-   * quota, and a Fetch response's protocol overhead to the fetch quota. It is too late to throttle this response, so
-   * only later requests are affected.
+   * Charges the client for the costs that are known only after a response is encoded. The encoding time counts against
+   * the request quota, and a Fetch response's protocol overhead counts against the fetch quota. By now it is too late
+   * to throttle this response, so only later requests are affected.
    */
   encoded(chunks: readonly Chunk[]): void {
     const { consumer_byte_rate: fetch, request_percentage: request } = this.#limits

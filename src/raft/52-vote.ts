@@ -67,8 +67,8 @@ function decide(
 }
 
 /**
- * Returns false if the Vote request is impossible. For example, a candidate's log cannot already have records from the
- * epoch that the candidate wants to lead.
+ * Returns false if the Vote request describes an impossible state. For example, a candidate's log cannot already have
+ * records from the epoch that the candidate wants to lead.
  */
 function isPossible({ lastOffset, lastOffsetEpoch, replicaEpoch, preVote }: VotePartition): boolean {
   const newestEpoch = preVote ? replicaEpoch : replicaEpoch - 1
@@ -107,7 +107,7 @@ const voteRequest = (
   }),
 })
 
-/** Handles a Vote response. Returns false if the request failed, so that it is retried after a backoff. */
+/** Handles a Vote response. Returns false if the request failed and should be retried after a backoff. */
 export function handleVoteResponse(
   quorum: QuorumState,
   from: Peer,

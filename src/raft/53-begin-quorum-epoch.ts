@@ -9,7 +9,10 @@ import type { QuorumState } from './quorum-state.ts'
 import { isMisaddressed, isOfOtherCluster, leaderOf, nodeEndpoints, voterRequestError } from './replies.ts'
 import type { RaftReply, RaftRequestOf } from './types.ts'
 
-/** A leader sends BeginQuorumEpoch to announce its leadership to any voter that is not fetching from it. */
+/**
+ * A leader announces its leadership with BeginQuorumEpoch. The request goes to any voter that is not fetching from this
+ * leader.
+ */
 
 type Partition = BeginQuorumEpochRequest['topics'][number]['partitions'][number]
 

@@ -27,8 +27,8 @@ export function handleFetchSnapshotRequest(quorum: QuorumState, call: Call): Raf
   const errorCode = errorOf(quorum, call, partition, size)
   if (errorCode !== ErrorCode.NONE || size === undefined) return answer(quorum, call, partition, errorCode)
   if (quorum.role.name === 'leader') {
-    // Record the contact, because a FetchSnapshot request shows that the voter is alive. Unlike a Fetch request, it
-    // acknowledges no records.
+    // Record the contact, because a FetchSnapshot request shows that the voter is alive. The voter's replication
+    // progress stays unchanged, since only a Fetch request acknowledges records.
     quorum.role.recordContact({ id: body.replicaId, directoryId: partition.replicaDirectoryId }, quorum)
   }
   const { position } = partition

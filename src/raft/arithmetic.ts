@@ -25,8 +25,8 @@ export const isLost = ({ rejected, voters }: Tally): boolean => voters - rejecte
 
 /**
  * Returns how long a follower waits before it starts an election, after the leader has resigned. `candidates` is the
- * length of the leader's list of preferred successors. `place` is the follower's index in that list, or -1 if it is not
- * listed.
+ * number of preferred successors that the leader has listed. `place` is the follower's index in that list, or -1 if the
+ * follower is not listed.
  */
 export function successionDelayMs(place: number, candidates: number, maxMs: number): number {
   if (candidates === 0 || place === 0) return 0

@@ -70,8 +70,8 @@ export function pauseFetches(quorum: QuorumState, role: Follower): void {
 }
 
 /**
- * Called when a peer refuses a connection. If that peer is the leader, the leader is marked as unreachable. It is
- * recognized by its address, because a peer that was contacted as a bootstrap server has no known node id.
+ * Called when a peer refuses a connection. If that peer is the leader, the leader is marked as unreachable. The check
+ * compares addresses instead of node ids, because the id is unknown if the peer was contacted as a bootstrap server.
  */
 export function connectionRefused(quorum: QuorumState, { host, port }: Peer): void {
   const { role } = quorum
@@ -184,7 +184,8 @@ function truncate(quorum: QuorumState, role: Follower, end: EpochEnd): void {
  */
 function download(quorum: QuorumState, role: Follower, id: SnapshotId): void {
   if (role.download?.id.offset === id.offset && role.download.id.epoch === id.epoch) return
-  // The snapshot will replace this node's log. If it ended below the high watermark, committed records would be lost.
+  // The snapshot will replace this node's log. So the snapshot must not end below the high watermark, or committed
+  // records would be lost.
   assert(
     id.offset >= role.highWatermark,
     `the leader's snapshot ends at ${id.offset}, below the high watermark ${role.highWatermark}`,

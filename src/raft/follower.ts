@@ -19,8 +19,8 @@ export class Follower implements RoleState {
    */
   fetchAtMs: number
   /**
-   * True after a successful fetch in this epoch. That shows that the leader is alive, so this node refuses pre-votes
-   * (KIP-996).
+   * True after a successful fetch in this epoch. Such a fetch shows that the leader is alive, so this node refuses
+   * pre-votes (KIP-996).
    */
   hasFetched = false
   /** The time at which this node next checks whether its entry in the voter set must be added or updated. */
@@ -78,7 +78,7 @@ export class Follower implements RoleState {
     )
   }
 
-  /** Restarts the fetch timeout after a successful response of the leader. */
+  /** Restarts the fetch timeout after a successful response from the leader. */
   resetFetchTimeout(quorum: QuorumState): void {
     this.hasFetched = true
     this.isLeaderUnreachable = false
@@ -87,8 +87,9 @@ export class Follower implements RoleState {
   }
 
   /**
-   * Called when the leader refuses a connection. Schedules an early election (ADR 10), whereas Apache Kafka waits for
-   * the fetch timeout. Until the election, this node keeps trying to fetch, but also grants pre-votes to others.
+   * Called when the leader refuses a connection. Schedules an election without waiting for the fetch timeout, unlike
+   * Apache Kafka (see ADR 10). Until the election, this node keeps trying to fetch, but also grants pre-votes to other
+   * nodes.
    */
   leaderUnreachable(quorum: QuorumState): void {
     if (this.isLeaderUnreachable || !quorum.mayStartElection) return

@@ -37,8 +37,8 @@ export function isConsistent({ role, local }: QuorumState, { epoch, leaderId }: 
 
 /**
  * Updates this node's state when another node reports the current leader and epoch. If the reported epoch is newer,
- * this node moves to it. If it is the same epoch, this node only learns what it did not know yet: the leader's id or
- * endpoints.
+ * this node moves to that epoch. If the epoch is the same, this node only fills in what it did not know yet: the
+ * leader's id or endpoints.
  */
 export function observeLeader(quorum: QuorumState, info: LeaderInfo): void {
   const { role } = quorum

@@ -15,7 +15,10 @@ import type { ReplicaKey, Voter, VoterEndpoint, VoterSet } from './types.ts'
 import { appendVoters, settleChange, type VoterChange } from './voter-change.ts'
 import { isDescribed, isVoter, votersRecords, withVoter } from './voters.ts'
 
-/** A leader resigns after CHECK_QUORUM times the fetch timeout without hearing from a majority of the voters. */
+/**
+ * A leader resigns if it does not hear from a majority of the voters within the fetch timeout multiplied by this
+ * factor.
+ */
 const CHECK_QUORUM = 1.5
 
 export class Leader implements RoleState {
@@ -41,8 +44,8 @@ export class Leader implements RoleState {
   highWatermark: Offset = UNKNOWN_OFFSET
   change: VoterChange | undefined
   /**
-   * The pending request to add a voter. It is kept here until the new voter has answered the leader's ApiVersions
-   * request.
+   * The pending request to add a voter. The request is kept here until the new voter has answered the leader's
+   * ApiVersions request.
    */
   candidate: { readonly request: AddRaftVoterRequest; isSent: boolean } | undefined
   #voters: VoterSet
@@ -189,8 +192,8 @@ export class Leader implements RoleState {
 
   /**
    * Advances the high watermark to the offset that a majority of the voters has reached. The leader counts its own
-   * records only once they are synced to disk (ADR 7). Otherwise a power failure could erase its copy, leaving a
-   * committed record on too few voters to survive the next election.
+   * records only once they are synced to disk (ADR 7). Otherwise a power failure could erase the leader's copy of a
+   * committed record. Too few voters would then have the record, and it could be lost in the next election.
    */
   advance(quorum: QuorumState): void {
     const endOffsets = this.replicas.voters.map(({ endOffset }) => endOffset)

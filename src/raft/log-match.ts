@@ -9,7 +9,10 @@ export type FetchPosition =
 
 const VALID: FetchPosition = { kind: 'valid' }
 
-/** Compares a follower's log, which ends at `offset` with a record of `epoch`, to the leader's. */
+/**
+ * Compares a follower's log with the leader's log. The follower's log ends at `offset`, and its last record has the
+ * leader epoch `epoch`.
+ */
 export function positionOf(log: LogView, offset: Offset, epoch: number): FetchPosition {
   const { latestSnapshot, oldestSnapshot, startOffset } = log
   // A follower with an empty log is sent the latest snapshot even if the leader's log still starts at offset 0, because

@@ -14,8 +14,9 @@ import { isDescribed, voterOf } from './voters.ts'
  */
 
 /**
- * Asks the leader to add this node as a voter, or to update its details if it already is one. Does so at most once per
- * fetch timeout. Returns true if a request was sent, in which case the caller holds off its next fetch.
+ * Asks the leader to add this node as a voter or, if this node is already a voter, to update its entry in the voter
+ * set. At most one request is sent per fetch timeout. Returns true if a request was sent, in which case the caller
+ * postpones its next fetch.
  */
 export function requestMembership(quorum: QuorumState, role: Follower, leader: Peer): boolean {
   if (!quorum.options.controllerRole || quorum.nowMs < role.reportAtMs) return false
@@ -26,8 +27,8 @@ export function requestMembership(quorum: QuorumState, role: Follower, leader: P
 
 /**
  * Sends UpdateRaftVoter, which tells the leader this voter's endpoints and supported kraft.version range. In a dynamic
- * quorum, it is sent when this voter's entry in the voter set is out of date. In a static quorum, it is sent once to
- * each new leader.
+ * quorum, the request is sent when this voter's entry in the voter set is out of date. In a static quorum, the request
+ * is sent once to each new leader.
  */
 function report(quorum: QuorumState, role: Follower, leader: Peer): boolean {
   const isKnown = quorum.log.kraftVersion === 0 ? role.hasReported : isDescribed(quorum.voters, quorum.localVoter)
@@ -37,9 +38,9 @@ function report(quorum: QuorumState, role: Follower, leader: Peer): boolean {
 }
 
 /**
- * Asks the leader to make this controller a voter. This requires controller.quorum.auto.join.enable and kraft.version
- * 1. After a disk replacement it takes two calls. The first removes the voter entry with the old directory id, and the
- * second adds the new entry.
+ * Asks the leader to make this controller a voter. This requires controller.quorum.auto.join.enable and
+ * kraft.version=1. After a disk replacement, joining takes two calls: the first removes the voter entry with the old
+ * directory id, and the second adds the new entry.
  */
 function join(quorum: QuorumState, leader: Peer): boolean {
   const { clusterId, config } = quorum.options
@@ -65,7 +66,7 @@ function join(quorum: QuorumState, leader: Peer): boolean {
 }
 
 /**
- * Decides whether to back off after an AddRaftVoter response: false means back off. No backoff is needed after a
+ * Handles an AddRaftVoter response, and returns false if this node should back off. No backoff is needed after a
  * timeout, because attempts to join the quorum are spaced out anyway.
  */
 export const handleAddRaftVoterResponse = (_: QuorumState, { errorCode }: AddRaftVoterResponse): boolean =>

@@ -23,8 +23,8 @@ const MAX_PARKED = 1000
 const MAX_WAIT_MS = 5000
 
 /**
- * The fetches that wait for new data. Each replica has at most one waiting fetch, because it sends a new fetch only
- * after it has given up on its previous fetch.
+ * The fetches that are waiting for new data. Each replica has at most one, because a replica sends a new fetch only
+ * after giving up on the previous one.
  */
 export class ParkedFetches {
   readonly #quorum: QuorumState

@@ -3,7 +3,7 @@ import { UNKNOWN_OFFSET } from './role.ts'
 import type { ReplicaKey, VoterSet } from './types.ts'
 import { matchesKey, sameKey } from './voters.ts'
 
-/** Time without a fetch after which an observer is forgotten. */
+/** The leader forgets an observer that has not fetched for this long. */
 const OBSERVER_SESSION_MS = 300_000
 /** A replica that has not fetched for this long does not count as caught up. */
 const CAUGHT_UP_MS = 3_600_000
@@ -11,7 +11,10 @@ const MAX_OBSERVERS = 1000
 /** The timestamp that stands for an event which has never happened. */
 export const NEVER = Number.NEGATIVE_INFINITY
 
-/** Progress of a replica, as known from its fetches. Times are monotonic. */
+/**
+ * How far a replica has replicated the leader's log, judging by the replica's Fetch requests. The times come from the
+ * monotonic clock.
+ */
 export interface Progress {
   key: ReplicaKey
   endOffset: Offset
@@ -30,10 +33,9 @@ const unknownProgress = (key: ReplicaKey): Progress => ({
 })
 
 /**
- * Records a replica's fetch, and updates the time at which the replica was last caught up.
- *
- * Under constant writes, even a healthy replica is always a little behind. So a replica that has reached the leader's
- * end offset from one fetch ago counts as having been caught up at the time of that fetch.
+ * Records a replica's fetch, and updates the time at which the replica was last caught up. Under constant writes, even
+ * a healthy replica is always a little behind. So if the replica has reached the offset where the leader's log ended
+ * during the previous fetch, the replica counts as caught up as of that previous fetch.
  */
 export function recordFetch(progress: Progress, endOffset: Offset, leaderEndOffset: Offset, nowMs: number): void {
   if (endOffset >= leaderEndOffset) progress.lastCaughtUpMs = nowMs
@@ -96,7 +98,10 @@ export class Replicas {
     return this.#observers.find((progress) => sameKey(progress.key, key))
   }
 
-  /** Marks an observer as the one that fetched most recently, adding it if it is new, and returns its progress. */
+  /**
+   * Marks an observer as the most recent one to fetch, and returns that observer's progress. An unknown observer is
+   * added to the list.
+   */
   recordObserver(key: ReplicaKey, nowMs: number): Progress {
     const progress = this.observer(key) ?? unknownProgress(key)
     this.forgetSilent(nowMs)

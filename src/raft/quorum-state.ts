@@ -66,9 +66,9 @@ export class QuorumState {
 
   constructor(options: RaftOptions) {
     this.options = options
-    // A voter that has lost its log could help to elect a leader that lacks committed records. An even number of voters
-    // rules this out. With 4 voters, for example, a commit and an election each need 3. So at least 2 voters take part
-    // in both, and one of them still has the records.
+    // A voter that has lost its log could help to elect a leader that lacks committed records, but only if the number
+    // of voters is odd. With an even number such as 4, a commit and an election each need 3 voters. So at least 2
+    // voters take part in both, and one of those voters still has the records.
     this.mayHaveLostLog = options.mayHaveLostLog === true && options.staticVoters.length % 2 === 1
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })
@@ -114,8 +114,8 @@ export class QuorumState {
     // candidates with an empty log, as in a brand-new cluster. The same rule applies to voting for itself.
     if (this.mayHaveLostLog && (this.log.endOffset > 0 || this.isLogPending)) return false
     if (this.isVoter) return true
-    // A removed voter may still start elections until its removal is known to be committed. It might have the longest
-    // log, and then no other node could be elected (section 4.2.2 of Ongaro's Raft thesis).
+    // A removed voter may still start elections until its removal is known to be committed. That voter might have the
+    // longest log, in which case no other node could be elected (section 4.2.2 of Ongaro's Raft thesis).
     const { voterSet, previousVoters = [] } = this.log
     // `role` may still be undefined here, because the constructor calls this getter before it sets `role`.
     const highWatermark = this.role?.highWatermark ?? UNKNOWN_OFFSET
@@ -176,8 +176,8 @@ export class QuorumState {
   }
 
   /**
-   * When the leader is unreachable, this node starts an election early instead of waiting for its timeout. Picks a
-   * random time for that election. The maximum delay doubles with each failed attempt.
+   * Picks a random time for an early election. When the leader is unreachable, this node starts such an election
+   * instead of waiting for the usual timeout. The maximum delay doubles with each failed attempt.
    */
   drawAttemptAtMs(attempts: number): number {
     return this.nowMs + this.options.random.below(attemptSpreadMs(attempts))
@@ -258,7 +258,7 @@ export class QuorumState {
   }
 
   /**
-   * Records this node's vote in the current epoch. It also restarts the election timeout, to give the candidate time to
+   * Records this node's vote in the current epoch. Also restarts the election timeout, to give the candidate time to
    * win.
    */
   recordVote(voter: Unattached | Prospective, candidate: ReplicaKey): void {

@@ -73,7 +73,7 @@ export class Raft {
     this.#poll()
   }
 
-  /** Acts on the timeouts that have expired. It must be called at the time that `nextDeadlineMs` gives. */
+  /** Handles the timeouts that have expired. Call this method at the time given by `nextDeadlineMs`. */
   tick(): void {
     const quorum = this.#quorum
     completeFetches(quorum, quorum.parked.takeExpired())
@@ -128,8 +128,8 @@ export class Raft {
   }
 
   /**
-   * Upgrades kraft.version to `level`. This node must be the leader in `epoch`. With `validateOnly`, it only checks
-   * that the upgrade is possible. Asking for the current level is not an error.
+   * Upgrades kraft.version to `level`. This node must be the leader in `epoch`. With `validateOnly`, the method only
+   * checks that the upgrade is possible. Asking for the current level is not an error.
    */
   upgradeKRaftVersion(request: { epoch: number; level: number; validateOnly: boolean }): ErrorCode {
     const errorCode = upgradeKRaftVersion(this.#quorum, request)
@@ -171,8 +171,8 @@ export class Raft {
   }
 
   /**
-   * Whether this node is sure to have all committed records. A follower must have caught up to the leader's last
-   * reported high watermark. A leader must have established its high watermark.
+   * Whether this node is sure to have all committed records. For a follower, this is true if it has caught up to the
+   * leader's last reported high watermark. For a leader, this is true once the high watermark is known.
    */
   get hasAllCommitted(): boolean {
     const { role } = this.#quorum
@@ -204,8 +204,8 @@ export class Raft {
   }
 
   /**
-   * Lets the current role act on its expired timeouts and send the requests that are due. If the role changes as a
-   * result, the new role does the same.
+   * Lets the node's current role, such as leader or follower, handle expired timeouts and send the requests that are
+   * due. If the node changes its role as a result, the step is repeated for the new role.
    */
   #poll(): void {
     const quorum = this.#quorum

@@ -13,8 +13,8 @@ export const leaderOf = ({ role }: QuorumState): { leaderId: number; leaderEpoch
 })
 
 /**
- * Builds a response's `nodeEndpoints` field, which tells the sender where to reach the leader on `listener`. It is
- * empty if that endpoint is unknown.
+ * Builds a response's `nodeEndpoints` field, which tells the requesting node where to reach the leader on `listener`.
+ * The field is empty if the leader's endpoint is unknown.
  * @param hasField false for response versions that lack the field
  */
 export function nodeEndpoints(quorum: QuorumState, listener: string, hasField: boolean) {

@@ -14,7 +14,10 @@ export class Resigned implements RoleState {
   readonly epoch: number
   readonly leaderId: number
   readonly leaderEndpoints: readonly VoterEndpoint[]
-  /** Preferred next leaders, best first; empty after a restart. */
+  /**
+   * The voters that this node prefers as the next leader, with the best candidate first. The list is empty after a
+   * restart.
+   */
   readonly successors: readonly ReplicaKey[]
   readonly electionAtMs: number
   /** Ids of voters that have acknowledged EndQuorumEpoch. */

@@ -92,8 +92,8 @@ export interface LogView {
   /** The offset below which all records are synced to disk. It is never above endOffset. */
   readonly syncedOffset: Offset
   /**
-   * The epoch of the last record. If the log is empty, it is the epoch of the latest snapshot, or 0 if there is no
-   * snapshot either.
+   * The epoch of the last record. If the log is empty, the value is the epoch of the latest snapshot, or 0 if there is
+   * no snapshot.
    */
   readonly lastEpoch: number
   /**
@@ -120,8 +120,8 @@ export interface LogView {
    */
   readonly voterSet: { readonly voters: VoterSet; readonly offset: Offset } | undefined
   /**
-   * The voter set that `voterSet` replaced, or undefined if this node knows none. Loading a snapshot discards the
-   * earlier sets, since a snapshot holds only one.
+   * The voter set that was in effect before `voterSet`, or undefined if this node knows of no earlier set. Loading a
+   * snapshot discards the earlier sets, since a snapshot holds only one voter set.
    */
   readonly previousVoters?: VoterSet | undefined
   readonly kraftVersion: 0 | 1
@@ -159,11 +159,11 @@ export interface RaftOptions {
   readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[]
   readonly config: RaftConfig
   readonly log: LogView
-  /** Content of quorum-state; undefined if there is no file. */
+  /** The content of the quorum-state file, or undefined if the file does not exist. */
   readonly stored: ElectionState | undefined
   /**
-   * True if this voter may have lost records that it had acknowledged, for example because its disk was replaced. This
-   * is suspected if the node starts with an unformatted metadata directory, or with partition data but an empty
+   * True if this voter may have lost records that it had acknowledged, for example because its disk was replaced. Such
+   * a loss is suspected if the node starts with an unformatted metadata directory, or with partition data but an empty
    * metadata log. The default is false.
    */
   readonly mayHaveLostLog?: boolean
@@ -318,10 +318,9 @@ export interface Leadership {
 }
 
 /**
- * The I/O actions that the Raft state machine asks its caller to perform. Perform them in field order, unless a field
- * says otherwise.
- * Report every change to the log back to the state machine with `logChanged`, even a change that it did not ask for.
- * Changes are truncations, appends, syncs and new epochs.
+ * The I/O actions that the Raft state machine asks its caller to perform. The caller must perform them in the order of
+ * the fields, unless a field's comment says otherwise. The caller must also call `logChanged` after every truncation,
+ * append, sync or new epoch in the log, even if the state machine did not ask for that change.
  */
 export interface Ready {
   /** The new content of the quorum-state file. It must be written and synced before any other action. */

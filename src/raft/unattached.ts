@@ -37,7 +37,7 @@ export class Unattached implements RoleState {
     return isUpToDate
   }
 
-  /** Until the election timeout expires, fetches from other nodes in order to find the leader. */
+  /** Looks for the leader by sending Fetch requests to other nodes, until the election timeout expires. */
   poll(quorum: QuorumState): number {
     if (quorum.mayStartElection && this.electionAtMs <= quorum.nowMs) {
       quorum.becomeProspective()

@@ -42,8 +42,8 @@ export class VoterChange {
 }
 
 /**
- * Checks that a request to add or remove a voter has reached the leader of the right cluster. Returns the error result
- * if not, and undefined otherwise.
+ * Checks that a request to add or remove a voter has reached the leader of the right cluster. Returns an error result
+ * if the check fails, and undefined if it passes.
  */
 export function receiverRefusal(quorum: QuorumState, clusterId: string | null): ChangeResult | undefined {
   if (isOfOtherCluster(quorum, clusterId)) {

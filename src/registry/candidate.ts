@@ -32,8 +32,8 @@ export class JobResults {
 
 /**
  * How much to normalize schema texts before comparing them. The same schema can be stored as different texts, for
- * example if it was registered with `normalize`. 'loose' goes furthest: it also hides the rewrites that other
- * registries make.
+ * example if it was registered with `normalize`. 'loose' normalizes the most, so that a schema still matches after
+ * another registry has rewritten its text.
  */
 type Form = 'asGiven' | 'normalized' | 'loose'
 
@@ -59,7 +59,8 @@ interface CandidateOptions {
 }
 
 /**
- * A schema that a client has submitted, already validated. Its methods compare it with a subject's existing versions.
+ * A schema that a client has submitted and that has passed validation. The methods of this class compare the schema
+ * with a subject's existing versions.
  */
 export class Candidate {
   /**
@@ -156,8 +157,8 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // Some registries round a schema's numbers to doubles when they store it. If this version may have been stored
-      // that way, compare it with a rounded copy of the client's schema.
+      // Some registries round the numbers in a schema to doubles before storing the schema. If this version may have
+      // been stored that way, compare it with a rounded copy of the client's schema.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
       // Try an exact match before reformatting the stored schema. Reformatting can reorder the JSON keys of an Avro
       // schema, which would spoil the match.
@@ -243,9 +244,9 @@ export class Candidate {
   }
 
   /**
-   * Calls `use` with the text of a stored schema and its references. Returns a RegistryError instead of throwing it.
-   * Such errors are to be expected, since another registry may have stored a schema that this registry considers
-   * invalid.
+   * Calls `use` with the texts of a stored schema and of its references. If a RegistryError is thrown, this method
+   * catches and returns it. Such errors are to be expected, since another registry may have stored a schema that this
+   * registry considers invalid.
    */
   async #withStored<T>(version: Version, use: (schema: SchemaTexts) => Promise<T>): Promise<T | RegistryError> {
     try {

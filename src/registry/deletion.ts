@@ -53,8 +53,9 @@ const SOFT_DELETED = 'was soft deleted. Set permanent=true to delete it permanen
 const NOT_SOFT_DELETED = 'was not deleted first before being permanently deleted.'
 
 /**
- * Throws if another schema references one of the versions to be deleted. Even a soft-deleted schema blocks a permanent
- * deletion, because clients can still fetch it by id and then need its references.
+ * Throws if another schema references one of the versions to be deleted. A permanent deletion is refused even if the
+ * referring schema is soft-deleted. Clients can still fetch that schema by id, and would then need the versions that it
+ * references.
  */
 function checkUnreferenced(state: RegistryState, versions: readonly Version[], isPermanent: boolean): void {
   const deleted = new Set(versions)

@@ -51,8 +51,8 @@ export async function importLevels(store: Store, levels: readonly ImportedLevel[
 }
 
 /**
- * Adds the versions that the registry lacks. If an id or a version number is already used by another schema, it throws
- * a RegistryError before it writes anything.
+ * Adds the versions that the registry lacks. Throws a RegistryError, without writing anything, if an id or a version
+ * number is already used by another schema.
  */
 export async function importVersions(store: Store, versions: readonly ImportedVersion[]): Promise<void> {
   await store.read((state) => void missingOf(state, versions))
@@ -90,8 +90,9 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // The second argument says whether the numbers in the schema's text are exact. Other registries may round them, so it
-  // is true only for schemas exported from Odradek, which uses the fingerprint as the GUID.
+  // The second argument says whether the numbers in the schema's text are exact. Other registries may round numbers, so
+  // pass true only for a schema exported from Odradek. Such a schema is recognized by its GUID, which equals its
+  // fingerprint.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   // The imported version keeps its original GUID.
   return { key, value: { ...value, guid, deleted } }

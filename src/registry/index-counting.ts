@@ -17,9 +17,9 @@ export type ClientCounting = IndexCounting | 'unknown'
  * @param client the HTTP header Confluent-Client-Version, such as `python/2.16.2`, or else the User-Agent header
  */
 export function countingOf(schema: string, client = ''): ClientCounting {
-  // A Base64 schema can come from Confluent's Python serializer or its JavaScript one, and only the client name tells
-  // which. The two number nested Protobuf types differently: Python includes the types generated for `map` fields, and
-  // JavaScript skips them.
+  // A Base64 schema can come from either Confluent's Python serializer or its JavaScript serializer, and only the
+  // client name tells them apart. They differ in how they number nested Protobuf types: Python counts the types
+  // generated for `map` fields, and JavaScript skips those types.
   if (isSerialized(schema))
     return client.startsWith('python/')
       ? 'withMapEntries'
@@ -29,8 +29,8 @@ export function countingOf(schema: string, client = ''): ClientCounting {
   // Confluent's Go serializer numbers the message types by their order in its compiled descriptor. The `.proto` text
   // that it sends does not reveal that order, so the registry cannot tell which number stands for which type.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // This client counts exactly the message types declared in its `.proto` text. Check whether the text spells out the
-  // types that Protobuf generates for `map` fields. They are marked with `option map_entry`.
+  // This client numbers only the message types declared in its `.proto` text. Check whether the text also declares the
+  // entry types that Protobuf generates for `map` fields. Those types are marked with `option map_entry`.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 

@@ -48,8 +48,8 @@ export class SizedCache<Key, Value> {
   }
 
   /**
-   * Caches `value` and returns it. Even a value that is larger than the cache's size limit is stored, since it is about
-   * to be used.
+   * Caches `value` and returns it. The value is about to be used, so it is stored even if it exceeds the cache's size
+   * limit.
    */
   set(key: Key, value: Value, size: number): Value {
     this.#delete(key)

@@ -19,13 +19,16 @@ export interface SchemasTopic {
   /** The topic id in this node's metadata, or undefined if there is no such topic. */
   readonly id: string | undefined
   /**
-   * The high watermark of `_schemas`, if this node holds its only replica. Otherwise it is undefined, and the leader
-   * must be asked.
+   * The high watermark of `_schemas`, if this node holds the topic's only replica. Otherwise the value is undefined,
+   * and the caller must ask the leader.
    */
   readonly knownEnd: number | undefined
   /** Whether the registries of other nodes may also write to the `_schemas` topic. */
   readonly isShared: boolean
-  /** Creates the topic if it is missing, and checks that it has one partition and `cleanup.policy=compact`. */
+  /**
+   * Creates the `_schemas` topic if it is missing, and checks that the topic has one partition and
+   * `cleanup.policy=compact`.
+   */
   prepare(): Promise<void>
   /** Returns the log start offset. */
   start(): Promise<number>
@@ -36,8 +39,8 @@ export interface SchemasTopic {
   checkMissing(): Promise<void>
   /**
    * Asks the partition's leader for the high watermark. Returns undefined if a newly elected leader does not know it
-   * yet. A deposed leader could report a stale offset, so the call rejects if it cannot confirm that the broker still
-   * leads.
+   * yet. The promise rejects unless the broker is confirmed to still be the leader, because a deposed leader could
+   * report a stale offset.
    */
   end(): Promise<number | undefined>
   /**

@@ -8,7 +8,7 @@ import { contextOf, memoryOfVersion, type RegistryState, type Version } from './
 import type { Decide, Decision } from './store.ts'
 import { newVersionRecord } from './topic-records.ts'
 
-/** Ids and versions are 32-bit numbers in records and in clients. */
+/** The largest schema id or version number. Both are stored as 32-bit integers in records and in clients. */
 export const MAX_NUMBER = 2 ** 31 - 1
 
 export type Registered = Content & Pick<Version, 'subject' | 'version' | 'id' | 'guid'>

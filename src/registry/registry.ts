@@ -29,8 +29,8 @@ export interface RegistryOptions {
 export class Registry {
   readonly table: RouteTable
   /**
-   * Finds schemas for code that runs in this node. Its methods reject with a RegistryError if the `_schemas` topic
-   * cannot be read.
+   * Finds schemas for code that runs in this node. The methods of `lookup` reject with a RegistryError if the
+   * `_schemas` topic cannot be read.
    */
   readonly lookup: SchemaLookup
   readonly #store: Store
@@ -53,8 +53,8 @@ export class Registry {
   }
 
   /**
-   * Registers the schemas that are configured to be loaded at startup, one after another. If one of them fails, the
-   * RegistryError names its file.
+   * Registers the startup schemas from the configuration, one after another. If a schema cannot be registered, the
+   * RegistryError names that schema's file or subject.
    */
   async registerAll(schemas: readonly StartSchema[]): Promise<void> {
     const earlier: EarlierSchema[] = []
@@ -94,8 +94,8 @@ export class Registry {
 }
 
 function lookupIn(store: Store): SchemaLookup {
-  // Runs `find` on this node's copy of the `_schemas` topic. An outdated copy cannot prove that an item does not exist,
-  // so a miss in such a copy rejects instead of returning undefined.
+  // Runs `find` on this node's copy of the `_schemas` topic. An outdated copy cannot prove that an item does not exist.
+  // So if nothing is found and the copy may be outdated, the promise rejects instead of resolving to undefined.
   const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
     store
       // Report a missing item as a 404. `store.read` turns the 404 into an "unavailable" error if this node's copy of

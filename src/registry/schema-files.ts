@@ -14,8 +14,8 @@ export interface StartSchema {
   /** The format of the schema. By default it is detected from the extension of the file and from the text. */
   readonly schemaType?: SchemaType | undefined
   /**
-   * The schemas that this schema refers to. By default, they are detected automatically: the names used in this schema
-   * are looked up among the schemas registered before it at startup.
+   * The schemas that this schema refers to. By default, references are detected automatically: each name that this
+   * schema uses is looked up in the schemas that were registered earlier during startup.
    */
   readonly references?: readonly SchemaReference[] | undefined
 }
@@ -24,7 +24,7 @@ const TYPES_BY_EXTENSION: Readonly<Record<string, SchemaType>> = { '.avsc': 'AVR
 
 /**
  * Returns the format of a schema file, judging by its extension. A .json file may hold an Avro schema or a JSON Schema,
- * so for such a file the text decides.
+ * so in that case the format is inferred from the content.
  */
 export const typeOfSchemaFile = (file: string, text: string): SchemaType =>
   TYPES_BY_EXTENSION[extname(file).toLowerCase()] ?? apparentType(text) ?? 'JSON'
@@ -43,18 +43,16 @@ function topOf(text: string): JsonObject {
   return isObject(json) ? json : {}
 }
 
-/**
- * A schema that has already been registered during startup. The schemas that are registered after it can refer to it.
- */
+/** A schema that has already been registered during startup. Later schemas can refer to it. */
 export interface EarlierSchema extends StartSchema {
   readonly schemaType: SchemaType
   readonly version: number
 }
 
 /**
- * Builds the request that registers a schema at startup. If the schema lists no references, they are inferred from its
- * Avro type names, Protobuf imports or `$ref`s. These names are looked up in `earlier`, the schemas registered before
- * it. The last match wins.
+ * Builds the request that registers a schema at startup. If the schema has no explicit list of references, the list is
+ * inferred from the schema's Avro type names, Protobuf imports or `$ref`s. Each name is looked up in `earlier`, the
+ * schemas registered so far. If several schemas match, the last one wins.
  */
 export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]): SchemaRequest {
   const { text, file = '', schemaType = typeOfSchemaFile(file, text) } = schema

@@ -13,8 +13,8 @@ export function checkWritable(state: RegistryState, subject: string | null): voi
 }
 
 /**
- * Returns a subject's config. For a subject without its own config, throws NO_SUBJECT_CONFIG as clients expect, or
- * returns the global config if `orGlobal` is set.
+ * Returns a subject's config. If the subject has no config of its own, this function returns the global config when
+ * `orGlobal` is set, and otherwise throws NO_SUBJECT_CONFIG, as clients expect.
  */
 export function configOf(state: RegistryState, subject: string | null, orGlobal = false): Settings {
   const own = subject === null || orGlobal ? state.settingsOf(subject) : state.configs.get(subject)

@@ -28,13 +28,13 @@ export interface Version extends Content {
   readonly keepsSpelling: boolean
   /**
    * A Protobuf record identifies its message type by number, but client libraries number nested types differently. This
-   * lists the numbering schemes seen among the clients that registered or looked up this version. It stays empty if the
-   * scheme makes no difference for this schema.
+   * field lists the numbering conventions of the clients that have registered or looked up this version. The list stays
+   * empty if all conventions give the same numbers for this schema.
    */
   readonly countings: readonly ClientCounting[]
   /**
-   * How the clients of this schema id number its Protobuf message types. A record names its type by these numbers, and
-   * client libraries differ in how they count. Undefined if the numbering is unknown or the clients disagree.
+   * A Protobuf record identifies its message type by number, but client libraries number the types differently. This is
+   * the numbering used by the clients of this schema id. Undefined if the numbering is unknown or the clients disagree.
    */
   messageIndexes?: IndexCounting | undefined
   /** True if this version has been soft-deleted. */
@@ -99,8 +99,8 @@ const inContextOf = (subject: string) => (version: Version) => contextOf(version
 const placeOf = ({ subject, version }: Omit<SchemaReference, 'name'>): string => `${version} ${subject}`
 
 /**
- * The fixed heap memory that each schema version takes in addition to its stored record. It covers the version's other
- * fields and its entries in the indexes.
+ * The fixed amount of heap memory that each schema version takes in addition to its stored record. This overhead covers
+ * the version's other fields and index entries.
  */
 const BYTES_PER_VERSION = 1024
 
@@ -314,16 +314,14 @@ export class RegistryState {
     return isStored ? subject : subject.replace(/^:\.:(?=.)/, '')
   }
 
-  /**
-   * Resolves a subject name from a request. If the name is an alias, it returns the subject that the alias points to.
-   */
+  /** Resolves a subject name from a request. An alias resolves to the subject that it points to. */
   resolve(name: string): string {
     const subject = this.unqualified(name)
     return this.unqualified(this.configs.get(subject)?.alias || subject)
   }
 }
 
-/** Returns the position of the first version with at least this number. */
+/** Returns the index of the first version whose version number is at least `number`. */
 function positionOf(versions: readonly Version[], number: number): number {
   let low = 0
   for (let high = versions.length; low < high; ) {

@@ -10,8 +10,8 @@ import { TopicCopy, type TopicCopyOptions } from './topic-copy.ts'
 import { encodeRecords, type TopicRecord } from './topic-records.ts'
 
 /**
- * The timeout for a write to `_schemas`, and for the initial load of that topic. It gives the controller enough time to
- * replace an unresponsive leader.
+ * The timeout for a write to `_schemas`, and for the initial load of that topic. The timeout is long enough for the
+ * controller to replace an unresponsive leader.
  */
 const GIVE_UP_MS = 15_000
 /**
@@ -22,8 +22,8 @@ const RETRY_MS = 20
 /** A node pauses after this many writes to `_schemas`, so that other nodes get to write too. */
 const WRITES_BETWEEN_PAUSES = 16
 /**
- * A node pauses now and then so that other nodes can write to `_schemas`. The pause is the duration of its last write
- * multiplied by this factor, up to 300 ms.
+ * A node pauses now and then so that other nodes can write to `_schemas`. The pause is the duration of the node's last
+ * write multiplied by this factor, but at most 300 ms.
  */
 const PAUSE_IN_WRITES = 3
 
@@ -56,11 +56,10 @@ interface Write<T> {
 const nameOf = (offset: number, { crc }: BatchView): string => `${offset} ${crc}`
 
 /**
- * Reads and changes the registry's state, from any node.
- *
- * Writes use optimistic concurrency (ADR 16). A node prepares a change from its local copy of `_schemas` and sends it
- * to the partition leader. If the log has grown past that copy, the leader refuses, and the node catches up and tries
- * again. So every change sees all earlier ones, and no schema id is assigned twice.
+ * Reads and changes the registry's state, from any node. Writes use optimistic concurrency (ADR 16). A node prepares a
+ * change from its local copy of `_schemas` and sends the change to the partition leader. If the log has grown past the
+ * node's copy, the leader refuses, and the node catches up and tries again. So every change sees all earlier ones, and
+ * no schema id is assigned twice.
  */
 export class Store {
   readonly #system: Pick<System, 'clock' | 'timers'>
@@ -113,8 +112,8 @@ export class Store {
   async write<T>(decide: Decide<T>): Promise<T> {
     const { clock } = this.#system
     let deadlineMs = clock.monotonicMs() + GIVE_UP_MS
-    // Compute the change once before joining the write queue, so that its expensive steps are cached. The queue runs
-    // one change at a time, so doing those steps there would hold up other writes.
+    // Compute the change once before joining the write queue, so that `decide` can cache its expensive work. The queue
+    // runs one change at a time, so doing that work in the queue would hold up other writes.
     if (this.#copy.isCurrent || (await this.#updateWithin(STALE_AFTER_MS)) === undefined) {
       const { records, result } = await decide(this.#copy.last.state)
       if (records.length === 0) return result
@@ -205,8 +204,8 @@ export class Store {
       await pause(timers, 1)
     }
     if (!isAppended) return undefined
-    // Read the appended records back at once, so that this node remembers the schema ids in them. It then cannot hand
-    // out the same id twice, even if `_schemas` is deleted right afterwards.
+    // Read the appended records back at once, so that this node remembers their schema ids. That way the node cannot
+    // hand out the same id twice, even if `_schemas` is deleted right afterwards.
     this.#copy.update().catch(() => {})
     // Pause now and then to let other nodes write. Otherwise the node that leads `_schemas` would win every race to
     // append, since its writes need no network round trip.
@@ -216,8 +215,8 @@ export class Store {
   }
 
   /**
-   * Runs one step of a write to `_schemas`. After a retriable error, it backs off and returns undefined, so that the
-   * caller can try again.
+   * Runs one step of a write to `_schemas`. After a retriable error, this method backs off and returns undefined, so
+   * that the caller can try again.
    */
   async #orPause<T>(write: Write<unknown>, step: () => Promise<T>): Promise<T | undefined> {
     try {

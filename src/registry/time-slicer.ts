@@ -5,8 +5,8 @@ const SLICE_MS = 2
 const LONGEST_PAUSE_MS = 50
 
 /**
- * Keeps the schema registry from blocking the broker's Kafka clients. The registry's requests share one time budget.
- * When the budget is used up, they pause for at most LONGEST_PAUSE_MS.
+ * Keeps the schema registry from blocking the broker's Kafka clients. All registry requests share one time budget. When
+ * the budget is used up, the registry requests pause for at most LONGEST_PAUSE_MS.
  */
 export class TimeSlicer {
   readonly #system: Pick<System, 'clock' | 'timers'>

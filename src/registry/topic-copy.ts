@@ -34,8 +34,8 @@ export class TopicCopy {
   /** The queued read of `_schemas`, which starts when the read in progress has finished. */
   #next: Promise<void> | undefined
   /**
-   * Resetting the registry in a test deletes `_schemas`. The topic's id is saved here first, so that the deletion is
-   * not mistaken for an accident.
+   * The id of the `_schemas` topic that a test is about to delete in order to reset the registry. The id is saved so
+   * that the deletion is not mistaken for an accident.
    */
   #expectedToGo: string | undefined
 

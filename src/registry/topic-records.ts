@@ -94,8 +94,8 @@ export function encodeRecords(
 }
 
 /**
- * Applies one record of `_schemas` to the registry state, and skips a record with an unknown key type. Throws if the
- * record is damaged, and then leaves the state unchanged.
+ * Applies one record of `_schemas` to the registry state. A record with an unknown key type is skipped. If the record
+ * is damaged, throws without changing the state.
  */
 export function replay(state: RegistryState, keyBytes: Buffer | null, valueBytes: Buffer | null): void {
   const key = objectOf(keyBytes, 'key')

@@ -7,16 +7,15 @@ const GATHER_MS = 1000
 const MAX_NAMED = 10
 
 /**
- * Tracks the replicas that are assigned to this broker but are missing from its disks, and reports the reasons to the
- * logger.
+ * Tracks the replicas that are assigned to this broker but are missing from its disks, and logs why they are missing.
  */
 export class AbsentReplicas {
   readonly #timers: Timers
   readonly #logger: Logger
   readonly #names = new Set<string>()
   /**
-   * The partitions whose replica is missing, grouped by the reason. They are kept here until a message about them has
-   * been logged.
+   * The partitions whose replica is missing, grouped by why it is missing. A partition stays in this map until a
+   * message about it has been logged.
    */
   readonly #unreported = new Map<string, string[]>()
   #timer: Timer | undefined

@@ -2,8 +2,8 @@ import { boolean, type ConfigOf, configTable, int, LONG_MAX, long, string } from
 import { REPLICA_SELECTOR } from './serve/preferred-replica.ts'
 
 /**
- * The broker's configuration keys for replicas. They control the ISR, serving fetches, replicating from leaders, and
- * moves between log directories.
+ * The broker's configuration keys for replicas. The keys control how the broker maintains the ISR, serves fetches,
+ * replicates from leaders, and moves replicas between log directories.
  */
 export const replicaConfig = configTable({
   'min.insync.replicas': int({

@@ -12,14 +12,14 @@ import { AbsentReplicas } from './absent-replicas.ts'
 import { Partition, type PartitionContext } from './partition.ts'
 import { assignedDirectoryOf, whyAbsent } from './replica-directory.ts'
 
-/** The replicas on this broker, by topic and partition. Creates and deletes their logs. */
+/** Keeps track of the replicas on this broker by topic and partition, and creates and deletes their logs. */
 export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
   /**
-   * If a log directory was offline at start-up, this is the cluster metadata from that time. Otherwise it is an empty
-   * image. The replicas in it may have their logs in the offline directory, so the broker must not create empty logs
-   * for them.
+   * The cluster metadata as of start-up, if a log directory was offline then. The replicas listed in this metadata may
+   * have their logs in the offline directory, so the broker must not create empty logs for those replicas. If no
+   * directory was offline, this field holds an empty image.
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
@@ -72,9 +72,9 @@ export class HostedPartitions {
   }
 
   /**
-   * Repairs logs that have a hole (a range of lost records). A follower waits until it is out of the ISR and the
-   * partition has a leader. It then truncates its log at the hole, to fetch the records again. A leader has nowhere to
-   * fetch from, so it accepts the loss.
+   * Repairs logs that have a hole (a range of lost records). Once the partition has a leader and the affected follower
+   * is out of the ISR, the follower truncates its log at the hole to fetch the records again. If the hole is in the
+   * leader's log, there is nowhere to fetch from, so the leader accepts the loss.
    * @param image a metadata image that already includes this broker's current registration
    * @returns the replicas whose logs were truncated
    */
@@ -89,8 +89,8 @@ export class HostedPartitions {
 
   /** Applies metadata changes. Returns the replicas that have a new leader epoch or were deleted. */
   apply(changes: LocalChanges, changedConfigs: ReadonlySet<string>, image: MetadataImage): Partition[] {
-    // Remember which replicas existed at startup, if a log directory is offline. Their logs may be in that directory,
-    // so they must not get new, empty logs elsewhere.
+    // If a log directory is offline, remember which replicas existed at startup. Those replicas may have their logs in
+    // the offline directory, so the broker must not create new, empty logs for them elsewhere.
     if (this.#atStart === undefined) this.#atStart = this.#logs.dirs.every(isOnline) ? EMPTY_IMAGE : image
     const restarted: Partition[] = []
     // This set collects the changed partitions. Requests that are waiting on these partitions are checked only after

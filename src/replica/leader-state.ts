@@ -5,15 +5,16 @@ import { type FollowerProgress, RemoteReplica } from './isr/remote-replica.ts'
 import type { Partition, PartitionContext } from './partition.ts'
 
 /**
- * A leader's state for one partition. It tracks the followers' progress and any pending ISR change, and computes the
- * high watermark. It is kept for as long as this broker stays the leader, even if the leader epoch changes.
+ * A leader's state for one partition. This object tracks the followers' progress and any pending ISR change, and
+ * computes the high watermark. The same object is kept for as long as this broker stays the leader, even if the leader
+ * epoch changes.
  */
 export class LeaderState {
   readonly #partition: Partition
   readonly #context: PartitionContext
   /** Followers by broker id. */
   readonly #remotes = new Map<number, RemoteReplica>()
-  /** The ISR change that the controller has been asked for; at most one at a time. */
+  /** The ISR change that this leader has proposed to the controller. Only one proposal can be pending at a time. */
   #proposal: IsrProposal | undefined
 
   constructor(partition: Partition, context: PartitionContext) {
@@ -57,24 +58,24 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether compaction may remove tombstones and transaction markers below the offset `end`. All active
-   * followers must have replicated them first. A follower that misses a tombstone is left with a deleted record, and
-   * has to copy the whole log again (ADR 14).
+   * Returns whether compaction may remove the tombstones and transaction markers below the offset `end`. Removal must
+   * wait until all active followers have replicated these records. A follower that missed a tombstone would keep a
+   * record that should be deleted, and would have to copy the whole log again (ADR 14).
    */
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
     const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
-    // Earlier compactions may have removed tombstones below `log.purge.to`. Wait for the followers to reach that offset
-    // too. If more tombstones were removed while a follower is still below it, that follower might have to refetch the
-    // whole log.
+    // Earlier compactions may have removed tombstones below `log.purge.to`, so wait for the followers to reach that
+    // offset too. Removing more tombstones while a follower is still below that offset could force the follower to
+    // refetch the whole log.
     const needed = Math.max(end, log.purge.to)
     return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
   }
 
   /**
-   * Forgets which followers started from an empty log. Those followers skip the check for missed tombstones, because
-   * they have no stale records. Call this when another broker may have led in the meantime, since they could have
-   * fetched stale records from it.
+   * Forgets which followers started from an empty log. Such followers have no stale records, so they are exempt from
+   * the check for missed tombstones. Call this method if another broker may have been the leader in the meantime,
+   * because the followers could have fetched stale records from that broker.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined
@@ -94,9 +95,9 @@ export class LeaderState {
   }
 
   /**
-   * Raises the high watermark to the lowest log end offset in the ISR, and returns whether it moved. Followers that are
-   * joining the ISR, or qualify to join it, count as members here. The high watermark stays put while the ISR is
-   * smaller than min.insync.replicas, and it never goes down.
+   * Raises the high watermark to the lowest log end offset in the ISR, and returns whether the high watermark moved.
+   * Followers that are joining the ISR, or qualify to join it, count as members here. The high watermark never goes
+   * down, and does not advance while the ISR is smaller than min.insync.replicas.
    */
   advanceHighWatermark(): boolean {
     const { log, writtenEnd, hasEnoughInSync } = this.#partition
@@ -139,7 +140,7 @@ export class LeaderState {
     this.#proposal = undefined
   }
 
-  /** Proposes to add a follower to the ISR, if it qualifies and no other change is pending. */
+  /** Proposes adding a follower to the ISR, if the follower qualifies and no other ISR change is pending. */
   proposeExpansion(brokerId: number): IsrProposal | undefined {
     const { isr, highWatermark, epochStartOffset, log } = this.#partition
     const remote = this.#remotes.get(brokerId)
@@ -176,8 +177,8 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether a follower may join the ISR. Its broker must be active, and must not have restarted since the
-   * follower's last fetch (KIP-903).
+   * Returns whether a follower may join the ISR. The follower's broker must be active, and must not have restarted
+   * since the follower's last fetch (KIP-903).
    */
   #isEligible({ brokerId, brokerEpoch }: RemoteReplica): boolean {
     const { isActive, brokerEpochOf } = this.#context

@@ -3,8 +3,9 @@ import type { Timers } from '../base/time.ts'
 import type { Partition } from './partition.ts'
 
 /**
- * Collects the appends of one turn of the event loop, and then writes each log once, so that many requests share one
- * system call. Responses are sent only after that write, so every acknowledged record has reached the operating system.
+ * Collects the appends made during one turn of the event loop, and then writes to each log once, so that many requests
+ * share one system call. Responses are sent only after that write, so every acknowledged record has reached the
+ * operating system.
  */
 export class LogWriter {
   readonly #timers: Timers

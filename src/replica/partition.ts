@@ -30,7 +30,7 @@ export interface PartitionContext {
    * shutdown.
    */
   isActive(brokerId: number): boolean
-  /** Returns the epoch of the broker's registration; undefined if it is not registered. */
+  /** Returns the epoch of the broker's registration, or undefined if the broker is not registered. */
   brokerEpochOf(brokerId: number): BrokerEpoch | undefined
 }
 
@@ -65,9 +65,10 @@ export interface WriteWaiter {
 }
 
 /**
- * This broker's replica of a partition: its log, its leadership as the metadata shows it, and what may be read from it.
+ * This broker's replica of a partition. The class holds the log, tracks which broker is the leader according to the
+ * metadata, and decides how far the log may be read.
  *
- * The "written end" is the offset up to which the log has been written to its file. Records beyond it are not
+ * The "written end" is the offset up to which the log has been written to its file. Records beyond that offset are not
  * acknowledged yet. Consumers read up to the high watermark or the last stable offset, and followers up to the written
  * end. The offsets are always in this order: log start <= last stable <= high watermark <= written end <= log end.
  */
@@ -78,7 +79,7 @@ export class Partition {
   /** The partition's `partitionKey`, which is made of its topic id and index. */
   readonly key: string
   config: TopicConfig
-  /** The copy of the log in another log directory. It is set only while the replica is being moved there. */
+  /** The copy of the log in the directory to which the replica is being moved. Undefined if no move is in progress. */
   future: FutureCopy | undefined
   /** All records below this offset were already in the log when this broker started. */
   loadedEnd: Offset
@@ -134,7 +135,10 @@ export class Partition {
     return this.#log
   }
 
-  /** Replaces the log after a move; the new one has the same records. */
+  /**
+   * Switches to `log` after the partition has moved to another log directory. The new log has the same records as the
+   * old log.
+   */
   moveTo(log: Log): void {
     assert(
       log.logEndOffset === this.#log.logEndOffset,
@@ -214,8 +218,9 @@ export class Partition {
   }
 
   /**
-   * Whether this leader may tell clients the partition's latest offset. It must first wait for the high watermark to
-   * reach the start of its leader epoch. Otherwise it could report a lower offset than the previous leader did.
+   * Whether this leader may tell clients the partition's latest offset. The leader must first wait for the high
+   * watermark to reach the start of the current leader epoch. Otherwise the leader could report a lower offset than its
+   * predecessor did.
    */
   get knowsLatest(): boolean {
     return this.#epochStartOffset <= this.highWatermark
@@ -230,7 +235,10 @@ export class Partition {
     return this.#isr.length >= this.effectiveMinIsr
   }
 
-  /** Applies the partition's metadata; older metadata is ignored. Returns whether the leader epoch is new. */
+  /**
+   * Applies new metadata to the partition, and returns whether the leader epoch has increased. Metadata with an
+   * outdated partition epoch is ignored.
+   */
   apply(image: PartitionImage): boolean {
     if (this.#state === 'offline' || this.#state === 'deleted') return false
     if (image.partitionEpoch < this.#partitionEpoch) return false
@@ -281,8 +289,9 @@ export class Partition {
     // accept the loss.
     if (this.isLeader && leader === this.#context.brokerId) this.log.acceptHoles()
     if (holeOffset === undefined || this.#state !== 'follower') return false
-    // A hole in the log is repaired by truncating there and fetching the rest again. That needs a leader to fetch from.
-    // This follower must also be out of the ISR, so that it cannot be elected with a truncated log.
+    // A follower repairs a hole in its log by truncating the log at the hole and fetching the rest again. So there must
+    // be a leader to fetch from. The follower must also be out of the ISR, so that it cannot be elected with a
+    // truncated log.
     if (leader === NO_LEADER || isr.includes(this.#context.brokerId)) return false
     this.truncateTo(holeOffset as Offset)
     return true
@@ -339,9 +348,9 @@ export class Partition {
 
   /**
    * Restores saved batches, such as those from `odradek dump`, into this leader's log at their original offsets. The
-   * caller must then schedule a write of the log to its file.
-   *
-   * @param start the log start offset to use if the log is empty. It is lowered if the first batch begins below it.
+   * caller must then arrange for the log to be written to its file.
+   * @param start the log start offset to use if the log is empty. If the first batch begins earlier, that batch's base
+   *   offset is used instead.
    */
   fill(stored: readonly BatchView[], start: Offset): void {
     assert(this.isLeader, `${this.topic}-${this.index} has another leader`)
@@ -370,8 +379,8 @@ export class Partition {
     const { log } = this
     const [oldHighWatermark, oldStart] = [log.highWatermark, log.logStartOffset]
     log.highWatermark = Math.min(highWatermark, this.#writtenEnd)
-    // Adopt the leader's log start offset if this follower has replicated that far. If it has not, its next fetch will
-    // be out of range, and it will then discard its whole log.
+    // Adopt the leader's log start offset if this follower has replicated that far. If the follower is further behind,
+    // its next fetch will be out of range, and the follower will then discard its whole log.
     if (logStartOffset <= log.logEndOffset) log.advanceLogStart(logStartOffset)
     return log.highWatermark !== oldHighWatermark || log.logStartOffset !== oldStart
   }

@@ -40,7 +40,7 @@ interface AlterPartitionChannel {
 export interface ReplicationPorts {
   readonly links: LeaderLinks
   readonly controller: AlterPartitionChannel
-  /** Epoch of this broker's registration; -1 before it is registered. */
+  /** Returns the epoch of this broker's registration, or -1 if the broker is not registered yet. */
   brokerEpoch(): BrokerEpoch
 }
 

@@ -1,10 +1,7 @@
 import { assert } from '../base/assert.ts'
 import type { ProducerId } from '../base/brand.ts'
 
-/**
- * A range of producer ids that the controller has assigned to this broker. It starts at `first` and contains `length`
- * ids.
- */
+/** A range of `length` producer ids, starting at `first`, that the controller has assigned to this broker. */
 export interface ProducerIdBlock {
   first: number
   length: number
@@ -20,10 +17,9 @@ const PREFETCH_AT = 0.9
 
 /**
  * Hands out producer ids (KIP-98) from blocks that the controller allocates to this broker. Unused ids are discarded
- * when the broker stops.
- * When the ids run out, callers wait for the next block (Apache Kafka answers COORDINATOR_LOAD_IN_PROGRESS). Only one
- * request for a block is pending at a time. If it fails, all waiting callers get the error, and the next call tries
- * again.
+ * when the broker stops. When the ids run out, callers wait for the next block, whereas Apache Kafka would answer
+ * COORDINATOR_LOAD_IN_PROGRESS. Only one request for a block is pending at a time. If that request fails, all waiting
+ * callers get the error, and the next call tries again.
  */
 export class ProducerIdManager {
   readonly #allocate: AllocateBlock

@@ -17,8 +17,8 @@ export function assignedDirectoryOf({ replicas, directories }: PartitionImage, b
 
 /**
  * Decides whether to create an empty log for a replica that is not in any online directory (KIP-858). Returns undefined
- * if that is safe, or else the reason against it. The danger is a replica that once had records: if it became leader
- * with an empty log, its followers would truncate theirs.
+ * if creating the log is safe, and otherwise the reason why it is not. The danger is that a replica that once had
+ * records becomes leader with an empty log. The followers would then truncate their logs.
  * @param isOld whether the replica may date from before this broker's last start
  */
 export function whyAbsent(

@@ -80,11 +80,11 @@ export interface ReplicaManagerOptions {
    * controller is not told.
    */
   directoryReports?: () => DirectoryReports
-  /** Connections to other brokers. Default: none, which supports only a replication factor of 1. */
+  /** The connections to other brokers. If this option is omitted, only a replication factor of 1 is supported. */
   replication?: ReplicationPorts
   /**
-   * Used to ask a transaction coordinator whether a partition is part of a transaction. If it is not set, appends that
-   * need this check fail.
+   * Used to ask a transaction coordinator whether a partition is part of a transaction. Without this option, any append
+   * that needs the check will fail.
    */
   transactionCoordinators?: TransactionPartitions
   /**
@@ -96,7 +96,7 @@ export interface ReplicaManagerOptions {
 }
 
 /**
- * Manages the partition replicas on this broker. It applies metadata changes to them, and serves appends, fetches and
+ * Manages the partition replicas on this broker: applies metadata changes to them, and serves appends, fetches and
  * other requests. The code for each request type is in the directory serve/, and gets its shared state from this
  * object.
  */
@@ -107,7 +107,7 @@ export class ReplicaManager {
   readonly writer: LogWriter
   /** The Produce requests with acks=-1 that are waiting for the high watermark to pass their records. */
   readonly produces: Purgatory<Partition>
-  /** Fetches that wait for records. */
+  /** The Fetch requests that are waiting for records. */
   readonly fetches: Purgatory<Partition>
   /** DeleteRecords requests that wait for followers. */
   readonly deletions: Purgatory<Partition>
@@ -233,7 +233,7 @@ export class ReplicaManager {
     this.#image = image
     const restarted = this.#hosted.apply(changes, configs, image)
     // Resume any moves between log directories before the code below truncates logs. A paused move would miss the
-    // truncation, and its copy would keep the removed records.
+    // truncation, so the copy in the target directory would keep the removed records.
     this.#resumeMoves(changes)
     const epoch = image.cluster.brokers.get(this.#brokerId)?.epoch
     if (epoch !== undefined && epoch === this.#ownEpoch()) restarted.push(...this.#hosted.removeHoles(image))
@@ -259,8 +259,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Called when controlled shutdown begins. From then on, this broker stops replicating a partition as soon as it is
-   * removed from the ISR. If it kept fetching, the leader would add it back.
+   * Called when controlled shutdown begins. From then on, as soon as this broker is removed from a partition's ISR, the
+   * broker stops replicating that partition. Otherwise the leader would add the broker back to the ISR.
    */
   beginControlledShutdown(): void {
     this.#isLeaving = true
@@ -323,23 +323,23 @@ export class ReplicaManager {
   }
 
   /**
-   * Yields the batches of a partition that this broker leads, up to the end of the log at the time of the first read.
-   * Coordinators use this to load their state.
+   * Yields the batches of a partition that this broker leads. Batches that are appended after reading has begun are
+   * left out. Coordinators use this method to load their state.
    */
   readBatches(topic: string, partition: number): AsyncIterable<Buffer> {
     return readBatches(this, { topic, topicId: ZERO_UUID, partition })
   }
 
   /**
-   * Returns this broker's replica of a partition, or the error code for the client if there is none. The topic is
-   * looked up by its id if `name` has one.
+   * Returns this broker's replica of a partition. If there is no such replica, returns the error code to send to the
+   * client. If `name` includes a topic id, the topic is looked up by that id.
    */
   find(name: PartitionName): Partition | ErrorCode {
     let { topic } = name
     if (name.topicId !== ZERO_UUID) {
       const known = this.#image.topics.byId.get(name.topicId)
-      // An unknown topic id is not an error yet if the caller also gave the topic's name. The lookup then continues by
-      // name. This happens when a fetch session still refers to a deleted topic.
+      // If the topic id is unknown but the caller also gave the topic's name, continue the lookup by name instead of
+      // failing. This case arises when a fetch session still refers to a deleted topic.
       if (known === undefined && topic === '') return ErrorCode.UNKNOWN_TOPIC_ID
       topic = known?.name ?? topic
     }
@@ -360,7 +360,9 @@ export class ReplicaManager {
     return this.#hosted.all()
   }
 
-  /** Counts replicas for metrics such as UnderReplicatedPartitions; iterates over all of them. */
+  /**
+   * Counts replicas for metrics such as UnderReplicatedPartitions. Each call iterates over all replicas on this broker.
+   */
   counts(): ReplicaCounts {
     return countReplicas(this.#hosted.all(), this.#hosted.unavailable)
   }

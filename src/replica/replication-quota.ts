@@ -33,8 +33,8 @@ export class MoveQuota {
 type Side = 'leader' | 'follower'
 
 /**
- * Throttles replication (KIP-73). While the byte rate is above the limit, throttled replicas pause. Each topic's config
- * says which replicas those are. The size of a single batch is not limited, so even a very low rate allows progress.
+ * Throttles replication (KIP-73). Each topic's config lists the replicas to throttle, and these replicas pause while
+ * the byte rate is above the limit. The size of a single batch is not limited, so even a very low rate allows progress.
  */
 class ReplicationQuota {
   readonly #side: Side
@@ -74,8 +74,8 @@ class ReplicationQuota {
   }
 
   /**
-   * Counts replicated bytes toward the throttle. The rate is tracked even without a limit, so that it is already known
-   * when someone sets one.
+   * Counts replicated bytes toward the throttle. The bytes are counted even while there is no limit, so that the
+   * current rate is already known when a limit is set.
    */
   record(partition: Partition, bytes: number): void {
     if (bytes > 0 && this.isListed(partition)) this.#rate.record(bytes, this.#clock.monotonicMs())

@@ -7,15 +7,15 @@ import type { Partition } from './partition.ts'
 
 export type { ProducerEntry } from '../log/producer-entry.ts'
 
-/** Leader of a partition as this broker knows it (KIP-951); leader id -1 if there is none. */
+/** The leader of a partition, as far as this broker knows (KIP-951). The leader id is -1 if there is no leader. */
 export interface CurrentLeader {
   leaderId: number
   leaderEpoch: number
 }
 
 /**
- * Identifies a partition in a request. If the request gives a topic name, `topicId` is ZERO_UUID. If it gives a topic
- * id that this broker does not know, `topic` is ''.
+ * Identifies a partition in a request. If the request gives a topic name, `topicId` is ZERO_UUID. If the request gives
+ * a topic id that this broker does not know, `topic` is ''.
  */
 export interface PartitionName {
   topic: string
@@ -57,7 +57,7 @@ export interface ProduceEntry extends PartitionName {
    * message set. The log keeps the buffer and modifies it.
    */
   records: Buffer
-  /** Makes the append conditional: if the log end offset differs from this, it fails with OFFSET_OUT_OF_RANGE. */
+  /** If this is set and differs from the log end offset, the append fails with OFFSET_OUT_OF_RANGE. */
   expectedOffset?: number
   /**
    * For a transactional batch: proof that the transaction coordinator has confirmed that this partition is part of the
@@ -90,7 +90,7 @@ export interface ProduceResult extends PartitionName {
   currentLeader?: CurrentLeader
 }
 
-/** Reports an invalid record, which it identifies by its position in the batch (KIP-467). */
+/** The error for one invalid record. The record is identified by its position in the batch (KIP-467). */
 interface RecordError {
   batchIndex: number
   message: string | null
@@ -115,8 +115,8 @@ export interface FetchRequest {
   /** Rack of the consumer; '' if not sent (KIP-392). */
   rackId?: string
   /**
-   * Given the size of the fetched records, returns whether to send them with sendfile. The fetch then returns a range
-   * of the segment file instead of a buffer. Without this callback, it always returns buffers.
+   * Given the size of the fetched records, returns whether to send them with sendfile. If so, the fetch returns a range
+   * of the segment file instead of a buffer. Without this callback, the fetch always returns buffers.
    */
   acceptsRange?: AcceptsRange | undefined
 }

@@ -16,7 +16,7 @@ const ALLOWED_BY: ReadonlyMap<number, ReadonlySet<number>> = new Map([
 
 /** A client as ACLs identify it: by its principals and its host. */
 export interface AclClient {
-  /** Principals in ACLs that match the client, such as `User:alice` and `User:*`. */
+  /** The principals by which an ACL can refer to this client, such as `User:alice` and `User:*`. */
   readonly principals: readonly string[]
   readonly host: string
 }
@@ -49,8 +49,8 @@ class TypeIndex {
   readonly prefixed = new Map<string, ByPrincipal>()
   readonly byPrincipal = new Map<string, Set<Rule>>()
   /**
-   * The number of prefixed ACLs for each prefix length. It tells the authorizer which prefixes of a resource name are
-   * worth looking up.
+   * Maps each prefix length to the number of prefixed ACLs with that length. To find the ACLs for a resource name, the
+   * authorizer only needs to look up prefixes of these lengths.
    */
   readonly #prefixLengths = new Map<number, number>()
 

@@ -29,7 +29,7 @@ export interface AuthorizerOptions {
   acls(): SecurityImage['acls'] | undefined
 }
 
-/** Creates the configured authorizer; undefined if every client may do everything. */
+/** Creates the configured authorizer. Returns undefined if every client may do everything. */
 export function authorizerOf(config: SecurityConfig, acls: AuthorizerOptions['acls']): Authorizer | undefined {
   if (config['authorizer.class.name'] === '') return undefined
   return new Authorizer({
@@ -49,8 +49,8 @@ export class Authorizer {
   }
 
   /**
-   * Returns whether the requester may do the operation on the resource. While the ACLs are not loaded yet, it throws a
-   * ProtocolError for everyone but super users.
+   * Returns whether the requester may perform the operation on the resource. Until the ACLs have been loaded, this
+   * method throws a ProtocolError for everyone except super users.
    */
   isAllowed(requester: Requester, operation: Operation, resourceType: ResourceType, name: string): boolean {
     const index = this.#currentIndex()
@@ -61,8 +61,8 @@ export class Authorizer {
   }
 
   /**
-   * Returns whether the operation is allowed on any resource of this type, such as WRITE on some topic (KIP-679). The
-   * resource need not exist.
+   * Returns whether the operation is allowed on at least one resource of this type, such as WRITE on some topic
+   * (KIP-679). The resource need not exist.
    */
   isAllowedSomewhere(requester: Requester, operation: Operation, resourceType: ResourceType): boolean {
     const index = this.#currentIndex()
@@ -78,9 +78,9 @@ export class Authorizer {
   }
 
   /**
-   * Brings the ACL index up to date and returns it. This also runs for super users, although they bypass ACLs.
-   * Otherwise the ACLs that a super user creates would pile up, and the next ordinary request would have to index them
-   * all.
+   * Brings the ACL index up to date and returns it. This method is called even for super users, although they bypass
+   * ACLs. If it were not, the ACLs that a super user creates would pile up, and the next request from an ordinary user
+   * would have to index them all.
    */
   #currentIndex(): AclIndex | undefined {
     const acls = this.#options.acls()

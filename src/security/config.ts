@@ -5,8 +5,8 @@ import { parsePrincipal } from './principal.ts'
 /** The only supported authorizer. */
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 /**
- * The only supported value of `principal.builder.class`. Any other value is refused rather than ignored, since clients
- * would get principals that do not match the ACLs.
+ * The only supported value of `principal.builder.class`. Any other value is refused, because ignoring the setting would
+ * give clients principals that do not match the ACLs.
  */
 const DEFAULT_PRINCIPALS = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder'
 

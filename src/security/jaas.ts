@@ -115,7 +115,7 @@ const missingValue = (name: string): string =>
 
 class Tokens {
   readonly #text: string
-  /** The position in the text at which the last token that was read ends. */
+  /** The position in the text just after the most recently read token. */
   #end = 0
 
   constructor(text: string) {

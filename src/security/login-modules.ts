@@ -13,7 +13,7 @@ export const CLIENT_SECTION = 'KafkaClient'
 /** The options of a login module. */
 export interface Login {
   readonly options: JaasEntry['options']
-  /** Where the login module is configured, for error messages: a configuration key, or a section of a JAAS file. */
+  /** The configuration key or JAAS file section in which the login module is configured. Used in error messages. */
   readonly place: string
 }
 

@@ -3,9 +3,9 @@ import { DefaultPrincipalData } from '../../protocol/principal.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
 
-/** Authenticated identity of a client, as ACLs and quotas name it. */
+/** The authenticated identity of a client. ACLs and quotas refer to clients by this identity. */
 export interface Principal {
-  /** `User` for all principals that this broker creates. */
+  /** The principal's type. All principals that this broker creates have the type `User`. */
   readonly type: string
   readonly name: string
   /** True if the client has logged in with a delegation token. Such a client cannot request another token (KIP-48). */

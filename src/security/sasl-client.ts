@@ -27,8 +27,8 @@ const MAX_ITERATIONS = 1_000_000
 export interface SaslClient {
   readonly mechanism: string
   /**
-   * Starts a login. Call `answer(undefined)` to get the first token to send, and then call it with each challenge from
-   * the server. It returns undefined when the exchange is complete.
+   * Starts a login. Call `answer(undefined)` to get the first token to send, and then pass each challenge from the
+   * server to `answer`, which returns undefined when the exchange is complete.
    */
   begin(): { answer(challenge: Buffer | undefined): Buffer | undefined }
 }

@@ -30,10 +30,10 @@ export interface SaslServerAuthenticatorOptions {
 }
 
 /**
- * Authenticates the client of one connection with SASL. The client may first send ApiVersions. It then sends
- * SaslHandshake, followed by its SASL tokens. If its session has an expiry time, the client can later authenticate
- * again (KIP-368). Any error during authentication closes the connection after a delay, and requests that the client
- * has already sent are dropped.
+ * Authenticates the client of one connection with SASL. After an optional ApiVersions request, the client sends
+ * SaslHandshake and then its SASL tokens. If the session has an expiry time, the client can later authenticate again
+ * (KIP-368). Any error during authentication closes the connection after a delay, and requests that the client has
+ * already sent are dropped.
  */
 export class SaslServerAuthenticator implements Authenticator {
   readonly #options: SaslServerAuthenticatorOptions
@@ -53,12 +53,12 @@ export class SaslServerAuthenticator implements Authenticator {
   /** The principal that the client had before it began to re-authenticate. */
   #previous: Principal | undefined
   /**
-   * The reason why an OAUTHBEARER token was refused. It is logged when the client acknowledges the refusal, or when the
-   * connection closes without that acknowledgement.
+   * The reason why an OAUTHBEARER token was refused. The reason is logged when the client acknowledges the refusal, or
+   * when the connection closes without that acknowledgement.
    */
   refusal: string | undefined
   /**
-   * The session lifetime that is reported to the client. It is 0 if the session does not expire, or has already
+   * The session lifetime that is reported to the client. The value is 0 if the session never expires or has already
    * expired.
    */
   #lifetimeMs = 0

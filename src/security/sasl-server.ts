@@ -39,7 +39,7 @@ export class SaslServer {
     this.#saltSecret = options.system.random.bytes(SALT_SECRET_BYTES)
   }
 
-  /** Creates the authenticator of one connection; undefined for listeners without SASL. */
+  /** Creates the authenticator for one connection. Returns undefined if the listener does not use SASL. */
   authenticator(listener: string): SaslServerAuthenticator | undefined {
     const { system, listeners } = this.#options
     const settings = listeners.get(listener)

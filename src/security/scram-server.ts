@@ -10,8 +10,8 @@ import { digestBytes, nameOf, printable, xor } from './scram.ts'
 import { isSameSecret } from './secrets.ts'
 
 /**
- * The SCRAM iteration count to send for an unknown user. It matches the default of Kafka's tools, so that it does not
- * reveal that the user is unknown.
+ * The SCRAM iteration count to send for an unknown user. The count matches the default of Kafka's tools, so that the
+ * response does not reveal that the user is unknown.
  */
 const UNKNOWN_ITERATIONS = SCRAM_ITERATIONS.min
 

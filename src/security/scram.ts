@@ -35,7 +35,7 @@ export function nameOf(saslName: string): string | undefined {
   return saslName.replaceAll('=2C', ',').replaceAll('=3D', '=')
 }
 
-/** Turns random bytes into a printable nonce or salt. It uses 130 bits, as Apache Kafka does. */
+/** Turns random bytes into a printable nonce or salt. The result holds 130 random bits, as in Apache Kafka. */
 export const printable = (bytes: Uint8Array): string =>
   (BigInt(`0x${Buffer.from(bytes.subarray(0, TEXT_BYTES)).toString('hex')}`) >> 6n).toString(36)
 

@@ -91,8 +91,8 @@ export class ManualTime implements Clock, Timers {
   }
 
   /**
-   * Runs the next timer that is due by `untilMs`, and then the tasks and promise callbacks that it has triggered.
-   * Returns false if no timer is due.
+   * Runs the next timer that is due by `untilMs`, and then the tasks and promise callbacks that the timer has
+   * triggered. Returns false if no timer is due.
    */
   async step(untilMs: number): Promise<boolean> {
     if (!this.#runNext(untilMs)) return false

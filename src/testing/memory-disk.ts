@@ -63,7 +63,10 @@ export class MemoryDisk implements Disk {
    * Called before every operation that changes the disk. The hook can make the operation fail by returning an error.
    */
   hook: DiskHook | undefined
-  /** Called first, before every operation that changes the disk. It can only watch; use `hook` to inject errors. */
+  /**
+   * Called before every operation that changes the disk, and before `hook`. This callback only observes the operation.
+   * To inject errors, use `hook`.
+   */
   observer: ((operation: DiskOperation) => void) | undefined
   /** The current files and directories by path, including those that have not been synced yet. */
   #entries = new Map<string, Node>()
@@ -363,8 +366,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * A counter that goes up with each create, rename, remove, truncate and sync. A simulated power failure uses it to
-   * tell which operations came first. It stays 0 unless the disk simulates a journal (`hasJournal`).
+   * Counts create, rename, remove, truncate and sync operations. A simulated power failure uses the count to tell which
+   * operations came first. The count stays 0 unless the disk simulates a journal (`hasJournal`).
    */
   get changes(): number {
     return this.#changes
@@ -431,8 +434,8 @@ class FileNode {
   #synced = Buffer.alloc(0)
   #syncedSize = 0
   /**
-   * The file's size as the file system's journal has recorded it. A sync or a truncation updates it, but a write does
-   * not.
+   * The file's size as recorded in the file system's journal. Syncing or truncating the file updates this size, but
+   * writing does not.
    */
   #journaledSize = 0
   /** The lowest size to which the file has been truncated since its last sync. */
@@ -526,8 +529,8 @@ class FileNode {
    * @param lastChange the sequence number of the last disk operation that survives. Later truncations are undone.
    */
   losePower(lastChange: number, below: Below): void {
-    // The power failure loses every disk operation after number `lastChange`. If some of them truncated this file, go
-    // back to the state before the first of those truncations.
+    // All disk operations numbered higher than `lastChange` are lost in the power failure. If any of those operations
+    // truncated this file, go back to the state before the first such truncation.
     const undone = this.#cuts.find(({ change }) => change > lastChange)
     if (undone !== undefined) {
       this.#cutAt = undone.cutAt
@@ -535,8 +538,9 @@ class FileNode {
     }
     const written = this.content()
     this.revert('journaled')
-    // `lost` counts the unsynced appended bytes. A random prefix of them survives the power failure. But if a
-    // truncation was rolled back, none survive, because they may have been appended after it.
+    // `lost` counts the bytes that were appended but not synced. The power failure cuts these bytes off at a random
+    // point. If a truncation was rolled back, they are all dropped, because they may have been appended after that
+    // truncation.
     const lost = undone === undefined ? written.length - this.size : 0
     if (lost > 0) this.write(this.size, written.subarray(this.size, this.size + below(lost + 1)))
     this.sync()
@@ -639,9 +643,9 @@ export class MemoryFile implements DiskFile {
   }
 }
 
-/** Returns the path with slashes as separators and none at the end; the root is the empty string. */
+/** Normalizes a path to use forward slashes, with no trailing slash. The root becomes the empty string. */
 function normal(path: string): string {
-  // The drive letter, which `path.resolve` adds on Windows, is removed.
+  // Remove the drive letter that `path.resolve` adds on Windows.
   return path
     .replace(/^[A-Z]:/i, '')
     .replaceAll('\\', '/')

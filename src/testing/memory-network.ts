@@ -45,7 +45,7 @@ export class MemoryNetwork {
   readonly #chunkBytes: (available: number) => number
   readonly #acceptsRange: AcceptsRange
   readonly #listeners = new Map<string, MemoryListening>()
-  /** For each sending host, the hosts to which its link is cut. */
+  /** Maps each host to the hosts that it cannot send to because the link is cut. */
   readonly #cut = new Map<string, Set<string>>()
   /**
    * The hosts on which `loseHost` has simulated a power failure. No traffic flows to or from them until `restoreHost`.
@@ -142,8 +142,8 @@ export class MemoryNetwork {
   }
 
   /**
-   * Drops all further bytes of the open connections between two hosts, like a firewall that has lost track of those
-   * connections.
+   * Makes the open connections between two hosts silently drop all further data, as if a firewall had lost track of
+   * those connections.
    */
   silence(a: string, b: string): void {
     for (const { pipes } of this.#between(a, b)) for (const pipe of pipes) pipe.lose()
@@ -160,8 +160,8 @@ export class MemoryNetwork {
   }
 
   /**
-   * Listens on a port of a simulated host. This takes the port on all of the host's addresses. Only ::1 is separate, so
-   * that ::1 and 127.0.0.1 can use the same port, as on a real system.
+   * Listens on a port of a simulated host. The listener occupies the port on all of the host's addresses, except that
+   * ::1 is tracked separately. So ::1 and 127.0.0.1 can each have a listener on the same port, as on a real system.
    */
   async #listen(host: string, address: HostPort, onSocket: (socket: Socket) => void): Promise<Listening> {
     const port = address.port === 0 ? this.#freePort(host) : address.port
@@ -518,7 +518,7 @@ class MemorySocket implements Socket {
     this.#out?.abandon()
   }
 
-  /** The most bytes that the next delivery to this socket may have. */
+  /** The maximum size in bytes of the next chunk that is delivered to this socket. */
   get roomBytes(): number {
     return this.#space?.length ?? Number.POSITIVE_INFINITY
   }

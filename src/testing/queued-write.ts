@@ -18,7 +18,7 @@ export class QueuedWrite {
 
   /**
    * Removes and returns up to `limit` unsent bytes. Bytes that come from a file are deliberately not copied, to imitate
-   * sendfile(2): if the file is overwritten while they are in transit, the receiver sees the new content.
+   * sendfile(2): if the file is overwritten while the bytes are in transit, the receiver sees the new content.
    */
   take(limit: number): Buffer {
     const [first] = this.#chunks
@@ -42,7 +42,9 @@ export class QueuedWrite {
   }
 }
 
-/** Returns up to `limit` bytes from the start of a file range. It fails if the file has been closed or truncated. */
+/**
+ * Returns up to `limit` bytes from the start of a file range. The call fails if the file has been closed or truncated.
+ */
 function pagesOf({ file, position, length }: FileRange, limit: number): Buffer {
   assert(file.underlying instanceof MemoryFile, 'a simulated socket sends only simulated files')
   const pages = file.underlying.pages(position, Math.min(limit, length))

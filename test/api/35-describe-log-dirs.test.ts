@@ -7,8 +7,8 @@ import { temporaryDir } from '../temporary-dir.ts'
 import { batchOf, TestBroker, versionsOf } from './harness.ts'
 
 /**
- * This directory must outlive the broker, so it is created outside the subtest. Otherwise tap could remove it at the
- * end of the subtest, before the broker has stopped.
+ * This directory must outlive the broker. If it were created inside the subtest, the test runner could remove the
+ * directory when the subtest ends, before the broker has stopped.
  */
 const home = join(temporaryDir(), 'described')
 

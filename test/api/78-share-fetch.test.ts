@@ -9,8 +9,8 @@ import { batchOf, TestBroker, Wire } from './harness.ts'
 import { GROUP, ShareConsumer, SMALL_STATE, setGroupConfigs, TOPIC } from './share-harness.ts'
 import { TestProducer } from './test-producer.ts'
 
-// Tests the timing, connections, limits and failures of ShareFetch. Its other behavior is compared with recordings of
-// Apache Kafka in 76-share-group-heartbeat.test.ts.
+// Tests the timing, connections, limits and failures of ShareFetch. The rest of ShareFetch's behavior is tested in
+// 76-share-group-heartbeat.test.ts, against recordings of Apache Kafka.
 
 const AT_ONCE = { maxWaitMs: 0 }
 const EARLIEST = { 'share.auto.offset.reset': 'earliest' }

@@ -15,8 +15,8 @@ const {
 } = ErrorCode
 
 /**
- * Describes one authorization test: a request, the error that it gets without permission, and the permissions that
- * allow it. If no permissions are listed, any client may send it.
+ * Describes one authorization test: a request, the error that an unauthorized client gets, and the permissions that
+ * allow the request. If no permissions are listed, any client may send the request.
  */
 export interface Case {
   readonly key: ApiKey

@@ -13,7 +13,10 @@ import { silentLogger } from '../../src/base/logger.ts'
 import { ANONYMOUS } from '../../src/security/principal.ts'
 import { batchOf } from './harness.ts'
 
-/** Returns request handlers for which every call of a broker service throws `failure`. */
+/**
+ * Returns a function that sends requests to a dispatcher with broken services. Every call to one of those services
+ * throws `failure`.
+ */
 function broken(failure: Error) {
   const fail = () => {
     throw failure

@@ -19,7 +19,10 @@ const EXTREMES: Partial<Record<Type['kind'], readonly unknown[]>> = {
   int64: [-(2n ** 63n), -1n, 0n, 2n ** 63n - 1n],
   float64: [Number.NaN, Number.NEGATIVE_INFINITY, 0, Number.MAX_VALUE],
 }
-/** Matches the names of timeout fields. They get no extreme values, because the broker would really wait that long. */
+/**
+ * Matches the names of timeout fields. These fields are never set to extreme values, because the broker would actually
+ * wait that long.
+ */
 const WAITS = /(timeout|wait)Ms$/i
 
 export interface Shape {

@@ -12,8 +12,8 @@ import { type BrokerOptions, type RunningBroker, startBroker } from '../../src/l
 import { FrameReader } from '../../src/net/frames.ts'
 
 /**
- * The range of versions that clients can use, by API key. ApiVersions must return exactly these ranges, and the tests
- * run each API in every version of its range.
+ * Maps each API key to the range of versions that clients can use. ApiVersions must return exactly these ranges, and
+ * the tests run each API in every version of its range.
  */
 export const SERVED: Readonly<Record<number, readonly [oldest: number, newest: number]>> = {
   0: [0, 13],

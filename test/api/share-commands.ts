@@ -57,7 +57,9 @@ export function shareCommands(): Commands {
     return { groupId, memberId, shareSessionEpoch, isRenewAck: options.renew !== undefined, topics }
   }
 
-  /** Waits until a topic has at least `count` new records since the last call, and returns them. */
+  /**
+   * Returns the records that were added to a topic since the last call. Waits until there are at least `count` of them.
+   */
   async function newRecords(wire: Wire, name: string, count = 0) {
     await pause()
     const found = []

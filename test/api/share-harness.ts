@@ -6,7 +6,7 @@ import { acknowledgements, rangesOf } from './share-commands.ts'
 export const GROUP = 'workers'
 export const TOPIC = 'jobs'
 
-/** Gives the internal topics few partitions, so that a test does not wait until fifty logs are created. */
+/** Gives these internal topics one partition each, so that a test need not wait for fifty logs to be created. */
 export const SMALL_STATE = { 'offsets.topic.num.partitions': 1, 'share.coordinator.state.topic.num.partitions': 1 }
 
 export async function setGroupConfigs(wire: Wire, configs: Readonly<Record<string, string>>): Promise<void> {

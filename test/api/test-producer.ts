@@ -38,7 +38,7 @@ export class TestProducer {
   }
 
   /**
-   * Adds partition 0 of a topic to the transaction. If the previous transaction is still ending, waits for that first.
+   * Adds partition 0 of a topic to the transaction. Waits for the previous transaction to finish first, if necessary.
    */
   async add(topic: string): Promise<void> {
     await this.#unlessEnding(async () => {

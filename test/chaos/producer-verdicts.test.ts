@@ -307,7 +307,10 @@ t.test(
   },
 )
 
-/** Returns the verdicts of a report with one problem for each of `counts`, which affects that many records. */
+/**
+ * Builds a report and returns its verdicts. For each number in `counts`, the report has one problem that affects that
+ * many records.
+ */
 function verdictsWith(counts: readonly number[]) {
   const report = new Report({ records: { keyText: () => null } } as unknown as History)
   const partition = new PartitionHistory('orders', '', 0)

@@ -63,7 +63,7 @@ interface SceneOptions extends Omit<RecorderOptions, 'expect'> {
 
 let nextTimestamp = Date.now()
 /**
- * Pass this when sending records to give them all the same timestamp. It is earlier than any automatically assigned
+ * Pass this when sending records to give them all the same timestamp, which is earlier than any automatically assigned
  * timestamp.
  */
 export const SAME_TIME = { timestamp: nextTimestamp - 1000 }
@@ -194,7 +194,10 @@ export class Scene {
     return { producerId: Number(producerId), producerEpoch, baseSequence: 0 }
   }
 
-  /** Writes one batch in a transaction, commits or aborts it, and waits until the transaction marker is written. */
+  /**
+   * Writes one batch in a transaction, commits or aborts the transaction, and waits until the transaction marker is
+   * written.
+   */
   async transact(keys: readonly string[], committed: boolean, topic = this.topic): Promise<void> {
     const transactionalId = `${this.topic}-writer`
     const producer = await this.initProducer(transactionalId)

@@ -15,9 +15,7 @@ const SEND = `
   console.log('pid', process.pid)`
 const IGNORE_SIGTERM = `process.on('SIGTERM', () => {}); setInterval(() => {}, 1000)`
 
-/**
- * Returns the source of a Node program. That program starts `script` in a new process group and waits for it to end.
- */
+/** Returns the source of a Node program that starts `script` in a new process group and waits for the script to end. */
 const inGrandchild = (script: string) =>
   `require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(script)}], { detached: true, stdio: 'inherit' })`
 

@@ -152,8 +152,8 @@ t.test('commands for a single broker', async (t) => {
     const consumer = new Program({ args: ['consume', 'piped', '--from-beginning', ...server] })
     await consumer.waitFor('some records', ({ stdout }) => stdout.startsWith('line 0'))
     consumer.child.stdout!.destroy()
-    // The consumer notices the closed pipe only when a write to it fails, and the first write may not be enough. So
-    // keep giving it records to print until it exits.
+    // The consumer notices that the pipe is closed only when a write fails, and one write may not be enough. So keep
+    // giving the consumer records to print until it exits.
     while (consumer.exit === undefined) await broker.produce('piped', 0, batchOf(['one more']))
     t.strictSame(await consumer.exited, { code: 0, signal: null })
     t.equal(consumer.stderr, '')
@@ -261,7 +261,7 @@ t.test('commands for a single broker', async (t) => {
 
 /**
  * Returns addresses that refuse connections. The test occupies each port with a client socket, so that no server can
- * listen on it.
+ * listen on that port.
  */
 async function refusingAddresses(t: Test, count: number): Promise<string[]> {
   const server = createServer().listen(0, '127.0.0.1')

@@ -19,8 +19,8 @@ t.teardown(() => rmSync(home, { recursive: true, force: true }))
 const TEXTS = ['k=v', '7', file, '3.9', '1s']
 
 /**
- * The lines of `flags.txt` to skip, because the command never had that flag. The file was scraped from the `--help`
- * output of earlier releases, so it also picked up flags that a help text merely mentions.
+ * Matches the lines of `flags.txt` that are skipped because they list a flag that the command never had. The file was
+ * scraped from the `--help` output of earlier releases, so it includes flags that a help text merely mentions.
  */
 const ONLY_MENTIONED = /^(?:control.*: --controls|reassign plan: --file)$/
 
@@ -99,8 +99,8 @@ async function problemOf(line: string): Promise<string | undefined> {
   if (option?.flags.includes('--help') || option?.flags.includes('--version')) return undefined
   const required = options.filter((other) => other.isRequired && other !== option)
   const start = [...command.split(' '), ...words, ...required.flatMap(({ flags, values }) => [flags[0]!, values[0]!])]
-  // If `--help` does not list the flag, the test cannot tell what value it takes. Try it with each sample value and
-  // without one. This applies to hidden options, `--no-` forms and aliases of positional arguments.
+  // `--help` does not list hidden options, `--no-` forms or aliases of positional arguments. The test cannot tell what
+  // value such a flag takes, so it tries the flag with each sample value, and then with no value.
   const values = option === undefined ? [...TEXTS, undefined] : option.values.length === 0 ? [undefined] : option.values
   let problem = ''
   for (const value of values) {

@@ -2,7 +2,10 @@ import t from 'tap'
 import type { Client } from '../../src/client/client.ts'
 import { inParts } from '../../src/client/in-parts.ts'
 
-/** Returns a client whose timers fire only when the test calls them. */
+/**
+ * Returns a fake client whose timers never fire by themselves. The timer callbacks are collected in `timeouts` for the
+ * test to call.
+ */
 function clientOf(isBesideBroker: boolean) {
   const timeouts: (() => void)[] = []
   const after = (_: number, task: () => void) => {

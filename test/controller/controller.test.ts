@@ -19,7 +19,7 @@ import {
   registrationOf,
 } from './harness.ts'
 
-/** Returns whether a promise has settled after all pending microtasks. */
+/** Lets pending microtasks run, and then returns whether the promise has settled. */
 async function isSettled(promise: Promise<unknown>): Promise<boolean> {
   let settled = false
   const mark = () => {

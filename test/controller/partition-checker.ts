@@ -9,8 +9,8 @@ import {
 const RECOVERING = 1
 
 /**
- * Describes events that have happened since the previous check. `PartitionChecker` must be told about them, because it
- * cannot see them in the metadata image.
+ * Describes events that have happened since the previous check. These events do not show in the metadata image, so
+ * `PartitionChecker` must be told about them.
  */
 export interface Events {
   /** The id of a broker that has registered again after an unclean stop. */
@@ -24,8 +24,8 @@ export interface Events {
 
 /**
  * Checks the invariants of every partition after each controller operation. The test has no real logs, so the checker
- * assumes the worst case. Whenever an ISR is large enough to commit records, it assumes that new records were committed
- * and that only the ISR members have them.
+ * assumes the worst case: whenever an ISR is large enough to commit records, new records are committed, and only the
+ * ISR members have those records.
  */
 export class PartitionChecker {
   readonly #minIsr: number
@@ -44,7 +44,7 @@ export class PartitionChecker {
     this.#elr = elr
   }
 
-  /** Checks all partitions. It must be called after each decision of the controller. */
+  /** Checks all partitions. Call this method after each decision that the controller makes. */
   check(image: MetadataImage, events: Events = {}): void {
     const { uncleanRestart, proposed } = events
     // A broker can lose committed records in an unclean restart. The checker models this only with eligible leader

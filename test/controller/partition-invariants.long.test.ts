@@ -103,7 +103,7 @@ class Cluster {
         this.#return(operation.broker)
         return
       case 'unregister':
-        // A broker that has been unregistered counts as stopped uncleanly, so its replicas may be incomplete.
+        // Once a broker is unregistered, its shutdown is treated as unclean, so its replicas may be incomplete.
         if (this.#down.has(operation.broker)) this.#down.set(operation.broker, { clean: false, epoch: -1n })
         if (this.#down.has(operation.broker)) void this.controller.unregisterBroker({ brokerId: operation.broker })
         return

@@ -16,7 +16,7 @@ interface Waiting {
  */
 export class MemoryLog implements CoordinatorLog {
   readonly batches = new Map<number, Buffer[]>()
-  /** Whether appends wait for `commitNext` or `rejectNext`. */
+  /** If true, each append stays pending until the test calls `commitNext` or `rejectNext`. */
   isHeld = false
   /** If this is set, the next append fails with this error code and writes nothing. */
   failNext: ErrorCode | undefined
@@ -29,8 +29,8 @@ export class MemoryLog implements CoordinatorLog {
   readonly verified: (TransactionalWrite & { partition: number })[] = []
   verdict: ErrorCode = ErrorCode.NONE
   /**
-   * The `proof` passed with each transactional append. A real log uses it to check that the partition belongs to the
-   * transaction; this fake only records it.
+   * The `proof` argument of each transactional append. A real log uses the proof to check that the partition belongs to
+   * the transaction. This fake log only records the proof.
    */
   readonly proofs: TransactionProof[] = []
   #waiting: Waiting[] = []

@@ -28,7 +28,9 @@ export function batchAt(
 export interface MadeTopic {
   readonly name: string
   readonly configs?: Readonly<Record<string, string>>
-  /** One entry per partition: either its batches, or a number for an empty partition that starts at that offset. */
+  /**
+   * One entry per partition. An entry is either the partition's batches or, for an empty partition, its start offset.
+   */
   readonly partitions: readonly (readonly BatchView[] | number)[]
 }
 
@@ -64,7 +66,7 @@ export function pathsOf(t: Test): (...names: string[]) => string {
 export const offsetsIn = async (broker: TestControls, topic: string): Promise<number[]> =>
   (await broker.messages(topic)).map(({ offset }) => offset).sort((one, other) => one - other)
 
-/** Runs `use` with a connected admin client of kafkajs. */
+/** Calls `use` with a connected kafkajs admin client. */
 export async function withAdmin<T>(
   servers: string,
   use: (admin: ReturnType<Kafka['admin']>) => Promise<T>,

@@ -17,7 +17,10 @@ async function serve(t: Test, routes: Route[], guard?: Guard): Promise<string> {
   return httpUrl(server.address)
 }
 
-/** Sends an HTTP request. Unlike `fetch`, it can send the headers that only browsers may set. */
+/**
+ * Sends an HTTP request. Unlike `fetch`, this function lets the caller set headers that are normally reserved for the
+ * browser.
+ */
 async function ask(url: string, headers: Record<string, string> = {}, method = 'GET', body?: string) {
   const [response] = (await once(httpRequest(url, { method, headers }).end(body), 'response')) as [IncomingMessage]
   return `${response.statusCode} ${await text(response)}`.trim()

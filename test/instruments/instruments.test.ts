@@ -69,7 +69,7 @@ t.test('advancing the clock by a week applies retention and expires sessions', a
   t.ok(broker.clock.now.getTime() - before >= 8 * 86_400_000)
   const { low, high } = (await admin.fetchTopicOffsets('orders'))[0]!
   t.same([low, high], ['1', '1'])
-  // The member's session has expired, so the member joins the group again. This loop waits for that second join.
+  // The member's session has expired, so the member joins the group again.
   await until(() => joins.length >= 2)
   await Promise.all([producer.disconnect(), consumer.disconnect(), admin.disconnect()])
 })

@@ -21,8 +21,8 @@ const LINKS = ['raft-client', '-fetcher', '-to-controller', '-transactions', '-r
 const WORDS = [RECORD, PASSWORD, 'orders', 'GET /metrics', 'odradek-node', ...LINKS]
 
 /**
- * Listens at `address` and forwards each connection to `target`. For each direction of a connection, adds an array to
- * `seen` that collects the forwarded bytes.
+ * Listens at `address` and forwards each connection to `target`. The forwarded bytes are collected in `seen`, with one
+ * array for each direction of each connection.
  */
 async function relay(address: HostPort, target: HostPort, seen: Buffer[][]) {
   const server = net.createServer((outside) => {
@@ -92,7 +92,7 @@ async function wireOf(t: Test, dir: string, protocol: 'SASL_PLAINTEXT' | 'SSL' |
   }).producer({ transactionalId: 'billing', createPartitioner: Partitioners.DefaultPartitioner })
   await producer.connect()
   const transaction = await producer.transaction()
-  // Small and large writes reach the socket through different code.
+  // Send both a small and a large record, because small and large writes take different code paths to the socket.
   const values = [RECORD, RECORD + randomBytes(300_000).toString('hex')]
   await transaction.send({ topic: 'orders', messages: values.map((value, partition) => ({ value, partition })) })
   await transaction.commit()

@@ -32,8 +32,8 @@ t.test('a healthy cluster logs no warning when it stops', async (t) => {
 t.test(
   'the library bundle avoids the Date and timer calls that test runners mock, and avoids import(), which Jest does not support',
   async (t) => {
-    // Ignore the `new Date` in the jose package. It is only a fallback for the `currentDate` option, which the broker
-    // always passes.
+    // Ignore the `new Date` in the jose package. That call is only a fallback for the `currentDate` option, which the
+    // broker always passes.
     const bundle = readFileSync('dist/library.cjs', 'utf8').replace(/currentDate===\s*void 0\?\s*new Date/, '')
     t.notOk(/new Date(?:\(\))?[^(\w]/.test(bundle), 'write new Date(Date.now())')
     t.notOk(/[^.\w#]import\(/.test(bundle), 'Jest has no import()')

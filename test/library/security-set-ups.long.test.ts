@@ -21,7 +21,10 @@ async function run(args: string[], input = '', env = {}): Promise<string> {
   return (await running).stdout
 }
 
-/** Starts a broker process that is killed at the end of the test, and returns what it prints when it is ready. */
+/**
+ * Starts a broker process, and returns the details that the broker prints once it is ready. The process is killed at
+ * the end of the test.
+ */
 async function start(t: Test, args: string[]) {
   const child = spawn(process.execPath, [PROGRAM, 'start', '--owned', '--log-level', 'error', ...args])
   const ended = once(child, 'exit')

@@ -245,7 +245,7 @@ t.test('a power failure after a clean close leaves complete indexes', async (t) 
   t.same(describe(log).segments, before.segments)
 })
 
-/** Creates the log directory durably. */
+/** Creates the log directory and syncs it to disk. */
 function withRoot(disk: MemoryDisk): void {
   const { hook } = disk
   disk.hook = undefined

@@ -205,8 +205,8 @@ t.test(
     w.time.advance(60_000)
     await w.time.settle()
     t.equal(w.text('/a/replication-offset-checkpoint'), '0\n1\nt 0 5\n')
-    // The recovery point is 4, although the log ends at 5. This forces recovery of the active segment after a crash,
-    // which is needed because its indexes are not flushed yet.
+    // The recovery point is 4, although the log ends at 5. The active segment's indexes are not flushed yet, so the
+    // recovery point is kept lower to force recovery of that segment after a crash.
     t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
     w.disk.crash('written')
     const again = await w.open()

@@ -54,7 +54,7 @@ t.test(
         ranges++
         const copied = await world.log.read({ ...options, upTo: Math.min(options.upTo, highWatermark) })
         // The zero-copy read (`sent`) must return the same bytes as the buffered read (`copied`). One difference is
-        // allowed: `sent` may end with an incomplete batch header, which adds up to 60 bytes.
+        // allowed: `sent` may end with an incomplete batch header, and so be up to 60 bytes longer.
         const isSame = contentOf(sent.records[0]!).subarray(0, copied.bytes).equals(Buffer.concat(copied.records))
         if (!isSame || sent.bytes - copied.bytes >= 61) return false
         if (sent.firstBatchIncomplete !== copied.firstBatchIncomplete) return false

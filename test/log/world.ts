@@ -56,7 +56,7 @@ export class LogWorld {
     return this.log
   }
 
-  /** Reopens the log as after kill -9. */
+  /** Reopens the log as if the broker had been killed with `kill -9`. */
   reopenUnclean(options: Partial<LogOptions> = {}): Log {
     this.log.abandon()
     this.disk.crash('written')

@@ -8,8 +8,8 @@ import { kafkaFacts } from '../fixtures/kafka/facts.ts'
  */
 const DIFFERENT_DEFAULT = ['listeners']
 /**
- * This test compares against config definitions recorded from an older Apache Kafka. These keys have changed since, in
- * 4.0 or 4.2.
+ * The config keys whose definitions changed in Apache Kafka 4.0 or 4.2. They are listed because this test compares
+ * against definitions that were recorded from an older release.
  */
 const DIFFERENT_SINCE: Record<string, { type?: string; update?: string }> = {
   listeners: { type: 'list' },

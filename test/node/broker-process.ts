@@ -67,8 +67,8 @@ export class Program {
   }
 
   /**
-   * Waits until `found` returns something other than undefined, null or false, and resolves with it. `found` is tried
-   * now and after each new output. Rejects if the process exits first.
+   * Waits until `found` returns a value other than undefined, null or false, and resolves with that value. Rejects if
+   * the process exits first. `found` is called at once, and again whenever the process prints something.
    * @param what the awaited event, for the error message
    */
   waitFor<T>(what: string, found: (program: Program) => T | undefined | null | false): Promise<T> {
@@ -113,7 +113,7 @@ export interface RunningBroker {
   bootstrap: string
 }
 
-/** Starts a broker on a free port. Resolves when its banner says that it is ready. */
+/** Starts a broker on a free port. Resolves when the broker prints that it is ready. */
 export async function startBrokerProcess({ args = [], ...options }: ProcessOptions = {}): Promise<RunningBroker> {
   const program = new Program({ ...options, args: ['start', '--port', '0', ...args] })
   return ready(program)
@@ -125,7 +125,7 @@ export async function ready(program: Program): Promise<RunningBroker> {
   return { program, host, port: Number(port), bootstrap: `${host}:${port}` }
 }
 
-/** Runs a command and resolves with its output when it has ended. */
+/** Runs a command to completion, and resolves with its output. */
 export async function run(
   args: readonly string[],
   { input, ...options }: Omit<ProcessOptions, 'args'> & { input?: string | Buffer } = {},

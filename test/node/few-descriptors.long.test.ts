@@ -6,8 +6,8 @@ const LIMIT = 256
 const API_VERSIONS_REQUEST = Buffer.from('0000000a' + '00120000' + '00000001' + 'ffff', 'hex')
 
 /**
- * A preloaded module that makes the broker believe it runs on macOS. It also turns any call of
- * `process.report.getReport` into a crash. The broker must avoid that function, which blocks on DNS lookups.
+ * A preloaded module that makes the broker believe it runs on macOS. The module also crashes the process if
+ * `process.report.getReport` is called. That function blocks on DNS lookups, so the broker must not use it.
  */
 const AS_MACOS = `data:text/javascript,Object.defineProperty(process, 'platform', { value: 'darwin' });
   process.report.getReport = () => process.exit(3)`
@@ -48,8 +48,8 @@ for (const [system, command] of Object.entries(COMMANDS))
       )
       for (const socket of leaked.slice(0, 10)) socket.destroy()
 
-      // Each of the 150 partitions has a log and two indexes, which together are more files than the descriptor limit
-      // allows.
+      // Each of the 150 partitions has a log file and two index files, so the total number of files exceeds the file
+      // descriptor limit.
       t.match(await run(['topics', 'create', 'wide', '--partitions', '150', '-b', bootstrap]), { code: 0 })
       const input = Array.from({ length: 300 }, (_, i) => `${i}:${'x'.repeat(600)}\n`).join('')
       t.match(await run(['produce', 'wide', '-K', ':', '-b', bootstrap], { input }), { code: 0, stderr: '' })

@@ -1,6 +1,6 @@
-// On Windows, a signal kills a program without running its handlers. So tests preload this module into the program, and
-// send the signal's name over IPC instead. The module then runs the signal's handlers. If there are none, it echoes the
-// name back to the test.
+// On Windows, a signal kills a program without running the program's signal handlers. So tests preload this module into
+// the program, and send the signal's name over IPC instead. The module then runs the handlers for that signal. If there
+// are none, the module echoes the name back to the test.
 const send = process.send!.bind(process)
 
 // Hide the test setup from the broker program, into which this module is preloaded:

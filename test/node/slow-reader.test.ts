@@ -44,8 +44,8 @@ async function produce(wire: Wire, letter: string): Promise<void> {
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
     const { responses } = await wire.send(API_KEY.PRODUCE, 9, { acks: 1, timeoutMs: 10_000, topicData })
     if (responses[0]!.partitionResponses[0]!.errorCode !== 0) throw new Error('not appended')
-    // The test needs the log's in-memory cache to be large, and the cache grows only after a miss. Cause one by
-    // fetching from offset 0.
+    // The test needs the log's in-memory cache to be large, and the cache grows only after a miss. Fetch from offset 0
+    // to cause a miss.
     if (i === 1) await wire.send(API_KEY.FETCH, 11, fetchBody(BATCHES))
   }
 }

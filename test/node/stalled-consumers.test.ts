@@ -49,7 +49,7 @@ async function produce(wire: Wire): Promise<void> {
   }
 }
 
-/** Returns a Fetch request that reads each partition from its entry in `offsets`, up to 50 MiB in total. */
+/** Returns a Fetch request for up to 50 MiB in total. `offsets` gives the fetch offset of each partition. */
 const fetchBody = (offsets: readonly number[]) => ({
   maxWaitMs: 0,
   minBytes: 0,

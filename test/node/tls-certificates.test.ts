@@ -35,8 +35,8 @@ function listenerWith(settings: Texts) {
 }
 
 /**
- * Sets up a TLS listener, and returns its error message or its warnings. The two are treated alike because a SHA-1
- * certificate causes an error with older OpenSSL versions, but only a warning with newer ones.
+ * Sets up a TLS listener, and returns the resulting error message or warnings. Errors and warnings are treated alike,
+ * because a SHA-1 certificate causes an error with older OpenSSL versions, but only a warning with newer ones.
  */
 function complaintAtStart(settings: Texts): string {
   try {
@@ -46,7 +46,10 @@ function complaintAtStart(settings: Texts): string {
   }
 }
 
-/** Connects a client to a listener. Resolves to `served`, or to the reason that the refusing side gives. */
+/**
+ * Connects a client to a listener. Resolves to `served` on success. If either side refuses the connection, resolves to
+ * that side's reason.
+ */
 async function handshake(ofListener: Texts, ofClient: Texts | TlsClient): Promise<string> {
   let settle = (_: Handshake) => {}
   const outcome = new Promise<Handshake>((resolve) => {
@@ -111,8 +114,8 @@ t.test('a client is accepted if it sends the intermediate certificates of its ch
     ...clientTls(system.disk, stores(alice, [ca])).context(),
     chain: withIssuers(alice, upper, lower).cert,
   }
-  // The broker normally leaves chain validation to OpenSSL. It adds a check of its own when the trust store has a
-  // non-CA certificate, so include one to test both checks.
+  // The broker normally lets OpenSSL validate the certificate chain, but adds a check of its own if the trust store has
+  // a non-CA certificate. This trust store includes such a certificate, so that both checks are tested.
   const listener = stores(server, [ca, certificate('pinned', { extensions: ['keyCertSign'] })])
   t.equal(await handshake(listener, { context: () => context, checksHostName: false }), 'served')
 })

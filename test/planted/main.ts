@@ -1,5 +1,5 @@
-// `npm run planted-bugs [-- NAME...]` checks the tests. It inserts each bug into a copy of the repository, and expects
-// the tests of that code to fail.
+// `npm run planted-bugs [-- NAME...]` checks that the tests catch bugs. The command inserts each bug from bugs.ts into
+// a copy of the repository, and expects the tests of the changed code to fail.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,10 @@ function copyRepository(copy: string): void {
 const runTests = (copy: string, tests: readonly string[]) =>
   spawnSync(process.execPath, ['scripts/test.js', ...tests], { cwd: copy, encoding: 'utf8', maxBuffer: 2 ** 28 })
 
-/** Returns whether a test fails with the bug. A crash does not count, because the changed file may not even load. */
+/**
+ * Inserts the bug into a copy of the code, and returns whether a test then fails. A crash does not count, because it
+ * may only mean that the changed file could not be loaded.
+ */
 function isCaught(copy: string, bug: PlantedBug): boolean {
   writeFileSync(join(copy, bug.file), mutated(bug.file, [bug]))
   const title = /^not ok \d+ - (.*?)(?: # time=.*)?$/m.exec(runTests(copy, bug.tests).stdout)?.[1]

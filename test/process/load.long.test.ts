@@ -69,7 +69,7 @@ t.test(
   { skip: withoutSignals },
   async (t) => {
     const { broker } = await start(t, {}, { load })
-    // Simulate a full disk with a file size limit. Setting up a real one would require root.
+    // Use a file size limit to simulate a full disk. Setting up a disk that is really full would require root.
     const prefix = ['sh', '-c', 'ulimit -f 1000 && exec "$@"', 'sh']
     const result = await run(['dump', '-b', broker.bootstrapServers, '-o', path('full')], { prefix })
     t.match(result, { code: 1, stderr: /^odradek: .*10\.log cannot be written: / })

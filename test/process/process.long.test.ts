@@ -13,8 +13,8 @@ let directories = 0
 const newDir = () => join(home, `${directories++}`)
 
 /**
- * Checks that the exit code is 1, that standard output is empty, and that standard error has a message that matches
- * `text` and has no stack trace.
+ * Checks that the process exited with code 1 and wrote nothing to standard output. Standard error must match `text` and
+ * contain no stack trace.
  */
 function isRefused(t: Test, result: { code: number | null; stdout: string; stderr: string }, text: RegExp): void {
   t.equal(result.code, 1)

@@ -20,7 +20,7 @@ const SOURCES = ['4.0-snapshot', '4.2', '4.3', '4.4'] as const
 const LEFT_OUT = [
   // Apache Kafka 4.0 has removed these APIs.
   /^(LeaderAndIsr|StopReplica|UpdateMetadata|ControlledShutdown)(Request|Response)$/,
-  // This API became ListConfigResources, whose v0 has the same bytes.
+  // This API was renamed to ListConfigResources. Version 0 has the same wire format under both names.
   /^ListClientMetricsResources(Request|Response)$/,
   // These records belonged to the early-access version of share groups, and were never in a 4.x release.
   /^ShareGroupPartitionMetadata(Key|Value)$/,
@@ -119,7 +119,8 @@ function ourLayout(fields: readonly NamedField[], version: number): LayoutField[
 
 /**
  * Prepares Odradek's fields for comparison with those of an older Kafka release (`fact`), by dropping the tagged fields
- * that the release lacks. Kafka can add tagged fields to an existing message version, so extra ones are not a mistake.
+ * that the release lacks. These extra fields are not a mistake, because later releases can add tagged fields to an
+ * existing message version.
  */
 const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField[] =>
   ours.flatMap((field) => {

@@ -23,7 +23,7 @@ function filled() {
     log.appendRecords([{ type: 'TopicRecord', version: 0, value: { name: `t${i}`, topicId: log.log.topicId } }], 1)
   }
   const { path, baseOffset } = log.log.segments[1]!
-  /** Reopens the log in the state after a power failure that has left its second segment empty. */
+  /** Simulates a power failure that leaves the log's second segment empty, and then reopens the log. */
   const reopen = () => {
     log.log.abandon()
     disk.open(path).truncate(0)

@@ -47,7 +47,7 @@ function world(seed = 1): MemorySystem {
   return system
 }
 
-/** Opens and starts a quorum whose only voter is this node, so that it leads at once. */
+/** Opens and starts a quorum whose only voter is this node, so that the node becomes leader at once. */
 function open(system: Omit<System, 'network'>, change: Partial<QuorumOptions> = {}): MetadataQuorum {
   const quorum = loaded(system, change)
   quorum.start()
@@ -78,7 +78,10 @@ const topic = (name: string) =>
   record('TopicRecord', 0, { name, topicId: Buffer.alloc(16, name).toString('base64url') })
 const namesOf = (quorum: MetadataQuorum) => [...quorum.loader.image.topics.byName.keys()].sort()
 
-/** Activates a controller on the quorum, registers broker 1 with it, and sends that broker's first heartbeat. */
+/**
+ * Activates a controller on the quorum, registers broker 1 with the controller, and sends that broker's first
+ * heartbeat.
+ */
 async function live(quorum: MetadataQuorum, system: Omit<System, 'network'>, life = 0) {
   const { loader } = quorum
   const kraftVersion = () => quorum.kraftVersion
@@ -324,8 +327,8 @@ t.test('pending calls settle when the quorum is closed or fails', async (t) => {
     const quorum = open(system, { onFailure: () => {} })
     const asked: Promise<unknown>[] = []
     quorum.onCommit(() => {
-      // The test needs calls that are still pending. These two are: this listener runs while Raft is processing a
-      // commit, so they have to wait until it has finished.
+      // The test needs calls that are still pending. This listener runs while Raft is processing a commit, so the two
+      // calls below stay pending until Raft has finished.
       asked.push(quorum.resign(), quorum.upgradeKRaftVersion(1, { validateOnly: false }))
       if (ending === 'failed') throw new Error('the listener failed')
       void quorum.close()

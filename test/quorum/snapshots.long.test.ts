@@ -179,7 +179,7 @@ t.test(
         const part = apiKey === 59 ? (answer as FetchSnapshotResponse).topics[0]!.partitions[0]! : undefined
         if (!isDamaging || part?.position !== 0) return answer
         damaged++
-        // Changes a bit of the first batch, so that its checksum no longer matches.
+        // Flip one bit in the first batch, so that the batch's checksum no longer matches.
         const unalignedRecords = Buffer.from(part.unalignedRecords)
         unalignedRecords[70]! ^= 1
         return {

@@ -81,7 +81,7 @@ export type Answer = SentApi['response'] | ErrorCode
 /** The result of a request to a node: its response, or NETWORK_EXCEPTION if the node crashed before responding. */
 export type Reply = ServedApi['response'] | ErrorCode
 
-/** A node that runs the Raft state machine on a log in memory, in the way that src/quorum runs it on disk. */
+/** A node that drives the Raft state machine as src/quorum does, but keeps its log in memory instead of on disk. */
 export class TestNode {
   readonly id: number
   readonly options: NodeOptions

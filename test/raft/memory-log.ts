@@ -143,7 +143,7 @@ export class MemoryLog implements LogView {
     return start ? JSON.parse(start.bytes.toString()) : []
   }
 
-  /** Removes the records that the latest snapshot contains. */
+  /** Removes from the log the records that are covered by the latest snapshot. */
   clean(): void {
     const { id, bytes } = this.snapshots.at(-1)!
     this.snapshots = [{ id, bytes }]

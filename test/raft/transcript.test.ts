@@ -4,8 +4,8 @@ import t from 'tap'
 import { Transcript } from './transcript.ts'
 
 /**
- * The folder of test scripts with their expected output. `REWRITE=1` writes the current output into the files, for
- * review.
+ * The folder of transcripts, each of which holds a test script and its expected output. Running with `REWRITE=1`
+ * replaces the expected output with the actual output, so that the changes can be reviewed.
  */
 const FOLDER = 'test/raft/transcripts'
 

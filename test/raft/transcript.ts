@@ -238,7 +238,7 @@ function text(value: unknown): string {
   return `{${fields.join(' ')}}`
 }
 
-/** Formats the epoch and value of each record. For a chunk of a snapshot it returns only the size. */
+/** Formats the epoch and value of each record. If `bytes` is a chunk of a snapshot, only the chunk's size is shown. */
 function recordsText(bytes: Buffer): string {
   if (bytes.length === 0) return ''
   try {

@@ -11,9 +11,9 @@ const ENTRY = 'message NotesEntry { option map_entry = true; string key = 1; str
 const WITH_ENTRY = `syntax = "proto3"; message Order { repeated NotesEntry notes = 1; ${ENTRY} ${NESTED} }`
 const DESCRIPTOR = protobuf(TEXT).serialized()
 /**
- * A Protobuf record that clients decode in two different ways. It refers to its message type by position in the schema.
- * Some clients count the hidden type that protoc generates for a map field, and get `{"rate":1}`. Others skip that
- * type, and get `{"wrapped":true}`.
+ * A Protobuf record that clients decode in two different ways. The record identifies its message type by that type's
+ * position in the schema. When counting positions, some clients include the hidden type that protoc generates for a map
+ * field, and get `{"rate":1}`. Others skip the hidden type, and get `{"wrapped":true}`.
  */
 const RECORD = hex('00 00000001 04 00 02 08 01')
 const [TAX, GIFT] = ['{"rate":1}', '{"wrapped":true}']

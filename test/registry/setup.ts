@@ -2,8 +2,8 @@ import type { Test } from 'tap'
 import { type BrokerOptions, startBroker } from '../../src/library/start-broker.ts'
 
 /**
- * Returns an Avro record schema with string fields of these names. A field gets a default value if its name ends with
- * `?`.
+ * Returns an Avro record schema with one string field for each name in `fields`. A field gets a default value if its
+ * name ends with `?`.
  */
 export const record = (name: string, ...fields: string[]): string =>
   JSON.stringify({

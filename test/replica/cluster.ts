@@ -528,7 +528,7 @@ const configRecord = (
   value: { resourceType, resourceName, name, value },
 })
 
-/** A time span that allows enough fetch rounds for all followers to learn the high watermark. */
+/** A wait that is long enough for all followers to learn the high watermark, which takes several rounds of fetching. */
 export const ROUNDS_MS = 2_000
 
 /** Returns a cluster with topic t (three replicas, min.insync.replicas 2), led by broker 1 and fully in sync. */

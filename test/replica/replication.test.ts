@@ -63,8 +63,8 @@ t.test('a diverged log is truncated correctly after several leader epochs in whi
   const c = await clusterWithTopic()
   await c.settled(c.append(['a'], { acks: 1 }))
   await c.run(ROUNDS_MS)
-  // Make broker 3's log diverge: as leader in epoch 1, it appends a record that is never replicated. It then stays
-  // offline until epoch 4.
+  // Make broker 3's log diverge. As leader in epoch 1, broker 3 appends a record that is never replicated. The broker
+  // then stays offline until epoch 4.
   c.change({ leader: 3 })
   c.pause(1, 2)
   await c.settled(c.append(['of epoch 1'], { acks: 1 }))

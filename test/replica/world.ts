@@ -77,8 +77,8 @@ export async function loadLogs(options: WorldOptions) {
 }
 
 /**
- * A test fixture that runs a replica manager with an in-memory disk and a manual clock. Tests drive it by applying
- * metadata records.
+ * A test fixture that runs a replica manager with an in-memory disk and a manual clock. Tests drive the replica manager
+ * by applying metadata records.
  */
 export class World {
   readonly time: ManualTime

@@ -203,8 +203,8 @@ t.test(
         const authorizer = authorizerOf(acls, { allowsUnlisted })
         for (const operation of ['READ', 'WRITE'] as const) {
           const somewhere = all.some((name) => naive(acls, name, operation, allowsUnlisted))
-          // The expected result comes from trying sample topic names, none of which starts with `*`. It may therefore
-          // be wrong if an ACL has the prefix `*`, so skip that case.
+          // Skip the check if an ACL has the prefix `*`. The expected result may be wrong in that case, because it is
+          // computed from sample topic names and none of those names starts with `*`.
           const starred = acls.some(({ patternType, resourceName }) => patternType === PREFIXED && resourceName === '*')
           if (!starred) t.equal(authorizer.isAllowedSomewhere(alice, operation, 'TOPIC'), somewhere)
         }

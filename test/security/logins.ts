@@ -11,7 +11,10 @@ export function withPassword(mechanism: string, user: string, password: string, 
   return { 'sasl.mechanism': mechanism, 'sasl.jaas.config': jaas }
 }
 
-/** Logs in with client properties. The connection closes at the end of the test. */
+/**
+ * Opens a connection and logs in, using the given Kafka client properties. The connection is closed at the end of the
+ * test.
+ */
 export async function logIn(t: Test, port: number, properties: Record<string, string>): Promise<Peer> {
   const system = createSystem()
   const login = clientLogin({ 'security.protocol': 'SASL_PLAINTEXT', ...properties }, system.random)

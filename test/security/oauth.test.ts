@@ -100,7 +100,10 @@ t.test('nodes and clients log in with tokens that the issuer has signed', async 
   await t.rejects(logIn(t, port, wrong), /no token from http:.*\/token: the server answered with HTTP status 401/)
 })
 
-/** Returns a function that validates a token with one key, at the time of `clock`. */
+/**
+ * Returns a function that validates tokens against the single key `jwk`. The function reads the current time from
+ * `clock`.
+ */
 function validatorWith(jwk: object, clock = new ManualTime(Date.now())) {
   const keys = { url: new URL('https://issuer/keys'), refreshMs: 60_000, backoffMs: 100, maxBackoffMs: 1000 }
   const validate = signedValidator(

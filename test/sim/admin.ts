@@ -21,8 +21,8 @@ const MAX_TOPICS = 4
 const VOTER_CHANGES = 3
 
 /**
- * Whether a topic that the administrator created still exists. It is 'unknown' if the last request about the topic got
- * no response.
+ * Whether a topic that the administrator created still exists. The value is 'unknown' if the last request about the
+ * topic got no response.
  */
 type Existence = 'there' | 'gone' | 'unknown'
 
@@ -32,7 +32,7 @@ export interface AdminOptions {
   readonly brokers: number
   readonly replicationFactor: number
   readonly pauseMs: number
-  /** Changes the voters of the quorum. It is undefined for a static quorum. */
+  /** The helper that changes the quorum's voters, or undefined if the quorum is static. */
   readonly voters?: Voters | undefined
 }
 

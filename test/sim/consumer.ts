@@ -44,8 +44,8 @@ export interface ConsumerOptions {
    */
   readonly epoch?: number
   /**
-   * Setting this callback makes the consumer use read_committed. It is called for each record, except those of aborted
-   * transactions.
+   * Called for each record that is not part of an aborted transaction. Setting this callback makes the consumer use
+   * read_committed.
    */
   readonly onCommitted?: (offset: number, value: string) => void
   /**
@@ -114,8 +114,8 @@ export class Consumer {
   async poll(): Promise<void> {
     const leader = await this.#client.findLeader(this.topic, this.partition, () => !this.#stopped)
     if (leader === undefined) return
-    // The consumer has already seen a newer leader epoch, so this metadata is stale. That happens when it comes from a
-    // broker that is cut off from the cluster.
+    // The consumer has already seen a newer leader epoch, so this metadata is stale. A broker that is cut off from the
+    // cluster can return such metadata.
     if (leader.epoch < this.epoch) return this.#client.refresh()
     if (leader.topicId !== this.#topicId) this.#begin(leader.topicId)
     const code = await this.step(leader)

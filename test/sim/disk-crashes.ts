@@ -7,8 +7,8 @@ import type { TopicPlan } from './workload.ts'
 import type { World } from './world.ts'
 
 /**
- * The broker configs for a simulation run that crashes nodes at disk operations. They make the brokers change their
- * files often, and keep the number of partitions small.
+ * The broker configs for a simulation run that crashes nodes at disk operations. These configs keep the number of
+ * partitions small, and make the brokers change their files often.
  */
 export const DISK_CRASH_FLAGS = {
   'log.initial.task.delay.ms': '500',
@@ -68,14 +68,14 @@ export const AIMS = {
   metadata: { begins: /^(rename|remove) .*__cluster_metadata/, span: 8 },
 } as const satisfies Record<string, Aim>
 
-/** Makes a simulated crash happen at one of the disk operations of log recovery, during the node's next start. */
+/** Makes the node crash during its next start, at one of the disk operations that recover its logs. */
 export const RECOVERY: Aim = { begins: /^lock /, span: 80 }
 
 const POWER_FAILURES = ['synced', 'journaled', 'partial'] as const
 
 /**
- * Returns whether the simulator may kill this node. It must wait while another node is recovering from data loss,
- * because a second fault could lose acknowledged records.
+ * Returns whether the simulator may kill this node. The simulator must wait while another node is recovering from data
+ * loss, because a second fault could lose acknowledged records.
  */
 const mayKill = ({ nodes }: World, node: SimNode): boolean => nodes.every((other) => other === node || !other.unclean)
 

@@ -18,8 +18,9 @@ const WAIT_LIMIT_MS = 20_000
 const MAX_PAUSE_MS = 15_000
 
 /**
- * Runs a scripted sequence of faults from time to time. It first pauses the random faults and waits until all replicas
- * are in sync. The script yields conditions to wait for, which are checked after every simulation step.
+ * Runs a scripted sequence of faults from time to time. Before starting a script, the runner pauses the random faults
+ * and waits until all replicas are in sync. The script yields the conditions that it wants to wait for, and the runner
+ * checks them after every simulation step.
  */
 export class FaultScriptRunner implements Checker {
   readonly #world: World

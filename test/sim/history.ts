@@ -1,13 +1,13 @@
 import { must } from './violation.ts'
 
-/** Records of one partition that clients have written or read. */
+/** Tracks the records that clients have written to or read from one partition. */
 export class PartitionHistory {
   readonly name: string
-  /** Values acknowledged with acks=all, by offset. */
+  /** Maps the offset of each record that was acknowledged with acks=all to the record's value. */
   readonly acknowledged = new Map<number, string>()
   /** The time at which each record was first sent, by offset. Only some producers record this time. */
   readonly sentMs = new Map<number, number>()
-  /** Values read by any consumer, by offset. */
+  /** Maps each offset that a consumer has read to the record value found there. */
   readonly read = new Map<number, string>()
 
   constructor(name: string) {

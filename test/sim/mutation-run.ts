@@ -25,8 +25,8 @@ export interface MutationOptions {
 const REPOSITORY = resolve(import.meta.dirname, '../../..')
 
 /**
- * Tests the simulator itself. It inserts each bug from mutations.ts into a copy of the program, and simulates that copy
- * with different seeds until a run fails. Returns true if every bug is found.
+ * Tests the simulator itself. Each bug from mutations.ts is inserted into a copy of the program, and that copy is
+ * simulated with different seeds until a run fails. Returns true if every bug is found.
  */
 export async function runMutations(options: MutationOptions): Promise<boolean> {
   const { names } = options

@@ -213,8 +213,8 @@ export class Nemesis {
   }
 
   /**
-   * Makes the node crash at a chosen disk operation, and restarts it. The node may crash again while it recovers or
-   * truncates its logs.
+   * Crashes the node at a chosen disk operation, and then restarts the node. The node may crash again during log
+   * recovery or truncation.
    */
   #crashAtDiskOperation(node: SimNode, aim = pickAim(this.#random)): undefined {
     const random = this.#random
@@ -330,7 +330,7 @@ export class Nemesis {
     return () => this.#heal([[a, b]])
   }
 
-  /** Cuts a node off from the other nodes, or from the active controller. Clients still reach it. */
+  /** Cuts a node off from the other nodes, or from the active controller. Clients can still reach the isolated node. */
   #isolate(): () => void {
     return this.#cutOff(this.#node())
   }
@@ -383,7 +383,10 @@ export class Nemesis {
     }
   }
 
-  /** Makes disk writes fail, wholly or after some bytes. The node halts, and is restarted once the disk works again. */
+  /**
+   * Makes disk writes fail, either immediately or after a partial write. The node halts, and is restarted once the disk
+   * works again.
+   */
   #failWrites(node: SimNode): (() => void) | undefined {
     if (node.state === 'down' || node.hasBrokenDir || !this.#mayKill()) return undefined
     const code = this.#random.below(2) === 0 ? 'ENOSPC' : 'EIO'

@@ -28,14 +28,14 @@ export interface NodeSystemOptions {
 }
 
 /**
- * Added to every timer, so that a rounding error never makes it fire early. Code that wakes just before its deadline
- * would set the timer again, and could do so forever.
+ * Added to every timer's delay, so that a rounding error never makes the timer fire early. Code that wakes just before
+ * its deadline would set the timer again, and could do so forever.
  */
 const ROUNDING_MS = 1e-6
 
 /**
- * Simulates the operating system of one machine. Its clock drifts, its disk has latency, and it holds back all
- * callbacks while the process is paused.
+ * Simulates the operating system of one machine. The clock drifts, the disk has latency, and all callbacks are held
+ * back while the process is paused.
  */
 export class NodeSystem implements System {
   readonly clock: Clock
@@ -140,8 +140,8 @@ class PausableSocket implements Socket {
 }
 
 /**
- * Returns a disk that delays its asynchronous operations. An operation takes effect only after its delay, so a crash in
- * the meantime loses it.
+ * Returns a disk that delays its asynchronous operations. An operation takes effect only after the delay, and is lost
+ * if the node crashes before then.
  */
 function slowDisk({ disk, host, renaming }: NodeSystemOptions, wait: () => Promise<void>): Disk {
   return {

@@ -33,8 +33,8 @@ export class PausableCalls {
   }
 
   /**
-   * True if the simulated process crashed in the middle of a call. The simulator cannot interrupt that call, so
-   * whatever it still sends must be dropped.
+   * True if the simulated process crashed while one of its callbacks was running. The simulator cannot interrupt the
+   * callback, so anything that the callback sends after the crash must be dropped.
    */
   get isHalted(): boolean {
     return this.#isHalted

@@ -28,7 +28,9 @@ export interface PoolOptions {
   readonly tasks: Iterable<SeedTask>
   /** The path of the compiled script that each worker runs. */
   readonly worker?: string
-  /** Called when the simulation run for a seed has finished. If it returns true, no further runs are started. */
+  /**
+   * Called when the simulation run for a seed has finished. If this callback returns true, no further runs are started.
+   */
   report(report: SeedReport): boolean
 }
 

@@ -51,8 +51,8 @@ export const RETRIABLE: readonly ErrorCode[] = [
 ]
 
 /**
- * A simulated producer that writes to one partition. It records each acknowledged record, so that the simulator can
- * later check that none was lost.
+ * A simulated producer that writes to one partition. The producer keeps track of every acknowledged record, so that the
+ * simulator can later check that none was lost.
  */
 export class Producer {
   readonly options: ProducerOptions
@@ -180,8 +180,8 @@ export class Producer {
 
   /**
    * Returns true if a batch may be in the log even though its retry was rejected. After loading a producer snapshot, a
-   * broker can recognize a duplicate only of the producer's last batch. A duplicate of an older batch gets
-   * OUT_OF_ORDER_SEQUENCE_NUMBER.
+   * broker remembers only the producer's last batch. A retry of an older batch is then not recognized as a duplicate,
+   * and gets OUT_OF_ORDER_SEQUENCE_NUMBER.
    */
   #isOutcomeUnknown({ tries }: Batch, code: ErrorCode | undefined): boolean {
     return code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && tries > 1 && this.options.window > 1

@@ -19,7 +19,8 @@ import type { World } from './world.ts'
 const META_FILE = 'meta.properties'
 /**
  * The delay between attempts to restore a broken log directory. The node may have created a new directory at the same
- * path. Restoring would overwrite it, so other nodes first need time to replicate its records.
+ * path, which the restore would overwrite. The delay gives other nodes time to replicate the records in that new
+ * directory.
  */
 const COPYING_MS = 500
 /** The time limit for a controlled shutdown. A node that takes longer is killed. */
@@ -88,14 +89,14 @@ export class SimNode {
   /** Synced end offset of the metadata log when the node last went down. */
   #syncedMetadataEnd = 0
   /**
-   * The log directory that an injected fault has made unusable, with its directory id and a function that restores it.
-   * It is undefined if no directory is broken.
+   * The log directory that an injected fault has made unusable, with its id and a function that restores the directory.
+   * The field is undefined if no directory is broken.
    */
   #broken: { readonly dir: string; readonly id: string | undefined; repair(): void } | undefined
   bootCount = 0
   /**
-   * Called before each change of the disk. If it returns a kind of crash, the node crashes in that way before the
-   * change is made.
+   * Called before each operation that changes the disk. To crash the node before that operation, the callback returns
+   * the kind of crash.
    */
   crashBefore: ((operation: DiskOperation) => Crash | undefined) | undefined
   readonly #world: World
@@ -157,7 +158,7 @@ export class SimNode {
     return dir !== this.dirs[0] || !this.flags['process.roles']!.includes('controller')
   }
 
-  /** Id of the directory with the metadata log; undefined if it was never formatted. */
+  /** The id of the directory that holds the metadata log, or undefined if that directory was never formatted. */
   get directoryId(): string | undefined {
     return this.idOf(this.dirs[0]!)
   }
@@ -169,7 +170,7 @@ export class SimNode {
     return decodeMetaProperties(this.disk.readFile(file)).directoryId ?? undefined
   }
 
-  /** True if a log directory is unusable, or the disk fails writes. */
+  /** True if a log directory is unusable, or if writes to the disk fail. */
   get hasBrokenDir(): boolean {
     return this.#broken !== undefined || this.disk.hook !== undefined
   }
@@ -188,8 +189,8 @@ export class SimNode {
   repairDir(): void {
     if (this.#broken === undefined) return
     const { dir, id, repair } = this.#broken
-    // The node may have recreated the broken directory with a new id, so read the id again. Skip that while `disk.hook`
-    // injects I/O errors, since they prevent the node from recreating the directory.
+    // The node may have recreated the broken directory with a new id, so read the id again. There is no need to do so
+    // while `disk.hook` injects I/O errors, because the errors prevent the node from recreating the directory.
     const newId = this.disk.hook === undefined ? this.idOf(dir) : id
     const needsNew = newId !== id && this.#isNeeded(newId)
     // The node has replaced the broken log directory with a new one, and each of the two may hold records that exist
@@ -203,8 +204,8 @@ export class SimNode {
       return
     }
     this.#broken = undefined
-    // The node has already replaced the broken log directory, and the new one may hold the only copy of some records.
-    // Restoring the old directory would overwrite them.
+    // The node has already replaced the broken log directory, and the new directory may hold the only copy of some
+    // records. Keep the new directory, because restoring the old one would destroy those records.
     if (needsNew) {
       this.#note(`keeps the new ${dir}`)
       return
@@ -328,8 +329,8 @@ export class SimNode {
   }
 
   /**
-   * Kills the node. `kill('written')` simulates a process crash, which even unsynced data survives. The other kinds
-   * simulate a power loss, so the node's peers do not even get a connection reset.
+   * Kills the node. `kill('written')` simulates a process crash, so all written data survives, even if it was not
+   * synced. The other kinds simulate a power loss, so the node's peers do not even get a connection reset.
    */
   kill(kind: CrashKind): void {
     if (this.state === 'down') return

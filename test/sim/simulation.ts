@@ -21,8 +21,8 @@ import { World } from './world.ts'
  */
 const PROGRESS_WITHIN_MS = 60_000
 /**
- * The time limit for the final verification. It is long, since share consumers may still have thousands of records to
- * acknowledge.
+ * The time limit for the final verification. The limit is generous, since share consumers may still have thousands of
+ * records to acknowledge.
  */
 const VERIFIED_WITHIN_MS = 300_000
 const LOOK_EVERY_MS = 250
@@ -34,13 +34,13 @@ export interface SimulationOptions {
    * additional time.
    */
   readonly minutes: number
-  /** The number of brokers. By default the seed chooses 3 to 5. */
+  /** The number of brokers. By default, a number from 3 to 5 is chosen at random from the seed. */
   readonly brokers?: number | undefined
   /** Adds transactional producers and read_committed consumers. By default, half of the seeds include them. */
   readonly transactions?: boolean
   /**
-   * If true, the simulation includes topics with retention and compaction. Otherwise this is chosen at random from the
-   * seed, with a 50% chance.
+   * If true, the simulation includes topics with retention and compaction. Otherwise the random seed decides, and half
+   * of the runs include such topics.
    */
   readonly cleanup?: boolean
   /**
@@ -71,8 +71,9 @@ export interface Outcome {
 }
 
 /**
- * Runs one simulation, which is fully determined by its seed. It starts a cluster, and injects faults while clients use
- * the cluster. It then ends the faults, and verifies that the cluster recovers and has lost no acknowledged record.
+ * Runs one simulation, which is fully determined by its seed. The simulation starts a cluster and injects faults while
+ * clients use the cluster. Finally, the simulation ends the faults, and verifies that the cluster recovers and has lost
+ * no acknowledged record.
  */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const { seed, brokers, groups: isLight = false, diskCrashes = false, keepAll = false } = options

@@ -7,8 +7,8 @@ import type { World } from './world.ts'
 const METADATA_TOPIC = '__cluster_metadata'
 
 /**
- * The error codes that the simulator accepts when it adds or removes a voter (KIP-853). They mean success, a retriable
- * failure, or that there was nothing to change.
+ * The error codes that the simulator accepts when it adds or removes a voter (KIP-853). Each code means that the
+ * request succeeded, can be retried, or had nothing to change.
  */
 const USUAL: readonly ErrorCode[] = [
   ErrorCode.NONE,
@@ -24,13 +24,14 @@ interface Replica {
   readonly replicaDirectoryId: string
 }
 
-/** Adds and removes voters of the metadata quorum (KIP-853), one at a time, through any broker. */
+/** Adds and removes voters of the metadata quorum (KIP-853), one at a time. The requests may be sent to any broker. */
 export class Voters {
   readonly #world: World
   readonly #client: ClusterClient
   /**
-   * True if this run plans to destroy a voter's disk, and stays true until that voter is removed. Random voter changes
-   * are suspended meanwhile: combined with the lost disk, they could cost the quorum its majority.
+   * If this run plans to destroy a voter's disk, this flag is true until that voter has been removed. Meanwhile, the
+   * voter set is not changed at random, because such a change together with the lost disk could cost the quorum its
+   * majority.
    */
   #awaitsLoss: boolean
 
@@ -66,9 +67,9 @@ export class Voters {
   }
 
   /**
-   * Returns whether this replica's disk has been lost, which means that it can never vote. The simulator must check
-   * this itself before adding a voter (KIP-853). The leader would accept the dead replica, because it remembers
-   * observers for an hour after their last fetch.
+   * Returns whether this replica has lost its disk, and so can never vote. The simulator must check for a lost disk
+   * before adding a voter (KIP-853). The leader remembers observers for at least five minutes after their last fetch,
+   * and so would accept the dead replica.
    */
   #isLost({ replicaDirectoryId }: Replica): boolean {
     return this.#world.nodes.some(({ lostDirectoryId }) => lostDirectoryId === replicaDirectoryId)

@@ -221,8 +221,8 @@ export class Workload {
       { acks: 1, idempotent: false, window: 1 },
     ]
     // Pick a kind for the partition's second producer. An index past the end of `kinds` means that there is no second
-    // producer. Simulations with transactions never have one, because a non-idempotent producer's duplicates would fail
-    // their checks.
+    // producer. Simulations with transactions never have a second producer, because duplicates from a non-idempotent
+    // producer would fail the transaction checks.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     // The first producer of a partition is always idempotent.
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]

@@ -8,7 +8,10 @@ import { sleep } from './waiting.ts'
  */
 const SHOWN_WITHIN_MS = 10_000
 
-/** Checks that partition 0 of the topic has exactly these records, after the high watermark has caught up. */
+/**
+ * Waits for the high watermark to catch up, and then checks that partition 0 of the topic contains exactly the records
+ * in `wanted`.
+ */
 export async function checkRecords(
   client: ClusterClient,
   checks: Checks,

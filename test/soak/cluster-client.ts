@@ -44,7 +44,7 @@ export class ClusterClient {
     this.#nodes = nodes
   }
 
-  /** Returns the connection to a node. Reconnects if it was closed. */
+  /** Returns the connection to a node, reconnecting if the previous connection has closed. */
   async peer(id: number): Promise<Peer> {
     let peer = this.#peers.get(id)
     if (peer === undefined || (await peer.catch(() => undefined))?.closed !== false) {
@@ -134,7 +134,10 @@ export class ClusterClient {
     return (await this.partitions([topic])).find((partition) => partition.index === index)!
   }
 
-  /** Waits until, in the metadata of every running broker, all replicas of these topics (null for all) are in sync. */
+  /**
+   * Waits until every running broker reports that all replicas of these topics are in sync. If `topics` is null, all
+   * topics are checked.
+   */
   async waitForIsr(topics: readonly string[] | null): Promise<void> {
     const isInSync = (all: readonly PartitionState[]) =>
       all.length > 0 && all.every(({ isr, replicas, leader }) => leader >= 0 && isr.length === replicas.length)
@@ -189,7 +192,7 @@ export class ClusterClient {
     return { errorCode, highWatermark: Number(highWatermark), stored, next }
   }
 
-  /** Reads the partition from its start up to the high watermark, from its current leader. */
+  /** Reads all of a partition's records, up to the high watermark, from the current leader. */
   async readAll(topic: string, index: number): Promise<Stored[]> {
     const all: Stored[] = []
     const deadline = performance.now() + READ_WITHIN_MS

@@ -8,7 +8,7 @@ import { Probe } from './probe.ts'
 import { Tail } from './tail.ts'
 import { sleep, spread, until } from './waiting.ts'
 
-/** Settings with which three brokers tolerate the loss of one. */
+/** Settings that let a three-broker cluster tolerate the loss of one broker. */
 export const REPLICATED = {
   'min.insync.replicas': '2',
   'default.replication.factor': '3',
@@ -24,8 +24,9 @@ const DOWN_MS = 7000
 
 /**
  * Kills a node of a three-broker cluster with SIGKILL every few seconds, while three kinds of clients write with
- * acks=all and min.insync.replicas=2. At the end it kills and restarts all nodes at once. No acknowledged record may be
- * lost, and no record of an idempotent producer may be duplicated. It reports how long partitions were unavailable.
+ * acks=all and min.insync.replicas=2. At the end, all nodes are killed and restarted at once. No acknowledged record
+ * may be lost, and no record of an idempotent producer may be duplicated. The test also reports how long partitions
+ * were unavailable.
  */
 export function clusterSoak(run: SoakRun): Promise<Outcome> {
   return inEachLayout(run, CONFIG, (nodes, checks) => killAround(run, nodes, checks, run.minutes / run.layouts.length))

@@ -9,7 +9,10 @@ import { Probe } from './probe.ts'
 import { sleep, spread, until } from './waiting.ts'
 
 const PARTITIONS = 3
-/** Once all replicas are in sync, the test waits a random time of up to this long before it kills the next node. */
+/**
+ * The maximum length of the random pause before the next node is killed. The pause begins once all replicas are in
+ * sync.
+ */
 const PAUSE_MS = 300
 
 /**

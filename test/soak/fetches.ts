@@ -21,7 +21,8 @@ const CONFIG = {
 }
 const SEGMENTS = { 'segment.bytes': '8000000' }
 /**
- * The broker that stays up while the other two take turns to fail. It hosts the topics whose segments the test deletes.
+ * The broker that stays up while the other two brokers fail in turn. This broker hosts the topics whose segments the
+ * test deletes.
  */
 const STEADY_BROKER = 3
 /** Enough batches to exceed both a log's in-memory cache and a socket's buffers. */
@@ -53,8 +54,8 @@ class FetchesSoak {
   #checkedBytes = 0
   #truncations = 0
   /**
-   * A slow consumer can force the broker to keep a deleted segment file open. This records for which kinds of topic,
-   * such as `compacted`, the test has seen that happen.
+   * The kinds of topic, such as `compacted`, for which the test has seen the broker keep a deleted segment file open
+   * for a slow consumer.
    */
   readonly #heldOpen = new Set<string>()
 
@@ -137,7 +138,7 @@ class FetchesSoak {
   }
 
   /**
-   * Sends a Fetch, and reads its response only after `pause` has resolved. In one of five cases, chosen at random, it
+   * Sends a Fetch, and reads the response only after `pause` has resolved. One time in five, at random, the client
    * disconnects instead of reading the response.
    */
   #readSlowly(id: number, topic: CheckedTopic, offset: number, pause: Promise<unknown>): Promise<void> {

@@ -11,8 +11,8 @@ import { Probe } from './probe.ts'
 import { sleep, spread } from './waiting.ts'
 
 /**
- * The test's network namespaces share a name prefix. This environment variable passes it to the child process that runs
- * the clients.
+ * The names of the test's network namespaces all start with the same prefix. This environment variable passes the
+ * prefix to the child process that runs the clients.
  */
 const PREFIX_VARIABLE = 'ODRADEK_SOAK_NAMESPACE'
 const PARTITIONS = 3

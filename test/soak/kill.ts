@@ -15,7 +15,7 @@ import { offsetAt, verifyFrom } from './verify.ts'
 import { sleep, within } from './waiting.ts'
 
 const REPORT_EVERY = 20
-/** After this time without an acknowledgement the test fails. */
+/** The test fails if no acknowledgement arrives for this long. */
 const STALLED_MS = 60_000
 const START_WITHIN_MS = 60_000
 const MAX_ACKNOWLEDGMENTS = 250

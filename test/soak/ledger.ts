@@ -25,8 +25,8 @@ export class Ledger {
   }
 
   /**
-   * Creates the next `count` records for a partition. Each partition's records are numbered consecutively. Returns
-   * their values, and the serial number of the first new record.
+   * Creates the next `count` records for a partition, and returns their values and the serial number of the first
+   * record. Serial numbers are consecutive within each partition.
    */
   take(partition: number, count: number): { first: number; values: string[] } {
     const first = this.#next[partition]!

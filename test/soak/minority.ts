@@ -9,8 +9,8 @@ const TOPIC = 'orders'
 const ACKS_ONE = 50
 
 /**
- * Kills two of three brokers. Checks which writes the remaining broker accepts and what consumers can read, and that no
- * record is lost after the killed brokers have restarted.
+ * Kills two of three brokers, and checks which writes the remaining broker accepts and what consumers can read. Then
+ * restarts the killed brokers, and checks that no record is lost.
  */
 export function minoritySoak(run: SoakRun): Promise<Outcome> {
   const config = { ...SOAK_TIMES, 'min.insync.replicas': '2', 'replica.lag.time.max.ms': '3000' }

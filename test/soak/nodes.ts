@@ -110,7 +110,7 @@ export class SoakNode {
     return this.roles.includes('broker')
   }
 
-  /** The id of the node's current process, or of its last process if it is down. */
+  /** The id of the node's current process, or of its last process if the node is down. */
   get pid(): number {
     return this.#program!.child.pid!
   }

@@ -46,8 +46,8 @@ export class Checks {
 }
 
 /**
- * Starts the nodes, runs `soak` on the nodes, and then terminates the nodes. If `start` or `soak` throws, the exception
- * is recorded as a failed check.
+ * Starts the nodes, runs `soak` on them, and then terminates them. If `start` or `soak` throws, the exception is
+ * recorded as a failed check.
  */
 export async function withNodes(
   { keep }: SoakRun,

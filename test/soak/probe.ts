@@ -35,8 +35,8 @@ export class Probe {
   }
 
   /**
-   * Returns how long the partition was unavailable: the time from `sinceMs` until it first acknowledged a newly sent
-   * request. Returns undefined if it never did.
+   * Returns how long the partition was unavailable after `sinceMs`. The outage ends as soon as a request sent at or
+   * after `sinceMs` is acknowledged. Returns undefined if no such request was acknowledged.
    */
   unavailableMs(partition: number, sinceMs: number): number | undefined {
     const next = this.#answers[partition]!.find(({ answeredMs, sentMs }) => answeredMs > sinceMs && sentMs >= sinceMs)

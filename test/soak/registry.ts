@@ -30,7 +30,8 @@ interface Registered {
 }
 
 /**
- * A client for the schema registries of three nodes. It remembers the schema registrations that they have acknowledged.
+ * A client for the schema registries of three nodes. The client remembers every schema registration that was
+ * acknowledged.
  */
 class Registries {
   /** The registry's URL by node id. The port changes with each start. */
@@ -186,8 +187,7 @@ async function failUnderLoad(nodes: Nodes, registries: Registries, faults: numbe
 
 /**
  * Checks that a former leader of `_schemas` does not answer "not found" for recently registered schemas. The lookups
- * are sent while its process is paused, so they are waiting when it wakes up with stale state.
- *
+ * are sent while the former leader is paused, so that they are already queued when that node resumes with stale state.
  * @param leader the former leader, which the caller must already have paused
  * @param unreachable nodes to pause during the check, so that the former leader cannot learn of its successor
  */
@@ -208,8 +208,8 @@ async function askFormerLeader(
 /** Resolves when compaction has removed the records of deleted schemas from all replicas. */
 async function compact(nodes: Nodes, registries: Registries): Promise<void> {
   const remains = async () => {
-    // The cleaner skips the active segment of `_schemas`, so make it roll. Any append does that once the segment is
-    // older than `log.roll.ms`, which is one second here. This request appends a record.
+    // The cleaner skips the active segment of `_schemas`, so append a record to make that segment roll. An append rolls
+    // the segment if the segment is older than `log.roll.ms`, which is one second here.
     await registries.ask('PUT', '/config/other', { compatibility: 'FULL' })
     return nodes.all.filter(({ id }) => {
       const folder = join(nodes.dir, `node-${id}`, '_schemas-0')

@@ -8,7 +8,7 @@ import { spread, until } from './waiting.ts'
 
 const PARTITIONS = 6
 
-/** Restarts all nodes one after the other under load. No application that uses kafkajs may see an error. */
+/** Restarts all nodes one after the other under load. Applications that use kafkajs must not see any error. */
 export function rollingSoak(run: SoakRun): Promise<Outcome> {
   // The cluster keeps the default timeouts. Shorter timeouts only help to detect a killed broker sooner, and this test
   // stops every broker cleanly.

@@ -4,10 +4,12 @@ import type { ClusterClient, Stored } from './cluster-client.ts'
 import { expect } from './content.ts'
 import { sleep } from './waiting.ts'
 
-/** Reads a topic continuously from the current leaders. Records that it has read must never change or disappear. */
+/**
+ * Reads a topic continuously from the current leaders. Once a record has been read, it must never change or disappear.
+ */
 export class Tail {
   readonly topic: string
-  /** Values read, by partition and offset. */
+  /** The record values read so far, indexed as `seen[partition][offset]`. */
   readonly seen: string[][]
   readonly #client: ClusterClient
   #running: Promise<unknown> | undefined

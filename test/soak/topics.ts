@@ -18,7 +18,7 @@ export class SoakTopics {
   readonly #random: SeededRandom
   readonly #existing = new Map<string, Known>()
   readonly #deleted = new Set<string>()
-  /** Topics whose last request got no response: they may exist or not. */
+  /** The topics that may or may not exist, because the last request about them got no response. */
   readonly #unsure = new Set<string>()
   #next = 0
 

@@ -90,8 +90,9 @@ async function measureRow(both: readonly Contender[], clients: Clients, { rounds
 }
 
 /**
- * Runs the clients in parallel for `seconds`. `steps` has one function per client, which is called in a loop. A
- * client's last call may finish after the deadline, so its rate is computed from the time it actually ran.
+ * Runs the clients in parallel for `seconds`. `steps` has one function per client, and each function is called in a
+ * loop. The last call may finish after the deadline, so each client's rate is computed from how long that client
+ * actually ran.
  */
 async function runFor(seconds: number, cluster: Cluster, steps: readonly Step[]): Promise<Figures> {
   cluster.failures = 0

@@ -69,9 +69,8 @@ export class Cluster {
   }
 
   /**
-   * Generates `count` group ids or transactional ids that share a coordinator node. It asks FindCoordinator about
-   * candidate ids until enough of them match.
-   *
+   * Generates `count` group ids or transactional ids that share a coordinator node. Candidate ids are looked up with
+   * FindCoordinator until enough of them map to that node.
    * @param role the type of coordinator
    * @param suffix appended to an id to form its FindCoordinator key. For share groups, this is `:topicId:partition`.
    */

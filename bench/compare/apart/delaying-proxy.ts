@@ -6,7 +6,9 @@ export interface DelayingProxy {
   close(): void
 }
 
-/** Starts a TCP proxy on loopback that delays the bytes of each direction. It does not limit the bandwidth. */
+/**
+ * Starts a TCP proxy on loopback that delays the traffic in both directions. The proxy does not limit the bandwidth.
+ */
 export async function startDelayingProxy(targetPort: number, delayMs: number): Promise<DelayingProxy> {
   const sockets = new Set<Socket>()
   const relay = (from: Socket, to: Socket) => {

@@ -120,7 +120,7 @@ const joinWithNames = (connection: Connection, groupOf: (member: number) => stri
     return connection.call(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, request)
   })
 
-/** Makes members join classic groups. The subscription of each member names 90,000 topics. */
+/** Adds members to classic groups. Each member subscribes to 90,000 topics. */
 function classicGroups(connection: Connection): Promise<string> {
   const names = namesOf(90_000, (index) => `\0\x08${String(index).padStart(8)}`)
   const metadata = Buffer.from(`\0\0\0\0\0\0${names.join('')}`)

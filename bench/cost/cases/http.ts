@@ -4,7 +4,10 @@ import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts
 import type { StartedBroker } from '../../child.ts'
 import { type CostCase, errorOfRequest, tally } from '../case.ts'
 
-/** These benchmark cases send HTTP requests with large bodies, and make the web console show expensive records. */
+/**
+ * These benchmark cases send HTTP requests with large bodies, and make the web console show records that are expensive
+ * to process.
+ */
 
 const MIB = 1024 * 1024
 const flags = ['--topic', 't:4', '--console', '0', '--controls', '0', '--schema-registry', '0']
@@ -32,8 +35,8 @@ const toConsole = (record: string): Post => ['console', '/api/topics/t/records',
 const toControls = (records: string): Post => ['controls', '/topics/t/messages', `{"records":${records}}`]
 
 /**
- * Returns a benchmark case that produces `records` as one gzip batch, and then sends the web console concurrent
- * requests to search, download and replay them.
+ * Returns a benchmark case that produces `records` as one gzip batch. The case then searches, downloads and replays
+ * those records through concurrent requests to the web console.
  */
 const shownInConsole = (records: () => Partial<RecordInput>[]): CostCase => ({
   flags,

@@ -104,8 +104,8 @@ export function errorIn(response: unknown): number {
 }
 
 /**
- * Searches `value`, a part of a response, recursively for an error code. `found` is the code from the parts already
- * searched, or 0.
+ * Recursively searches a part of a response (`value`) for an error code. `found` is the error code from the parts
+ * already searched, or 0 if there was none.
  */
 function errorAfter(found: number, value: unknown): number {
   const isFinal = found !== 0 && found !== ErrorCode.OPERATION_NOT_ATTEMPTED

@@ -33,8 +33,8 @@ export const MODULUS = 2_147_483_647
 export type Wait = (
   hit: Promise<void>,
   /**
-   * Called to build the error message if the wait times out. `state` says how many requests the fault has affected.
-   * `cause` suggests why that is fewer than expected.
+   * Called to build the error message if the wait for the injected fault times out. `state` says how many requests the
+   * fault has affected. `cause` suggests why that number is lower than expected.
    */
   progress: () => readonly [state: string, cause: string | undefined],
   options: HitOptions,
@@ -49,7 +49,7 @@ interface Definition {
   readonly options: FaultOptions
 }
 
-/** A fault that a test has injected. It decides which requests it affects, and counts them. */
+/** A fault that a test has injected. This class decides which requests the fault affects, and counts those requests. */
 export class ActiveFault implements Fault {
   readonly id: number
   readonly description: string
@@ -99,8 +99,8 @@ export class ActiveFault implements Fault {
   }
 
   /**
-   * Wraps the request handler `run`. The wrapper writes the injected error into those topics or partitions of the
-   * response that the fault matches.
+   * Wraps the request handler `run`. The wrapper edits the response, so that each topic or partition that matches the
+   * fault reports the injected error.
    */
   marking(run: Run, code: ErrorCode, nameOf: NameOf): Run {
     return async (handler, request, context) => {
@@ -138,11 +138,11 @@ export class ActiveFault implements Fault {
 
   /**
    * Called for each request that matches the fault's filters. Decides at random, with the configured probability,
-   * whether to inject the fault. If so, counts a hit and returns true.
+   * whether to inject the fault. Returns true and counts a hit if the fault is to be injected.
    */
   strike(): boolean {
     const { probability = 1, times = Number.POSITIVE_INFINITY } = this.#options
-    // The fault may have ended since the request matched it, for example during an injected delay.
+    // The fault may have ended after the request matched it, for example during an injected delay.
     if (this.#hasEnded || this.#nextRandom() >= probability) return false
     this.hits++
     for (const waiting of this.#waiting) if (this.hits >= waiting.times) waiting.resolve()

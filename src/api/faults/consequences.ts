@@ -32,8 +32,8 @@ export function errorInVersion({ key }: Handler, code: ErrorCode, context: Reque
 
 /**
  * Gives an injected error the side effects that the real error would have:
- * - UNKNOWN_MEMBER_ID: the member is removed from its group. Otherwise the group would keep waiting for it after the
- *   client had rejoined under a new id.
+ * - UNKNOWN_MEMBER_ID: the member is removed from its group. Otherwise the group would keep waiting for the old member
+ *   after the client had rejoined under a new id.
  * - A fatal transaction error: the transaction is aborted. Otherwise it would stay open and block read_committed
  *   consumers.
  */
@@ -46,7 +46,8 @@ export async function bringAbout({ key }: Handler, request: unknown, code: Error
   const id = transactionalId || v3AndBelowTransactionalId
   const isFenced = FENCED_SINCE.has(key) && FENCING_ERRORS.includes(code)
   if (id && (isFenced || (key === API_KEY.END_TXN && ENDED_ERRORS.includes(code)))) {
-    // InitProducerId for the same transactional id aborts the open transaction, as if a new producer had started.
+    // Abort the open transaction by sending InitProducerId for the same transactional id, as if a new producer had
+    // started.
     const successor = { transactionalId: id, transactionTimeoutMs: 1, producerId: -1n, producerEpoch: -1 }
     await call(API_KEY.INIT_PRODUCER_ID, successor)
   }

@@ -58,7 +58,7 @@ export interface Faults {
   ): Fault
   /** Delays the requests of an API by `delayMs` before they are handled. */
   delay<Api extends string>(api: CheckedName<Api, ApiName>, delayMs: number, options?: FaultOptions): Fault
-  /** Makes the broker close the client's connection when a request of this API arrives, instead of answering it. */
+  /** When a request of this API arrives, makes the broker close the client's connection instead of responding. */
   disconnect<Api extends string>(api: CheckedName<Api, ApiName>, options?: FaultOptions): Fault
   /** Returns the faults that are in effect. */
   list(): readonly Fault[]

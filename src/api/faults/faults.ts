@@ -30,8 +30,8 @@ export interface FaultListeners {
   /** Called when `clear` removes a fault that has not affected any request. */
   onUnused(fault: Fault): void
   /**
-   * The function that waits when a test expects a fault to be triggered. It rejects after the test's timeout. Without a
-   * timeout, it keeps waiting and eventually logs a warning.
+   * Waits for a fault to be triggered, on behalf of a test. If the test has given a timeout, the promise rejects when
+   * that timeout expires. Otherwise the wait continues, and a warning is eventually logged.
    */
   readonly wait: Wait
 }
@@ -49,7 +49,7 @@ const FENCING: readonly number[] = [ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID
 /** Holds the faults that a test has injected, and applies them to incoming requests. */
 export class InjectedFaults implements Faults {
   #active: readonly ActiveFault[] = []
-  /** The newest faults by id, including faults that have ended. */
+  /** The most recently injected faults, keyed by id. Includes faults that have ended. */
   readonly #known = new Map<number, ActiveFault>()
   readonly #codes = new Set<number>()
   readonly #listeners: FaultListeners
@@ -135,8 +135,8 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
     return pass(others, fault.marking(run, effect.code, ports.nameOf), request, at)
   if (effect.kind === 'error' && isSharePartitionError(handler, effect.code, fault.isForTopic))
     return pass(others, run, request, { ...at, context: withShareError(fault, handler, context, effect.code) })
-  // A fault can be injected only into partitions that the request lists, and an incremental Fetch leaves some out. So
-  // tell the client that its fetch session has ended, which makes it send a full Fetch.
+  // A fault can be injected only into partitions that the request lists, and an incremental Fetch leaves some
+  // partitions out. So force the client to send a full Fetch, by reporting that its fetch session has ended.
   const complete = fault.isForPartitions(handler) ? withoutFetchSession(handler, request) : request
   if (complete === undefined) return FETCH_SESSION_ENDED
   const parts = fault.partsOf(handler, complete, ports.nameOf)
@@ -170,7 +170,8 @@ const API_KEYS: Readonly<Record<string, number>> = Object.fromEntries(API_TABLE.
 export const apiKeyOf = (api: string): number => known(API_KEYS, api, 'API')
 
 /**
- * Looks up a name in a table. An unknown name throws a TypeError that suggests the nearest name, or lists all names.
+ * Looks up a name in a table. Throws a TypeError if the name is unknown. The error message either suggests the closest
+ * match or lists all valid names.
  */
 function known(table: Readonly<Record<string, number>>, name: string, what: string): number {
   const value = Object.hasOwn(table, name) ? table[name] : undefined

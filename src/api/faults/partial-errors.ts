@@ -160,7 +160,7 @@ const isProduceTimeout = oneOf(ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND, Error
 export const isAfterAppend = ({ key }: Handler, code: ErrorCode): boolean =>
   key === ProduceRequest.key && isProduceTimeout(code)
 
-/** Returns whether an error of one partition makes the whole request of this API fail. */
+/** Returns whether, for this API, an error in one partition makes the whole request fail. */
 export const isAllOrNothing = ({ key }: Handler, { apiVersion }: RequestContext): boolean =>
   key === AddPartitionsToTxnRequest.key && apiVersion < FROM_BROKERS_SINCE
 

@@ -23,8 +23,8 @@ export const isSharePartitionError = ({ key }: Handler, code: ErrorCode, isForTo
   (key === API_KEY.SHARE_FETCH || key === API_KEY.SHARE_ACKNOWLEDGE) && (isForTopic || PARTITION_ERRORS.includes(code))
 
 /**
- * Injects a partition error into ShareFetch or ShareAcknowledge. It adds a `faultOf` function to the request context,
- * which the handler consults for each partition.
+ * Injects a partition error into ShareFetch or ShareAcknowledge by adding a `faultOf` function to the request context.
+ * The handler calls that function for each partition.
  */
 export function withShareError(
   fault: ActiveFault,

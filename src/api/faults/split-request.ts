@@ -7,7 +7,10 @@ type Fields = { readonly [name: string]: unknown }
 /** Returns whether a fault matches a partition. `partition` is undefined for a request that names only topics. */
 export type IsMeant = (topic: string, partition: number | undefined) => boolean
 
-/** Returns the name of a topic in a request. In newer API versions, the request contains only the topic's id. */
+/**
+ * Returns the name of a topic in a request. For newer API versions, the name has to be looked up, because the request
+ * contains only the topic's id.
+ */
 export type NameOf = (topic: Fields) => string
 
 /** Names of the fields that identify a topic in a request. */
@@ -100,8 +103,8 @@ export function withoutFetchSession({ key }: Handler, request: unknown): unknown
 }
 
 /**
- * Turns off a Fetch request's wait for records, so that an injected error reaches the client at once. Other requests
- * are returned unchanged.
+ * Returns a copy of a Fetch request that does not wait for records, so that an injected error reaches the client at
+ * once. Other requests are returned unchanged.
  */
 export const atOnce = ({ key }: Handler, request: unknown): unknown =>
   key === FetchRequest.key ? { ...(request as FetchRequest), ...NO_WAIT } : request

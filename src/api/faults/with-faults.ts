@@ -16,8 +16,8 @@ export function withFaults(respond: Respond, faults: InjectedFaults, services: S
     if (faults.isEmpty) return respond(decoded)
     const { incoming } = decoded
     const run: Run = (handler, request, context) => {
-      // Requests are forwarded to the controller as raw bytes. So if a fault has removed topics from the decoded
-      // request, it must be encoded again.
+      // Requests are forwarded to the controller as raw bytes, so a request must be encoded again if a fault has
+      // removed topics from it.
       const isIntact = request === decoded.request || !handler.forwarded
       const frame = isIntact ? incoming.frame : encodeRequest(handler, incoming.header, request)
       return respond({ handler, request, incoming: { ...incoming, frame }, context })

@@ -23,7 +23,7 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   }
 }
 
-/** Appends an item, and drops the oldest item of a full list. */
+/** Appends an item to the list. If the list is full, the oldest item is dropped. */
 export function pushBounded<Item>(list: Item[], item: Item, maxLength: number): void {
   if (list.push(item) > maxLength) list.shift()
 }

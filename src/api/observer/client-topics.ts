@@ -4,10 +4,13 @@ import type { ClientConnection } from '../../base/request.ts'
 import type { Right } from '../authorize.ts'
 import { pushBounded } from './bounded.ts'
 
-/** The maximum number of topics that are tracked for one client. Written and read topics are counted separately. */
+/**
+ * The maximum number of topics that are tracked for one client. The limit applies separately to the topics that the
+ * client writes to and the topics that it reads from.
+ */
 const MAX_TOPICS = 100
 /**
- * Detects an application that creates a new producer for every send. The sign is 20 Produce requests in a row within a
+ * An application is assumed to create a new producer for every send if it makes 20 Produce requests in a row within a
  * minute, each on a new connection.
  */
 const SINGLE_USE = { requests: 20, withinMs: 60_000 }

@@ -18,8 +18,8 @@ const MAX_CLIENTS = 1000
 const MAX_FAILURES = 20
 const MAX_UNKNOWN_TOPICS = 10
 /**
- * A client that keeps looking up a leader or coordinator probably cannot connect to it. The threshold is 4 look-ups in
- * 5 seconds, which is high enough that periodic health checks do not reach it.
+ * A client that keeps looking up a leader or coordinator probably cannot connect to that broker. The threshold for
+ * suspecting this is 4 look-ups in 5 seconds, which is more than periodic health checks make.
  */
 const SEARCH = { requests: 4, withinMs: 5000 }
 
@@ -176,14 +176,14 @@ const isVisible = ({ topic, groupId, transactionalId }: Failure, may: Rights): b
   (transactionalId === undefined || may.transactionalId(transactionalId))
 
 /**
- * Keeps a history of each client, for diagnostics. A history lasts as long as its client is connected. For the
- * MAX_CLIENTS newest clients, it is also kept after they disconnect.
+ * Keeps a history of each client, for diagnostics. A history lasts as long as its client is connected. The histories of
+ * the MAX_CLIENTS newest clients are kept even after those clients disconnect.
  */
 export class ClientHistories {
   readonly #recent = new BoundedMap<string, ClientHistory>(MAX_CLIENTS)
   /**
-   * The history of each connection's client. This keeps a connected client's history alive even after it has been
-   * evicted from the cache of recent clients.
+   * Maps each connection to the history of its client. While a client is connected, this map keeps the history alive,
+   * even if the client has been evicted from the cache of recent clients.
    */
   readonly #ofConnection = new WeakMap<ClientConnection, { clientId: string | null; history: ClientHistory }>()
 

@@ -43,8 +43,8 @@ export class EarlyAcks {
   readonly #byPartition = new BoundedMap<string, EarlyAck[]>(MAX_PARTITIONS)
 
   /**
-   * Remembers the records that were acknowledged before being replicated, so that the broker can report their loss
-   * later. This runs for every Produce response with acks=1, so it must be cheap.
+   * Remembers the records that were acknowledged before being replicated, so that the broker can report them if they
+   * are later lost. This method runs for every Produce response with acks=1, so it must be cheap.
    */
   answered(
     { topicData }: ProduceRequest,

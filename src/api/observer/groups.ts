@@ -14,7 +14,8 @@ const MINUTE_MS = 60_000
 /** A group is considered to be in a crash loop once a consumer has left and quickly rejoined this many times. */
 const CRASH_LOOP_RETURNS = 2
 /**
- * One crash can make several members drop out of a group. Dropouts within this time of the first count as one incident.
+ * One crash can make several members drop out of a group. Dropouts are therefore counted as one incident for this long
+ * after the first dropout.
  */
 const SAME_DROPOUT_MS = 5000
 /** Matches the messages with which the group coordinator removes a member that has missed a deadline. */
@@ -30,7 +31,7 @@ interface GroupHistory {
   /** The last time at which a member of the group sent a heartbeat, joined or left. */
   activeMs: number
   changedMs: number
-  /** The time at which a member last left the group. The next join resets it to undefined. */
+  /** The time at which a member last left the group. The next join resets this field to undefined. */
   leftMs?: number | undefined
   /**
    * How often a member's departure was followed by a join within a minute. A high count suggests a consumer in a crash
@@ -153,9 +154,9 @@ export class GroupHistories {
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {
-    // The group was inactive for over a minute, so give it time to make progress before reporting it as stalled. The
-    // exception is a group whose consumers keep crashing and rejoining. If it got more time on every return, its stall
-    // would never be reported.
+    // The group was inactive for over a minute, so give it time to make progress before reporting it as stalled. Give
+    // no extra time if the group's consumers keep crashing and rejoining, because such a group would then never be
+    // reported.
     if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
     group.returns = 0
   } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++

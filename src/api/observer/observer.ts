@@ -24,7 +24,7 @@ const SAMPLE_MS = 60_000
 const MAX_AUTO_CREATED = 1000
 
 export interface ObserverOptions {
-  /** The broker's clock, which also supplies record timestamps. A test may set it forward. */
+  /** The broker's clock, which also supplies record timestamps. A test may advance this clock. */
   readonly clock: Clock
   readonly timers: Timers
   image(): MetadataImage
@@ -65,7 +65,8 @@ export class Observer {
   #truncations = new Truncations()
   readonly #earlyAcks: EarlyAcks
   /**
-   * The timer that periodically samples the offsets of the partitions. It starts with the first request of a client.
+   * The timer that periodically samples the offsets of the partitions. The timer starts when the first client request
+   * arrives.
    */
   #sampler: Timer | undefined
   #isClosed = false
@@ -77,8 +78,8 @@ export class Observer {
   }
 
   /**
-   * Notes a request and its response, which is null if the request has none. This runs for every request, so it must be
-   * cheap.
+   * Records a request and its response. `response` is null if the request gets no response. This method runs for every
+   * request, so it must be cheap.
    */
   answered(incoming: IncomingRequest, request: unknown, response: unknown): void {
     if (isFromNode(incoming.connection)) return
@@ -139,7 +140,7 @@ export class Observer {
     this.#clients.of(clientId, connection, nowMs).loginFailed(loginFailure(reason), nowMs)
   }
 
-  /** Notes that a topic was created because this client asked for its metadata. */
+  /** Notes that a topic was created automatically because this client asked for the topic's metadata. */
   autoCreated(topic: string, clientId: string): void {
     const { image, clock } = this.#options
     const topicId = image().topics.byName.get(topic)?.id

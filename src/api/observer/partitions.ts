@@ -12,8 +12,8 @@ const MAX_CLIENTS = 8
 
 class PartitionHistory {
   /**
-   * Used to detect that the partition's first consumer started at the end, and so skipped all existing records. Maps
-   * each client id to the end offset that it got from ListOffsets.
+   * Maps each client id to the end offset that the client got from ListOffsets. These offsets reveal whether the
+   * partition's first consumer started at the end and so skipped all existing records.
    */
   ends: Map<string, number> | undefined = undefined
   isFetched = false
@@ -31,7 +31,7 @@ class PartitionHistory {
    * The pending compaction, if any. It became due at the time `sinceMs`, and must cover the log up to the offset `to`.
    */
   due: { readonly to: number; readonly sinceMs: number } | undefined = undefined
-  /** For each replica that is out of the ISR, the time when this broker first noticed that. */
+  /** Maps each replica that is out of the ISR to the time when this broker first noticed its absence. */
   outOfSync: Map<number, number> | undefined = undefined
 }
 
@@ -94,8 +94,8 @@ export class PartitionHistories {
     const history = this.#of(partition)
     const { samples } = history
     if (history.isFetched && samples.at(-1)?.end !== end) samples.push({ atMs, end })
-    // Detecting stalled consumers requires the last stable offset of STALL_MS ago. Keep the last sample taken by then,
-    // and drop the ones before it.
+    // To detect stalled consumers, the broker must know what the last stable offset was STALL_MS ago. Keep the newest
+    // sample that is at least that old, and drop all older samples.
     while (samples.length > 1 && atMs - samples[1]!.atMs >= STALL_MS) samples.shift()
     if (!log.config['cleanup.policy'].includes('compact')) history.due = undefined
     else if (history.due === undefined || compactedTo(log) >= history.due.to) {
@@ -121,7 +121,10 @@ export class PartitionHistories {
     return history.outOfSync
   }
 
-  /** Returns what was observed about a partition, for `src/findings` to diagnose; undefined if nothing was observed. */
+  /**
+   * Returns what the broker has observed about a partition, or undefined if it has observed nothing. The checks in
+   * `src/findings` use this data to diagnose problems.
+   */
   evidence(partition: Partition, isCleanerOn: boolean, nowMs: number): PartitionEvidence | undefined {
     const { log, topic, index } = partition
     const history = this.#histories.get(log)

@@ -32,7 +32,10 @@ const READ_COMMITTED = 1
 const LATEST = -1n
 const MAX_ADDRESSES = 5
 
-/** Returns the name of a topic that a request gives by name or id; undefined if the topic does not exist. */
+/**
+ * Returns the name of a topic, which a request may identify either by name or by id. Returns undefined if the topic
+ * does not exist.
+ */
 function nameOf({ broker }: Exchange, name: string | undefined, topicId?: string): string | undefined {
   const { topics } = broker.image()
   return (name ? topics.byName.get(name) : topics.byId.get(topicId ?? ''))?.name
@@ -116,9 +119,9 @@ export const READERS = new Map<number, (request: never, response: never, exchang
     for (const { errorCode, name } of topics)
       if (errorCode === UNKNOWN_TOPIC_OR_PARTITION && name)
         exchange.histories.client.askedForUnknown(name, exchange.nowMs)
-    // Remember which broker addresses the client was given. If it then sends nothing but Metadata requests, it probably
-    // cannot reach them. Checking `allowAutoTopicCreation` excludes admin clients, which never set that flag and often
-    // need nothing but metadata.
+    // Remember which broker addresses the client was given. A client that then sends nothing but Metadata requests
+    // probably cannot reach those addresses. Checking `allowAutoTopicCreation` excludes admin clients, which never set
+    // that flag and often need nothing but metadata.
     if (request.allowAutoTopicCreation && exchange.error === NONE) sentTo(brokers, exchange)
   }),
 

@@ -4,13 +4,13 @@ import type { Failure } from './failure.ts'
 
 const MAX_REFUSALS = 20
 /**
- * Matches the names of fencing errors. Unlike other errors, these are not forgotten when the client's next request
- * succeeds. The fenced producer may share its client id with the producer that replaced it, whose successes would hide
- * the problem.
+ * Matches the names of fencing errors. Unlike other errors, a fencing error stays on record when the client's next
+ * request succeeds. That request may come from a replacement producer with the same client id, so its success does not
+ * mean that the problem is gone.
  */
 const FENCING = /FENCED$|^INVALID_PRODUCER_EPOCH$/
 
-/** Counts how often in a row the requests of one client have failed in the same way. */
+/** Counts how many times in a row a client's requests have failed in the same way. */
 export class Refusals {
   readonly #series = new BoundedMap<string, Refusal>(MAX_REFUSALS)
 

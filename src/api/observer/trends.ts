@@ -26,8 +26,8 @@ export interface TrendOptions {
 }
 
 /**
- * Samples a broker's offsets every few seconds, so that the web console can chart the last minutes as soon as a user
- * opens it.
+ * Samples a broker's offsets every few seconds, so that charts of the last few minutes are ready as soon as a user
+ * opens the web console.
  */
 export class OffsetTrends {
   readonly #options: TrendOptions

@@ -9,7 +9,7 @@ const MAX_TRUNCATIONS = 200
 export class Truncations {
   readonly #recent: TruncationEvidence[] = []
 
-  /** Records which acknowledged records a follower is about to lose by truncating its log to `offset`. */
+  /** Notes which acknowledged records a follower will lose when it truncates its log to `offset`. */
   add(follower: Partition, offset: number, acks: EarlyAcks, remembersRestarts: boolean, atMs: number): void {
     const { topic, index: partition, highWatermark, loadedEnd, log } = follower
     const note = (
@@ -27,8 +27,8 @@ export class Truncations {
     for (const { from, to, records, clientId } of acks.inLog(follower, unreplicated))
       note('acks=1', from, to, records, clientId)
     // Some of the truncated records may date from before the broker's last restart. The broker no longer knows whether
-    // it acknowledged them with acks=1, so report them as 'unknown'. Only brokers in test clusters remember that across
-    // a restart.
+    // it acknowledged them with acks=1, so report them as 'unknown'. Only brokers in test clusters remember their
+    // acknowledgements across a restart.
     if (!remembersRestarts) note('unknown', unreplicated, loadedEnd)
   }
 

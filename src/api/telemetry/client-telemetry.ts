@@ -202,8 +202,9 @@ export class ClientTelemetry {
 }
 
 /**
- * Returns whether a client's stored metrics can be dropped. A client that disconnects will report to another broker, so
- * its metrics are dropped at once. A terminating client will never report again, so its metrics stay until they expire.
+ * Returns whether a client's stored metrics can be dropped. Metrics are normally dropped as soon as the client
+ * disconnects, because the client will report to another broker. If the client has announced that it is terminating, no
+ * other broker will get a report, so the metrics are kept until they expire.
  */
 const isGone = ({ expiresMs, connection, isTerminating }: Client, nowMs: number): boolean =>
   nowMs >= expiresMs || (connection.isOpen === false && !isTerminating)

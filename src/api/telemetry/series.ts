@@ -2,8 +2,8 @@ import type { DataPoint } from '../../../protocol/otlp-metrics.ts'
 import type { Metric, Sample } from '../../base/metrics.ts'
 
 /**
- * The maximum number of different label names of one metric, counted over all clients. The limit bounds the time that
- * it takes to format the metric for Prometheus.
+ * How many different label names one metric may have, across all clients. The limit bounds the time needed to format
+ * the metric for Prometheus.
  */
 const MAX_LABELS = 32
 /** The estimated memory use of one Prometheus time series in bytes, not counting its strings. */
@@ -34,8 +34,8 @@ export function seriesOf(point: DataPoint, ofClient: Readonly<Record<string, str
 const sanitized = (name: string): string => name.replace(/\W/g, '_')
 
 /**
- * Groups series into metrics by name. The first series of a metric decides its type. A later series is left out if it
- * has another type, or if it would give the metric more than MAX_LABELS label names.
+ * Groups time series into metrics by name. Each metric takes its type from its first series. A later series is left out
+ * if it has a different type, or if adding it would give the metric more than MAX_LABELS label names.
  */
 export function metricsOf(all: Iterable<Series>): Metric[] {
   const byName = new Map<string, { type: Metric['type']; labelNames: Set<string>; samples: Sample[] }>()

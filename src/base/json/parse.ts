@@ -16,8 +16,8 @@ const WORDS = [true, false, null]
 
 export interface JsonOptions {
   /**
-   * Creates the error for the parser to throw. Put the input's name before `problem` to get a full sentence, such as
-   * "The schema" + " is not JSON: ...".
+   * Creates the error for the parser to throw. `problem` is the end of a sentence, such as "is not JSON: ...". The
+   * callback should begin the sentence with a name for the input, such as "The schema".
    */
   fail(problem: string): Error
   /** The maximum nesting depth of arrays and objects. */
@@ -25,8 +25,8 @@ export interface JsonOptions {
   /** If true, Java-style comments may appear between tokens. */
   readonly allowsComments?: boolean
   /**
-   * If given, the parser fills this map with the line number at which each array and object begins. It does so only if
-   * the text has several lines.
+   * If this map is given and the text has more than one line, the parser fills the map with the line number at which
+   * each array and object begins.
    */
   readonly lines?: Map<Json, number> | undefined
 }
@@ -122,8 +122,8 @@ class Parser {
   }
 
   /**
-   * Tries `pattern`, which must have the flag `y`, at the current position. If it matches, skips the matched text and
-   * returns true.
+   * Tries to match `pattern` at the current position. On a match, skips the matched text and returns true. The pattern
+   * must have the sticky flag `y`.
    */
   #skip(pattern: RegExp): boolean {
     pattern.lastIndex = this.#at

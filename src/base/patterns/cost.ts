@@ -16,8 +16,8 @@ const UNICODE_CLASS = { parse: 200, copy: 20 }
 /** Parsing a named class such as `\W` or `[:alpha:]` costs as much as this many literal characters in a pattern. */
 const NAMED_CLASS = 8
 /**
- * Parameters for the cost of a case-insensitive range such as `(?i)[a-z]`. RE2 must look up the other case of every
- * character in the range.
+ * Parameters for estimating the cost of a case-insensitive range such as `(?i)[a-z]`. The cost grows with the range,
+ * because RE2 must look up the uppercase or lowercase counterpart of every character in the range.
  */
 const FOLDING = { charactersPerUnit: 10, lastCodePoint: 0x1e943 }
 /**
@@ -58,8 +58,8 @@ class CostScanner {
   #group: OpenGroup = { cost: 0, last: 0, isEmpty: true }
   #at = 0
   /**
-   * The estimated cost of parsing the pattern. Repeat counts do not multiply it: the `x` in `x{100}` is parsed only
-   * once.
+   * The estimated cost of parsing the pattern. Repetition does not increase this cost: the `x` in `x{100}` is parsed
+   * only once.
    */
   #parseCost = 0
   #ignoresCase = false
@@ -129,8 +129,8 @@ class CostScanner {
   }
 
   /**
-   * Reads a character class up to its closing bracket, and returns its cost. A repetition after the class, such as
-   * `{3}`, is not included.
+   * Reads a character class up to its closing bracket, and returns the cost of the class. The cost does not include a
+   * repetition that follows the class, such as `{3}`.
    */
   #classCost(): number {
     let cost = 1

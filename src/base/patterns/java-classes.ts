@@ -54,8 +54,8 @@ export function escapedClass(letter: string): CodePoints | undefined {
 }
 
 /**
- * Returns the code points that `\p{name}` matches; undefined for an unknown name, and for Unicode blocks such as
- * `InGreek`.
+ * Returns the code points that `\p{name}` matches. Returns undefined if the name is unknown or refers to a Unicode
+ * block, such as `InGreek`.
  */
 export function namedClass(name: string): CodePoints | undefined {
   if (Object.hasOwn(POSIX, name)) return codePointsOf(POSIX[name]!)

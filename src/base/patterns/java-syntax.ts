@@ -147,9 +147,9 @@ class Translator {
   }
 
   /**
-   * Translates a Java regex anchor, or the line break matcher `\R`. In Java, `$` and `\Z` also match before a line
-   * break at the very end of the text. The translated `\Z` does not match there. The translated `$` does so only with
-   * the flag `m`.
+   * Translates a Java regex anchor, or the line break matcher `\R`. The translation is not exact. In Java, `$` and `\Z`
+   * also match before a line break at the very end of the text. The translated `\Z` never matches there, and the
+   * translated `$` matches there only with the flag `m`.
    */
   #anchor(token: string): string {
     if (token === '\\R') return `(?:\\r\\n|${classOf(escapedClass('v')!)})`
@@ -196,8 +196,8 @@ class Translator {
   }
 
   /**
-   * Parses one member of a character class: a nested class, a predefined class, a single character or, if `mayBeRange`
-   * is true, a range. Returns its code points.
+   * Parses one member of a character class, and returns the code points that the member matches. A member is a nested
+   * class, a predefined class, a single character or, if `mayBeRange` is true, a range.
    */
   #member(depth: number, mayBeRange: boolean): CodePoints {
     const set = this.#take(/\[/y) ? this.#brackets(deeper(depth)) : (this.#predefined() ?? this.#range(mayBeRange))

@@ -1,12 +1,12 @@
 import { createRequire } from 'node:module'
 import type * as Re2 from 're2js'
 
-/** Limit for the memory of all compiled patterns of a thread. */
+/** The limit on the total memory that compiled patterns may use in one thread. */
 const MAX_BYTES = 32 * 1024 * 1024
 const PROGRAM_BYTES = 4096
 /**
- * Multiply a pattern's complexity score (`patternCost`) by this to estimate its memory use once compiled. The estimate
- * includes the buffers that RE2 keeps after a match.
+ * The estimated memory use of a compiled pattern, in bytes per point of its complexity score (`patternCost`). The
+ * estimate includes the buffers that RE2 keeps after a match.
  */
 const BYTES_PER_COST = 250
 

@@ -6,8 +6,9 @@ import { type Lock, takeLock } from './lock.ts'
 
 export const TEMPORARY_PREFIX = 'odradek-'
 /**
- * Odradek 0.2.0 marks its temporary directories with this file. Remove it from any directory that the user wants to
- * keep. Otherwise a 0.2.0 process on the same machine could delete the directory as abandoned.
+ * Odradek 0.2.0 marks its temporary directories with this file. The file must be removed from any directory that the
+ * user wants to keep. Otherwise a 0.2.0 process on the same machine could consider the directory abandoned and delete
+ * it.
  */
 const OLD_MARKER = '.odradek-temporary'
 const WRITABLE_BY_OTHERS = 0o022
@@ -47,9 +48,9 @@ async function removeIfAbandoned(dir: string): Promise<void> {
 }
 
 /**
- * Makes sure that the user's data directory is never cleaned up automatically. It may be, or lie inside, a temporary
- * directory that a killed process left behind. In that case, this deletes the file that marks that directory as
- * temporary.
+ * Makes sure that the user's data directory is never cleaned up automatically. The user may have chosen a temporary
+ * directory that a killed process left behind, or a path inside one. In that case, this function deletes the file that
+ * marks the directory as temporary.
  */
 export function keepDirectory(dataDir: string): void {
   for (let dir = fs.realpathSync(dataDir); dir !== dirname(dir); dir = dirname(dir)) {

@@ -26,7 +26,7 @@ const COLD_MS = 1000
 /** The output buffer of mincore(2), which sets one byte per page to say whether the page is in the page cache. */
 let pageStates: Buffer | undefined
 
-/** Finds out with mincore(2) which bytes of an open file can be read without waiting for the disk. */
+/** Uses mincore(2) to find out which bytes of an open file can be read without waiting for the disk. */
 export class CachedPages {
   readonly #fd: number
   #from = 0
@@ -35,8 +35,8 @@ export class CachedPages {
   #missedMs = Number.NEGATIVE_INFINITY
 
   /**
-   * `fd` must be open for writing. For a file that the process neither owns nor may write, mincore(2) pretends that
-   * every page is cached.
+   * `fd` must be open for writing, because mincore(2) reports every page as cached if the process neither owns the file
+   * nor has permission to write to it.
    */
   constructor(fd: number) {
     this.#fd = fd

@@ -8,8 +8,8 @@ import fs from 'node:fs'
 const SHARES = { connections: 5 / 8, segmentFiles: 1 / 8 }
 
 /**
- * The limit of open files that is assumed if the real limit is unknown. The C runtime on Windows allows this many open
- * files. Sockets do not count towards that Windows limit.
+ * The open-file limit to assume if the real limit is unknown. The value is the limit of the C runtime on Windows, which
+ * does not count sockets.
  */
 const ASSUMED_FILES = 8192
 
@@ -20,8 +20,9 @@ const REFILL_AFTER_MS = 1000
 let limit: number | undefined
 
 /**
- * Returns the limit of open descriptors, or Infinity if there is none or it is unknown. Node raises the soft limit to
- * the hard limit at its start.
+ * Returns how many file descriptors the process may have open, or Infinity if the limit is unknown or there is no
+ * limit. The soft and hard limits need not be told apart, because Node raises the soft limit to the hard limit at
+ * startup.
  */
 function descriptorLimit(): number {
   limit ??= process.platform === 'win32' ? Number.POSITIVE_INFINITY : (limitInProc() ?? limitOfShell())
@@ -86,8 +87,8 @@ export function keepSpareDescriptors(): void {
 
 /**
  * If `error` means "out of file descriptors" (EMFILE or ENFILE), closes one of the spare descriptors that the process
- * holds for this emergency. Returns true if it freed one, so that the caller can retry instead of reporting a disk
- * failure.
+ * holds for this emergency. Returns true if a descriptor was freed, in which case the caller can retry instead of
+ * reporting a disk failure.
  */
 export function hasFreedDescriptor(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException

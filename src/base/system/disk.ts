@@ -12,8 +12,8 @@ import { isTemporary } from './temporary-directory.ts'
 import { loopTurn } from './time.ts'
 
 /**
- * Returns a `Disk` for the file systems of this machine. It skips fsync inside the directories that this process has
- * created with `makeTemporaryDirectory`, because their data need not survive a crash.
+ * Returns a `Disk` for the file systems of this machine. The `Disk` skips fsync inside the directories that this
+ * process has created with `makeTemporaryDirectory`, because temporary data need not survive a crash.
  */
 export function createSystemDisk(): Disk {
   keepSpareDescriptors()
@@ -104,8 +104,8 @@ class SystemDisk implements Disk {
   }
 
   syncDir(dir: string): void {
-    // Windows cannot open a directory for fsync. It does not need to, because NTFS journals changes to directory
-    // entries.
+    // Windows cannot open a directory for fsync. The sync is not needed on Windows anyway, because NTFS journals
+    // changes to directory entries.
     if (process.platform === 'win32' || isTemporary(dir)) return
     attempt('sync directory', dir, () => {
       const fd = fs.openSync(dir, 'r')
@@ -138,8 +138,8 @@ class SystemDisk implements Disk {
 }
 
 /**
- * Creates a directory and its missing parents. Node's recursive mkdir would hang below /proc, where nothing can be
- * created.
+ * Creates a directory and its missing parents. Node's recursive mkdir is not used, because it hangs on paths under
+ * /proc, where nothing can be created.
  */
 function makeDirs(dir: string): void {
   try {

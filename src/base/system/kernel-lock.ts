@@ -44,8 +44,8 @@ export function tryKernelLock(fd: number): KernelLockResult {
  * is that version 1.6.0 of the package crashes Node 20.
  */
 function loadBinding(): Binding | null {
-  // The native addon needs Node's libuv and, on Linux, glibc. On Deno, Bun or musl it would load, but crash the process
-  // on the first call. So do not load it there.
+  // Do not load the native addon on Deno, Bun or musl. The addon needs Node's libuv and, on Linux, glibc. Without them,
+  // the addon would still load, but the first call to it would crash the process.
   if ('deno' in process.versions || 'bun' in process.versions) return null
   try {
     if (usesMusl()) return null

@@ -66,12 +66,13 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   const isHere = holder.boot === self.boot && (self.boot !== '' || holder.host === self.host)
   if (isHere && lockIsFree && holder.kernel) return 'gone'
   // The lock holder's pid is meaningful only on the same machine and in the same pid namespace (`pids`). Lock files
-  // from Odradek 0.1.0 do not name a namespace, so assume that of this process.
+  // from Odradek 0.1.0 do not name a namespace. For those files, assume that the holder is in the same namespace as
+  // this process.
   if (isHere && (holder.pids ?? self.pids) === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
-    // A process with this pid exists. If the lock file records a start time, it matched above, so the process really is
-    // the lock's holder. Odradek 0.1.0 (which writes no `id`) offers nothing else to check, so there the pid has to be
-    // enough.
+    // A process with this pid exists. If the lock file records a start time, the check above has confirmed that time,
+    // so the process really holds the lock. For a lock file from Odradek 0.1.0, which has no `id`, no further check is
+    // possible, so the pid has to be enough.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
   // The pid did not show whether the lock's holder is alive. Returning 'unknown' makes the caller watch the lock file,
@@ -110,8 +111,9 @@ export function isAlive(pid: number): boolean {
 }
 
 /**
- * Returns the start time of a process, which is field 22 of /proc/<pid>/stat. Returns an empty string for a zombie
- * process. Fields are counted from the last closing parenthesis, because the program name before it may contain spaces.
+ * Returns the start time of a process, or an empty string for a zombie process. The start time is field 22 of
+ * /proc/<pid>/stat. The program name in that file is in parentheses and may contain spaces, so only the text after the
+ * last closing parenthesis is split into fields.
  */
 function startOf(pid: number): string {
   const stat = procFile(`/proc/${pid}/stat`)

@@ -5,9 +5,9 @@ import { type KernelLockResult, tryKernelLock } from './kernel-lock.ts'
 import { describeHolder, fcntlHolder, parseHolder, stateOf, thisProcess } from './lock-holder.ts'
 
 /**
- * An exclusive lock on a data directory. It uses the same lock file as Apache Kafka, in two ways:
- * - A kernel lock keeps out other processes and containers, including Apache Kafka. If the file system shares locks, it
- *   keeps out other machines too.
+ * An exclusive lock on a data directory. The lock file is the same as Apache Kafka's, and is used in two ways:
+ * - A kernel lock keeps out other processes and containers, including Apache Kafka. Other machines are kept out too, if
+ *   the file system shares locks between machines.
  * - As a fallback where kernel locks are unavailable, the owner writes its identity into the file and keeps refreshing
  *   the modification time.
  * On release, the file is emptied rather than deleted. Deleting it would allow two owners: one that still has the old
@@ -41,7 +41,8 @@ const MAX_ATTEMPTS = 8
 const OPEN_FLAGS = fs.constants.O_RDWR | fs.constants.O_CREAT | (fs.constants.O_NOFOLLOW ?? 0)
 
 /**
- * Takes an exclusive lock on a file. If another process holds it, throws a DiskError ELOCKED that names that process.
+ * Takes an exclusive lock on a file. If another process holds the lock, throws a DiskError with the code ELOCKED, whose
+ * message names that process.
  */
 export function takeLock(file: string, kernelLock = tryKernelLock): Lock {
   const result = tryLock(file, kernelLock)
@@ -50,8 +51,9 @@ export function takeLock(file: string, kernelLock = tryKernelLock): Lock {
 }
 
 /**
- * Waits until it is known whether the lock's holder is alive. Checking its pid usually settles that at once. If the pid
- * cannot be checked (on another machine, say), waits up to HOLDER_GONE_AFTER_MS for the holder to touch the lock file.
+ * Waits until it is known whether the process that holds the lock is alive. Checking the holder's pid usually gives the
+ * answer at once. If the pid cannot be checked (on another machine, say), this function waits up to
+ * HOLDER_GONE_AFTER_MS for the holder to touch the lock file.
  * @param onWait called once, when the waiting begins
  */
 export async function awaitLockState(
@@ -122,9 +124,9 @@ function refusalOf(file: string, content: string, modifiedMs: number, kernel: Ke
 }
 
 /**
- * Tracks how long each lock file's modification time has stayed the same. A lock's owner keeps touching the file to
- * show that it is alive. That is the only way to check an owner on another machine or in another container, since its
- * pid means nothing here.
+ * Tracks how long each lock file's modification time has stayed the same. A lock's owner keeps touching the file as a
+ * sign of life. For an owner on another machine or in another container, this is the only sign of life, because the
+ * owner's pid cannot be checked from here.
  */
 const watched = new Map<string, { modifiedMs: number; sinceMs: number }>()
 
@@ -155,8 +157,8 @@ function writeInPlace(file: string, fd: number, text: string): boolean {
 }
 
 /**
- * Takes the lock on a system without file locks, by doing a compare-and-swap on the lock file: if it still contains
- * `seen`, it is replaced by one that contains `text`. Returns false if another process took the lock first.
+ * Takes the lock on a system without file locks, using a compare-and-swap. If the lock file still contains `seen`, the
+ * file is replaced by a new file that contains `text`. Returns false if another process took the lock first.
  */
 function replace(file: string, seen: string, text: string): boolean {
   const [mine, aside] = [`${file}.${process.pid}`, `${file}.${process.pid}.stale`]
@@ -164,7 +166,7 @@ function replace(file: string, seen: string, text: string): boolean {
   try {
     unlessMissing(() => fs.renameSync(file, aside))
     // Check that the renamed file is really the stale lock file. Different content means that another process took the
-    // lock just before the rename, so put its file back.
+    // lock just before the rename, so put that process's lock file back.
     if (fs.existsSync(aside) && fs.readFileSync(aside, 'utf8') !== seen) {
       link(aside, file)
       return false

@@ -10,7 +10,7 @@ export interface LoggerSettings {
    * The output format: `text` writes readable lines, and `json` writes one object per line, with pino's field names.
    */
   format?: 'text' | 'json'
-  /** Receives each line with its newline. Default: standard error. */
+  /** Receives each log line, including the trailing newline. The default is standard error. */
   sink?: { write(line: string): unknown }
 }
 

@@ -14,13 +14,13 @@ import { portHolder } from './port-holder.ts'
 import { networkError, ReadTarget, SystemSocket } from './socket.ts'
 import { descriptorOf, provesHandleAccess, withOnread } from './socket-handle.ts'
 
-/** Number of open accepted connections of this process. */
+/** The number of incoming connections that this process currently has open. */
 let connections = 0
 /** The last time at which a connection was refused because file descriptors were running out. */
 let refusedMs = Number.NEGATIVE_INFINITY
 /**
- * Running out of file descriptors is reported once, not for every refused connection. It is reported again only after
- * this much time without refusals.
+ * A shortage of file descriptors is reported once, not for every refused connection. A new shortage is reported only if
+ * no connection has been refused for this long.
  */
 const SAME_SHORTAGE_MS = 60_000
 
@@ -35,8 +35,9 @@ export class SystemNetwork implements Network {
   #usesHandles = false
 
   /**
-   * Socket I/O is faster through Node's private socket handles than through its streams, but not every runtime supports
-   * these handles. `prove` tests whether they work here. It is called once, before the first listener starts.
+   * Socket I/O is faster through Node's private socket handles than through streams, but not every runtime supports the
+   * handles. `prove` is called once, before the first listener starts, to test whether the handles work in this
+   * runtime.
    */
   constructor(prove: () => Promise<boolean>) {
     this.#prove = prove

@@ -20,9 +20,10 @@ export function portHolder(port: number, tables = SOCKET_TABLES): string | undef
 }
 
 /**
- * Returns the sockets that listen on a port, each as `socket:[inode]`, the form that the links in /proc/<pid>/fd have.
- * `table` is a file such as /proc/net/tcp, with rows like `0: 0100007F:2384 00000000:0000 0A ... uid timeout inode`.
- * After the row number come the local address and port in hexadecimal, the peer's address, and the state.
+ * Returns the sockets that listen on a port. Each is formatted as `socket:[inode]`, to match the links in
+ * /proc/<pid>/fd. `table` is a file such as /proc/net/tcp, with rows like `0: 0100007F:2384 00000000:0000 0A ... uid
+ * timeout inode`. After the row number come the local address and port in hexadecimal, the peer's address, and the
+ * state.
  */
 function listeningInodes(table: string, port: number): string[] {
   const rows = readFileSync(table, 'utf8').split('\n').slice(1)

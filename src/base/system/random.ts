@@ -4,8 +4,8 @@ import type { Random } from '../random.ts'
 const WORDS = 1024
 
 /**
- * Random numbers from the operating system's cryptographic source. It uses the global Web Crypto object, because
- * loading node:crypto would take 3 ms.
+ * Provides random numbers from the operating system's cryptographic source. This class uses the global Web Crypto
+ * object, because loading node:crypto would take 3 ms.
  */
 class SystemRandom implements Random {
   readonly #words = new Uint32Array(WORDS)

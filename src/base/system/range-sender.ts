@@ -6,8 +6,9 @@ import { hasSendfile, sendfile, sendfileSync } from './sendfile.ts'
 import { afterRead, isShared } from './steps.ts'
 
 /**
- * When sendfile stops early, up to this many bytes are sent with an ordinary read and write instead. If the socket was
- * full, that write waits for it to drain. If there was an error, the read or write reports it.
+ * When sendfile stops early, up to this many bytes are sent with an ordinary read and write instead. If sendfile
+ * stopped because the socket was full, the write waits for the socket to drain. If sendfile hit an error, the read or
+ * write reports that error.
  */
 const COPIED_BYTES = 16 * 1024
 /**
@@ -37,8 +38,8 @@ export async function sendRange(
     position += bytes
     onSent(bytes)
   }
-  // Check this before every read and write. Once the socket has closed, both its descriptor and the file's may be
-  // invalid.
+  // Call `hasMore` before every read and write. Once the socket has closed, the descriptors of both the socket and the
+  // file may be invalid.
   const hasMore = () => position < end && !socket.destroyed
   if (socket.writableLength > 0) await write(socket, NOTHING)
   try {

@@ -21,8 +21,9 @@ const maxWaiting = (): number => Math.min(1000, maxSegmentFiles() / 2)
 const waiting: number[] = []
 
 /**
- * Removes a file without blocking the event loop for long. The slow part is freeing its space, which the operating
- * system puts off while the file is open. So a large file is opened, unlinked, and then closed in Node's thread pool.
+ * Removes a file without blocking the event loop for long. The slow part is freeing the disk space, which the operating
+ * system postpones as long as the file is open. So this function opens a large file before unlinking it, and then has
+ * Node's thread pool close the file.
  */
 export function removeFile(file: string): void {
   const fd = openIfLarge(file)

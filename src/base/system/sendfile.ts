@@ -23,8 +23,8 @@ export const hasSendfile = (): boolean => !isRefused && hasLibc()
  */
 export async function sendfile(socketFd: number, fileFd: number, position: number, length: number): Promise<number> {
   if (!hasSendfile()) return 0
-  // Give sendfile a duplicate of the socket's descriptor. Node closes a broken socket at once, and a new connection
-  // could then reuse the original descriptor number while sendfile still writes to it.
+  // Give sendfile a duplicate of the socket's descriptor. Node closes a broken socket at once, and a new connection can
+  // then reuse the descriptor number. Without the duplicate, sendfile could write to that new connection.
   const duplicate = callLibc(FCNTL, socketFd, F_DUPFD_CLOEXEC, 0)
   if (duplicate < 0) return 0
   try {

@@ -6,9 +6,8 @@ const PAUSES_MS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512]
 const SHARING_CODES = new Set(['EPERM', 'EBUSY', 'EACCES'])
 
 /**
- * Runs a rename or a removal, and retries it on Windows, where it fails while another program has the file open. The
- * pause before each retry blocks the event loop.
- *
+ * Renames or removes a file by calling `action`. On Windows, these operations fail while another program has the file
+ * open, so `action` is retried. The pause before each retry blocks the event loop.
  * @param mayWait is called after a failure, and returns whether to pause and retry
  */
 export function retryWhileShared(action: () => void, mayWait = () => true, platform = process.platform): void {

@@ -1,5 +1,5 @@
-// This file contains all uses of `net.Socket._handle`, which is private to Node (ADR 6). Call `provesHandleAccess`
-// first, to check that they work in this runtime.
+// This file contains all code that uses `net.Socket._handle`, which is private to Node (ADR 6). Call
+// `provesHandleAccess` first, to check that this code works in the current runtime.
 import { once } from 'node:events'
 import { fstatSync, writeSync } from 'node:fs'
 import net from 'node:net'
@@ -9,8 +9,8 @@ interface HandleHolder {
 }
 
 /**
- * The timeout of the self-test for Node's private socket handles. It is counted in timer ticks instead of milliseconds,
- * so that a blocked event loop cannot fail the test: even a long stall costs only one tick.
+ * The timeout of the self-test for Node's private socket handles. The timeout is counted in timer ticks instead of
+ * milliseconds, so that a blocked event loop cannot make the test fail: even a long stall counts as only one tick.
  */
 const PROOF_TICKS = 20
 const TICK_MS = 50
@@ -24,8 +24,8 @@ export function withOnread(accepted: net.Socket, onread: net.OnReadOpts): net.So
   const options = { handle: holder._handle, pauseOnCreate: true, readable: true, writable: true, onread }
   const socket = new net.Socket(options as unknown as net.SocketConstructorOpts)
   if ((socket as HandleHolder)._handle !== holder._handle) throw new Error('net.Socket ignores the option handle')
-  // The handle now belongs to the new socket. Remove it from the old socket, so that destroying the old one does not
-  // close the connection. The old socket must be destroyed to keep the server's connection count right.
+  // The handle now belongs to the new socket. Remove the handle from the old socket, so that destroying the old socket
+  // does not close the connection. The old socket must be destroyed to keep the server's connection count right.
   holder._handle = null
   accepted.destroy()
   return socket
@@ -72,8 +72,8 @@ export async function provesHandleAccess(): Promise<boolean> {
 }
 
 /**
- * Returns whether low-level socket access works in this runtime. It writes one byte straight to the file descriptor,
- * and expects the peer's echo in the socket's `onread` callback.
+ * Returns whether low-level socket access works in this runtime. The check writes one byte straight to the file
+ * descriptor, and expects the peer's echo in the socket's `onread` callback.
  */
 function echoes(accepted: net.Socket, watched: (socket: net.Socket) => net.Socket): Promise<boolean> {
   return new Promise((resolve) => {

@@ -136,8 +136,8 @@ export class SocketWriter {
     await sendRange(this.#socket, this.#fd, range, (bytes) => {
       this.#backlogBytes -= bytes
     })
-    // The file range has been sent. Leave a no-op in its place, because `#step` does nothing if the backlog is empty.
-    // `#step` must still call `onDrain` or close the socket.
+    // The file range has been sent, but `#step` may still have to call `onDrain` or close the socket. `#step` does
+    // nothing if the backlog is empty, so replace the range with a no-op instead of removing it.
     this.#backlog[0] = () => {}
     this.#step(MIN_STEP_BYTES)
   }

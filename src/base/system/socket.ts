@@ -59,8 +59,8 @@ export class SystemSocket implements Socket {
     const { remote, local } = addressesOf(socket)
     this.remote = remote
     this.local = local
-    // This listener keeps Node from throwing socket errors. An error is reported later, by the handler of the 'close'
-    // event that follows it.
+    // This listener keeps Node from throwing socket errors. A 'close' event follows each error, and the 'close' handler
+    // reports the error.
     socket.on('error', (error) => {
       this.#error = networkError(error)
     })

@@ -1,17 +1,17 @@
 /**
- * Large file reads and socket writes are split into smaller steps while other clients are active. This file chooses the
- * step size. Copying 1 MiB at once would block the event loop for up to a millisecond, which is enough time to serve
- * several small requests.
+ * Large file reads and socket writes are split into smaller steps while other clients are active. Copying 1 MiB at once
+ * would block the event loop for up to a millisecond, which is enough time to serve several small requests. This module
+ * chooses the step size.
  */
 
 export const MIN_STEP_BYTES = 64 * 1024
 /**
- * The target speed of a large read or write that is split into pieces. It is deliberately slower than a memory copy, to
- * leave time for other work between the pieces.
+ * The target speed of a large read or write that is split into pieces. The target is deliberately below the speed of a
+ * memory copy, to leave time for other work between the pieces.
  */
 const BYTES_PER_MS = 512 * 1024
 /**
- * How long the broker assumes that several clients are active after it has seen traffic on two different connections.
+ * After seeing traffic on two different connections, the broker assumes for this long that several clients are active.
  */
 const SHARED_MS = 50
 /** After a file read of at least this size, the reader pauses for REST_MS if other clients are active. */
@@ -35,9 +35,9 @@ export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
  * @param isBulk true if the last response on this connection was large
  */
 export function noteReceived(connection: number, isBulk: boolean): void {
-  // Data from a different connection means that several clients are active. For a while, the broker then sends large
-  // responses in pieces, so that small ones are not held up. If both clients are receiving large responses, there is
-  // nothing to gain from that.
+  // If the previous data came from a different connection, several clients are active. For a while, the broker then
+  // sends large responses in pieces, so that small responses are not held up. Splitting gains nothing if both
+  // connections are receiving large responses.
   if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
   lastConnection = connection
   wasBulk = isBulk
@@ -52,15 +52,16 @@ export const stepBytesAlways = (waitedMs: number): number =>
 
 /**
  * Returns how many bytes the next step of a large read or write may copy. The limit grows with `waitedMs`, the time
- * since the previous step. There is no limit while only one client is active, because a long step then delays nobody.
+ * since the previous step. There is no limit while only one client is active, because a long step then delays no other
+ * client.
  */
 export const stepBytes = (waitedMs: number): number =>
   isShared() ? stepBytesAlways(waitedMs) : Number.POSITIVE_INFINITY
 
 /**
- * Calls `next` after a read from a file. If the read was large and other clients are active, it pauses briefly first.
- * Without the pause, one fast consumer could use up the CPU quota of a container or virtual machine. The whole process
- * would then be suspended until the next quota period, and the other clients would have to wait.
+ * Calls `next` after a file has been read. If the read was large and other clients are active, the call is delayed
+ * briefly. Without the delay, one fast consumer could use up the CPU quota of a container or virtual machine. The whole
+ * process would then be suspended until the next quota period, and the other clients would have to wait.
  */
 export function afterRead(bytes: number, next: () => void): void {
   if (bytes >= LONG_READ_BYTES && isShared()) setTimeout(next, REST_MS)

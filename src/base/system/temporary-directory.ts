@@ -11,15 +11,18 @@ import { type Lock, takeLock } from './lock.ts'
  */
 const REMOVAL_DELAY_MS = 1000
 /**
- * The options for removing a temporary directory. Retries are needed because the directory is already unlocked by then.
- * Another process may try to lock it, which creates a new lock file in the middle of the removal.
+ * The options for removing a temporary directory. The directory is unlocked first, so another process may try to lock
+ * it, and thereby create a new lock file in the middle of the removal. The removal must then be retried.
  */
 const REMOVAL = { recursive: true, force: true, maxRetries: 5 }
 
 const locks = new Map<string, Lock>()
 let isFirst = true
 
-/** Creates a temporary directory that is removed when the process ends, or by a later process if this one is killed. */
+/**
+ * Creates a temporary directory that is removed when this process exits. If this process is killed, a later process
+ * removes the directory.
+ */
 export function makeTemporaryDirectory(): string {
   if (isFirst) {
     process.on('exit', removeAll)

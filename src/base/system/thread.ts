@@ -34,9 +34,9 @@ type Question = { readonly asked: number; readonly question: unknown }
 type Answer = { readonly asked: number; readonly answer?: unknown; readonly failure?: string }
 
 /**
- * A worker thread that the parent thread sends requests to. The worker's script must handle them by calling
- * `answerCalls`. The thread keeps the process alive only while a call is unanswered. After the thread has ended, for
- * whatever reason, the next call starts a new thread.
+ * A worker thread that answers requests from the parent thread. The worker's script must call `answerCalls` to handle
+ * the requests. The worker keeps the process alive only while a request is unanswered. If the worker ends for any
+ * reason, the next request starts a new worker.
  */
 export class Thread<Request, Response> {
   readonly #options: ThreadOptions
@@ -158,8 +158,8 @@ function findProgram({ name, unbundled }: ThreadOptions): string {
 }
 
 /**
- * Yarn's Plug'n'Play adds the function `findPnpApi` to `node:module`. It returns the package resolver of the Yarn
- * project that contains `file`, or null if the file is in no such project.
+ * Yarn's Plug'n'Play adds the function `findPnpApi` to `node:module`. That function returns the package resolver of the
+ * Yarn project that contains `file`, or null if the file is not in a Yarn project.
  */
 interface YarnModule {
   findPnpApi?(file: string): { resolveRequest(request: 'pnpapi', issuer: null): string } | null

@@ -1,4 +1,4 @@
-// Implements TLS with Node's `tls` module. This file is loaded by the first listener or connection that needs it.
+// Implements TLS with Node's `tls` module. This file is not loaded until a listener or connection needs TLS.
 
 import { constants, createPrivateKey } from 'node:crypto'
 import { writeSync } from 'node:fs'
@@ -74,7 +74,7 @@ export function secureContextOf(context: TlsContext): tls.SecureContext {
 
 /**
  * Returns the cipher list for OpenSSL, with `@SECLEVEL=0` appended if weak certificates are allowed. OpenSSL accepts
- * that suffix only on a list that includes a TLS 1.2 suite, so some are added if necessary.
+ * that suffix only on a list that includes a TLS 1.2 cipher suite, so TLS 1.2 suites are added if the list has none.
  */
 function cipherList({ ciphers, allowsWeakCertificates }: TlsContext): string {
   if (!allowsWeakCertificates) return ciphers.join(':')
@@ -255,9 +255,8 @@ class ServerHandshake {
 }
 
 /**
- * Returns why OpenSSL rejects the peer's certificate, or undefined if it is valid.
- *
- * This has to use Node's private `ssl.verifyError`. On the server side, the public `authorized` flag is set only by
+ * Returns why OpenSSL rejects the peer's certificate, or undefined if the certificate is valid. This function has to
+ * use Node's private `ssl.verifyError`, because on the server side the public `authorized` flag is set only by
  * tls.Server, which the broker does not use (ADR 15). If the runtime lacks `ssl.verifyError`, every certificate is
  * rejected.
  */

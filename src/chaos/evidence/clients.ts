@@ -52,6 +52,9 @@ export function libraryOf({ softwareName }: ClientConnection, clientId: string):
   return softwareName ? (libraryNamed(softwareName) ?? softwareName) : (libraryNamed(clientId) ?? null)
 }
 
-/** Returns the client's known or guessed library, so that advice for this client can name that library's settings. */
+/**
+ * Returns the Kafka library that the client is known or believed to use, so that advice for this client can name that
+ * library's settings.
+ */
 export const likelyLibrary = ({ library, mayBeKafkajs }: Client): string | null =>
   library ?? (mayBeKafkajs ? 'kafkajs' : null)

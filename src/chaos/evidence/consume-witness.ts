@@ -15,8 +15,8 @@ import { gapsInAll, sizeOf } from './ranges.ts'
 export class ConsumeWitness {
   readonly #history: History
   /**
-   * The latest fetch offsets, by connection and partition. They are remembered because a request in a fetch session
-   * omits the offsets that have not changed.
+   * Remembers the latest fetch offset for each connection and partition, because a request in a fetch session omits the
+   * offsets that have not changed.
    */
   readonly #fetchOffsets = new WeakMap<Link, Map<PartitionHistory, number>>()
 

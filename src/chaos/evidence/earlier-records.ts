@@ -4,12 +4,15 @@ import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
 /**
- * A chaos run can track only a limited number of records. Records from before the run may use this fraction of the
- * limit, which leaves room for new ones.
+ * A chaos run can track only a limited number of records. Records from before the run may take up at most this fraction
+ * of the limit, so that there is room for new records.
  */
 const MAX_SHARE = 0.5
 
-/** A partition may already hold records when a chaos run begins. This adds the committed ones to the run's history. */
+/**
+ * Reads the committed records that a partition already held when the chaos run began, and adds them to the run's
+ * history.
+ */
 export async function readEarlierRecords(
   history: History,
   partition: PartitionHistory,

@@ -2,7 +2,8 @@ import { hashOfText } from './hasher.ts'
 import type { History } from './history.ts'
 
 /**
- * A side effect of the application, such as a row in a database. It is identified by the input record that caused it.
+ * A side effect of the application, such as a row written to a database. Each effect is identified by the input record
+ * that caused it.
  */
 export type Effect =
   | { readonly topic: string; readonly partition: number; readonly offset: number }

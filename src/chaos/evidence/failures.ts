@@ -21,7 +21,10 @@ export interface Failure extends FailureNotice {
  * The margin is needed because some failures last only a moment.
  */
 const NEAR_MS = 1000
-/** How long after an injected failure has ended it can still be blamed for a problem in the application. */
+/**
+ * A problem in the application can still be attributed to an injected failure for this long after the failure has
+ * ended.
+ */
 const AFTERMATH_MS = 15_000
 const MAX_FAILURES = 10_000
 
@@ -62,8 +65,9 @@ export class Failures {
   }
 
   /**
-   * Returns the injected failure that most likely affected a batch sent at `sentMs`. If there was none around that
-   * time, it picks one that began shortly afterwards. On a slow machine, the batch may still have been in flight then.
+   * Returns the injected failure that most likely affected a batch sent at `sentMs`. If no failure occurred around that
+   * time, returns a failure that began shortly afterwards, because on a slow machine the batch may still have been in
+   * flight.
    */
   causeOfSend(sentMs: number, partition: PartitionHistory): Failure | undefined {
     return (
@@ -77,7 +81,8 @@ export class Failures {
   }
 
   /**
-   * Returns the injected failure that most likely caused an event at `atMs`. It looks for, in this order:
+   * Returns the injected failure that most likely caused an event at `atMs`. The candidates, in order of preference,
+   * are:
    * 1. a failure that was active during the event
    * 2. a failure that began a moment after the event
    * 3. a failure that ended shortly before the event

@@ -2,7 +2,7 @@ import type { Client } from './clients.ts'
 import type { PartitionHistory } from './partition-history.ts'
 import { gapsInAll, type Range } from './ranges.ts'
 
-/** A range of offsets that a group has skipped: it never fetched them, but committed a later offset. */
+/** A range of offsets that a group has skipped: the group never fetched them, but committed a later offset. */
 interface Jump extends Range {
   readonly client: Client
   readonly memberId: string
@@ -12,8 +12,8 @@ interface Jump extends Range {
 /** Describes how far one consumer group has read in one partition. */
 export interface Position {
   /**
-   * The group's last known committed offset, from a commit or an OffsetFetch response. On the next commit, the range
-   * from here to the new offset is checked for skipped records.
+   * The group's last known committed offset, taken from a commit or an OffsetFetch response. On the next commit, the
+   * range between this offset and the new one is checked for skipped records.
    */
   base: number
   /** The offset at which the group began to read the partition during the chaos run. */
@@ -31,8 +31,8 @@ export interface Commit {
 }
 
 /**
- * A "jump" is a range of offsets that a group committed without fetching them. At most this many are recorded and
- * reported per group and partition.
+ * The maximum number of jumps that are recorded and reported per group and partition. A "jump" is a range of offsets
+ * that a group committed without having fetched the records.
  */
 const MAX_JUMPS = 1000
 const MAX_MEMBERS = 1000
@@ -84,8 +84,8 @@ export class GroupHistory {
   }
 
   /**
-   * Records a successful offset commit. If the commit moves past offsets that were never delivered to the group, these
-   * are stored as skipped.
+   * Records a successful offset commit. If the commit moves past offsets that were never delivered to the group, those
+   * offsets are marked as skipped.
    */
   commit(partition: PartitionHistory, commit: Commit): void {
     const { client, memberId, offset, atMs } = commit

@@ -156,8 +156,9 @@ export class History {
   }
 
   /**
-   * Returns the index of `source` in the list of recorded sources, adding it if it is new. A source says where a
-   * produced batch came from, such as its connection and producer. `known` caches the indexes for one connection.
+   * Returns the index of `source` in the list of recorded sources. A new source is added to the list first. A source
+   * says where a produced batch came from, for example from which connection and producer. `known` caches the indexes
+   * for one connection.
    */
   sourceIndex(source: Source, known: Map<string, number> = this.#brokerSources): number {
     const { partition, acks, producerId, isTransactional } = source

@@ -43,8 +43,8 @@ export class PartitionHistory {
    */
   readonly appends = new Column(Uint32Array)
   /**
-   * The batches that were in the log before the chaos run began, as indexes into the run's list of all batches
-   * (`History.sends`). They are loaded from the log gradually, with read_committed isolation.
+   * The batches that were in the log before the chaos run began. Each number is an index into `History.sends`, the
+   * run's list of all batches. These earlier batches are loaded from the log gradually, with read_committed isolation.
    */
   readonly earlierSends: number[] = []
   readonly readers = new Map<Client, Reader>()
@@ -55,8 +55,8 @@ export class PartitionHistory {
    */
   earlierEnd: number | undefined
   /**
-   * Records written before the chaos run have to be read from the partition's log. This is the offset that the reading
-   * has reached.
+   * Records written before the chaos run have to be read from the partition's log. So far, the log has been read up to
+   * this offset.
    */
   earlierReadTo = 0
   /**
@@ -135,19 +135,19 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the offset at which a new consumer should have started, given that it actually started at `position`.
-   * Normally that is 0. But if ListOffsets recently returned `position`, it is a legitimate start too, as with
-   * auto.offset.reset=latest.
+   * Returns the offset at which a new consumer should have started, given that it actually started at `position`. The
+   * result is normally 0. But if ListOffsets recently returned `position`, the result is `position`, because the
+   * consumer started there on purpose, as with auto.offset.reset=latest.
    */
   startFor(position: number): number {
     // If `position` came from a recent ListOffsets response, the consumer started there on purpose, as with
-    // auto.offset.reset=latest. Otherwise it is expected to read from offset 0.
+    // auto.offset.reset=latest. Otherwise the consumer is expected to read from offset 0.
     return this.#listedOffsets.includes(position) ? position : 0
   }
 
   /**
-   * Returns the readers of this partition that may belong to a group: its known members, plus any client whose group is
-   * unknown.
+   * Returns the readers of this partition that may belong to the given group. These are the group's known members, plus
+   * any client whose group is unknown.
    */
   readersFor(groupId: string): Reader[] {
     return [...this.readers.values()].filter(({ client }) => client.groupIds.size === 0 || client.groupIds.has(groupId))

@@ -78,8 +78,8 @@ export class ProduceWitness {
   }
 
   /**
-   * Adds each batch that a leader appends to the chaos run's history. This includes transaction markers, and batches
-   * that a test writes without a Kafka client.
+   * Called whenever a leader appends a batch, to record the batch in the chaos run's history. This includes transaction
+   * markers, and batches that a test writes without a Kafka client.
    */
   readonly appended: AppendListener = (leader: Partition, bytes, { firstOffset, duplicate }) => {
     const history = this.#history

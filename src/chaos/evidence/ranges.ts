@@ -7,8 +7,8 @@ export interface Range {
 }
 
 /**
- * The maximum number of ranges in a set. Beyond it, the two lowest ranges are merged and the set becomes inexact:
- * merging 0-5 and 8-9 also adds the offsets in the gap.
+ * The maximum number of ranges in a set. When this limit is exceeded, the two lowest ranges are merged and the set
+ * becomes inexact. For example, merging 0-5 and 8-9 also adds the offsets in the gap.
  */
 const MAX_RANGES = 1000
 

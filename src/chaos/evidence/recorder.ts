@@ -24,7 +24,7 @@ export interface RecorderOptions {
    */
   readonly expect?: Rules['expect'] | undefined
   /**
-   * If true, processing an input record twice counts as an error. This applies to output records, and to the side
+   * If true, processing an input record twice counts as an error. The check covers both the output records and the side
    * effects that the application reports, such as database writes.
    */
   readonly exactlyOnce?: boolean | undefined
@@ -50,8 +50,8 @@ export interface InUse {
 
 const DEFAULT_MAX_RECORDS = 2_000_000
 /**
- * The default time without progress after which the application counts as stalled. It exceeds the default session
- * timeout of 45 seconds, because a group waits that long for a killed member.
+ * By default, the application counts as stalled after this long without progress. The value must exceed the default
+ * session timeout of 45 seconds, because a group waits that long for a killed member.
  */
 const DEFAULT_STALL_MS = 50_000
 const CONSUMER_APIS = ['Fetch', 'ListOffsets', 'OffsetFetch']
@@ -90,7 +90,7 @@ export class Recorder implements Recording {
   #timer: Timer | undefined
   #isStopped = false
 
-  /** Begins to record, and stops any earlier recorder of the cluster. */
+  /** Starts recording the cluster's activity. If the cluster already has a recorder, that recorder is stopped. */
   constructor(cluster: ObservedCluster, options: RecorderOptions = {}) {
     const { expect = [], exactlyOnce = false, maxRecords = DEFAULT_MAX_RECORDS, stallMs = DEFAULT_STALL_MS } = options
     const history = new History(cluster.view, cluster.system.clock, maxRecords)
@@ -180,15 +180,15 @@ export class Recorder implements Recording {
 
   /**
    * Lists what the application under test still has to catch up on, such as "Group billing has 5 records left in
-   * orders-0." The list is empty once it has caught up.
+   * orders-0." The list is empty once the application has caught up.
    */
   pending(): string[] {
     return this.#catchUp.pending()
   }
 
   /**
-   * How many times the application's backlog, such as unconsumed records, has been seen to shrink. As long as this
-   * number rises, the application is still catching up.
+   * How many times the application's backlog (of unconsumed records, for example) has been seen to shrink. As long as
+   * this count keeps rising, the application is still catching up.
    */
   get progress(): number {
     return this.#catchUp.progress
@@ -203,8 +203,8 @@ export class Recorder implements Recording {
   }
 
   /**
-   * Records that the application is being killed. A killed application cannot retry its failed writes, so the chaos
-   * report does not blame it for them.
+   * Notes that the application is being killed. A killed application cannot retry its failed writes, so the chaos
+   * report does not blame the application for those writes.
    */
   applicationKilled(): void {
     this.#history.killsMs.push(this.#history.nowMs)

@@ -13,7 +13,7 @@ interface Series {
   readonly replicas: readonly number[]
   samples: PartitionSample[]
   /**
-   * The interval between samples of the partition's state. It grows during a long run, to limit memory. A change of
+   * How often the partition's state is sampled. The interval grows during a long run, to limit memory use. A change of
    * leader, ISR or running replicas is recorded regardless of the interval.
    */
   stepMs: number

@@ -17,8 +17,8 @@ const on = <Key extends ApiKey>(
 ): [number, Listener] => [key, listen as Listener]
 
 /**
- * kafkajs does not tell the broker its name. It is recognized by its use of ApiVersions v2, which few other libraries
- * send.
+ * kafkajs does not identify itself to the broker, but it can be recognized because it sends ApiVersions v2. Few other
+ * libraries use that version.
  */
 const KAFKAJS_API_VERSIONS = 2
 
@@ -56,8 +56,8 @@ export class RequestWitness implements Witness {
     const { header, connection } = decoded.incoming
     const hasResponse = response !== null && !(response instanceof CloseConnection)
     const isSent = hasResponse && connection.isOpen !== false
-    // Always record a Produce response, even if the recording is full. Its request may have been recorded while there
-    // was still room, and would otherwise appear unanswered.
+    // Always record a Produce response, even if the recording is full. The matching request may have been recorded
+    // while there was still room, and would otherwise appear unanswered.
     if (header.apiKey === API_KEY.PRODUCE)
       this.produces.answered(decoded.request as never, (isSent ? response : undefined) as never)
     const link = this.#linkOf(decoded)

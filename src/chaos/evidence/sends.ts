@@ -7,10 +7,7 @@ import type { PartitionHistory } from './partition-history.ts'
  * fields.
  */
 export interface Source {
-  /**
-   * The connection on which the batches arrived. It is undefined if their sender is not a client of the application
-   * under test.
-   */
+  /** The connection on which the batches arrived, or undefined if they were not sent by the application under test. */
   readonly link: Link | undefined
   readonly partition: PartitionHistory
   readonly acks: number
@@ -105,8 +102,8 @@ export class Sends {
   }
 
   /**
-   * Finds which send contained a record, and returns the send's index. A send is one attempt by a producer to write a
-   * batch. `record` is not an offset: it numbers the records of all sends in the order they arrived.
+   * Returns the index of the send that contained a record. A send is one attempt by a producer to write a batch.
+   * `record` is not an offset, but an index into the records of all sends, in order of arrival.
    */
   sendOf(record: number): number {
     return firstIndex(this.length, (send) => this.#recordEnds.get(send) > record)

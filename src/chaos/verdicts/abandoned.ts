@@ -29,8 +29,9 @@ const FINAL_ERRORS: readonly number[] = [
 ]
 
 /**
- * The minimum and maximum time to wait for a producer to retry a failed record. After that, the report says that it
- * gave up. Retry backoffs grow, so a producer that has been retrying for longer gets more time.
+ * The minimum and maximum time to wait for a producer to retry a failed record. If no retry arrives in time, the
+ * producer is reported as having given up. A producer that has been retrying for longer gets more time, because its
+ * backoff has grown.
  */
 const PATIENCE_MS = [10_000, 35_000] as const
 const BACKOFF_GROWTH = 3
@@ -63,7 +64,7 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
     const killedMs = killsMs.find((atMs) => atMs >= sentMs - 1000)
     if (killedMs === undefined && exit?.code === 0 && exit.atMs >= sentMs && !history.isFull) return 'given up'
     const endMs = Math.min(killedMs ?? Number.POSITIVE_INFINITY, observedUntilMs(history))
-    // Estimate the producer's current retry backoff. The longer it has been retrying, the longer its backoff.
+    // Estimate the producer's current retry backoff, which grows the longer the producer keeps retrying.
     const backoffMs = BACKOFF_GROWTH * (sentMs - sends.sentMs.get(first.send))
     const patienceMs = Math.min(Math.max(backoffMs, PATIENCE_MS[0]), PATIENCE_MS[1], stallMs)
     // Once another write to the partition has succeeded, the producer should be able to retry the failed record too. If
@@ -80,8 +81,9 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
 }
 
 /**
- * Returns the time until which the application was observed. That is when it was stopped, when it exited, or when the
- * recorded data reached its size limit. If none of these has happened, returns the current time.
+ * Returns the time at which observation of the application ended. Observation ends as soon as the application is
+ * stopped or exits, or the recorded data reaches its size limit. If none of these has happened, returns the current
+ * time.
  */
 export const observedUntilMs = ({ stoppingMs, exit, fullMs, nowMs }: History): number =>
   Math.min(stoppingMs ?? nowMs, exit?.atMs ?? nowMs, fullMs ?? nowMs)

@@ -19,8 +19,8 @@ const RESULTS_MS = 10_000
 const REST_FACTOR = 5
 
 /**
- * Tracks the work that the application still has to do after the injected failures, such as records to consume. A chaos
- * run uses it to decide when to stop waiting.
+ * Tracks the work that the application still has to do after the injected failures, such as consuming the remaining
+ * records. A chaos run uses this class to decide when to stop waiting for the application.
  */
 export class CatchUp {
   progress = 0

@@ -49,8 +49,8 @@ export function judge(history: History, rules: Rules): Judgement {
 }
 
 /**
- * Runs only the check for lost records, and returns the problems that it finds. It can be used before the chaos run has
- * ended.
+ * Runs only the check for lost records, and returns the problems found. This function can be called before the chaos
+ * run has ended.
  */
 export function judgeLosses(history: History): Verdict[] {
   const report = new Report(history)
@@ -59,7 +59,7 @@ export function judgeLosses(history: History): Verdict[] {
   return report.verdicts
 }
 
-/** Adds notes to the report that say what the chaos run was unable to record or to check. */
+/** Adds a note to the report for anything that the chaos run could not record or check. */
 function noteGaps(history: History, fates: Fates, report: Report): void {
   if (history.fullMs !== undefined)
     report.note(
@@ -99,8 +99,8 @@ function findExit({ exit, failures }: History, report: Report): void {
 }
 
 /**
- * Picks the line of a program's output that best explains its failure: the last one that mentions an error, ignoring
- * stack frames and npm's messages. Falls back to the final line.
+ * Picks the output line that best explains why a program failed: the last line that mentions an error, ignoring stack
+ * frames and npm's messages. If there is no such line, returns the final line of the output.
  */
 function errorLineOf(output: string): string | undefined {
   const lines = output.trim().split(/\r?\n/)

@@ -47,8 +47,8 @@ export class Outputs {
     const onMissing: OnMissing = (partition, record, offset, send, output) => {
       const { client, groupId } = this.#consumerOf(partition)
       const sentMs = sends.sentMs.get(send)
-      // The record may have been lost because the application was killed after committing the offset, but before
-      // processing the record. So use the first kill after the record was sent as the time of the loss.
+      // The record may have been lost because the application committed the offset and was then killed before
+      // processing the record. So assume that the loss happened at the first kill after the record was sent.
       const atMs = killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs
       const outcome =
         output === undefined ? 'that were never reported as processed' : `whose keys never reached ${output}`
@@ -138,8 +138,9 @@ export class Outputs {
   }
 
   /**
-   * Returns the application's backlog in an input partition: the offsets that it has not processed, and so cannot have
-   * produced output for. The range ends where the log ended when the cluster recovered from the injected failures.
+   * Returns the application's backlog in an input partition: the range of records that have not been processed yet, and
+   * so cannot have any output. The range ends at the log end offset that the partition had when the cluster recovered
+   * from the injected failures.
    */
   #unfinishedIn(partition: PartitionHistory): Range {
     const history = this.#history
@@ -161,15 +162,15 @@ export class Outputs {
   }
 
   /**
-   * Returns whether the application seems to have stopped reading a topic for good. The sign is that its consumers have
-   * sent no Fetch for `stallMs` while the cluster was healthy.
+   * Returns whether the application seems to have stopped reading a topic for good, meaning that the topic's consumers
+   * have sent no Fetch for `stallMs` while the cluster was healthy.
    */
   #isUnread(topic: string): boolean {
     const { failures, healedMs, hasShareConsumers } = this.#history
     const silentSinceMs = observedUntilMs(this.#history) - this.#rules.stallMs
     if (hasShareConsumers || healedMs === undefined || healedMs > silentSinceMs) return false
-    // Returns whether a consumer has stopped fetching on purpose. If a group member stopped after the first failure was
-    // injected, assume that it got stuck instead.
+    // Returns whether a consumer has stopped fetching on purpose. Returns false for a group member that stopped after
+    // the first failure was injected, because that member is assumed to be stuck.
     const isGone = ({ lastFetchMs, groupIds }: Client) =>
       lastFetchMs <= silentSinceMs && (groupIds.size === 0 || !failures.hadBegunBy(lastFetchMs))
     return this.#partitionsOf(topic).every(({ readers }) => [...readers.keys()].every(isGone))
@@ -270,9 +271,9 @@ export class Outputs {
   }
 
   /**
-   * Returns the group and the client to name as a partition's consumer in the report. A field is left undefined if it
-   * is ambiguous, for example when two groups read the partition. Within a group, the client that fetched first is
-   * chosen.
+   * Returns the group and the client that the report names as a partition's consumer. Either field is left undefined if
+   * the choice is ambiguous, for example when two groups read the partition. Within a group, the client that fetched
+   * first is chosen.
    */
   #consumerOf(partition: PartitionHistory): { client?: Client | undefined; groupId?: string | undefined } {
     const groups = [...this.#history.groups.values()].filter(

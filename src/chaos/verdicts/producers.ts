@@ -7,7 +7,7 @@ import { remedyFor } from './remedies.ts'
 import { type Charge, nameOf, type Report } from './report.ts'
 import type { Attempt } from './retries.ts'
 
-/** The input of the checks that look for faults of producers, such as lost or duplicated records. */
+/** The data that is checked for producer problems, such as lost or duplicated records. */
 export interface ProducerCase {
   readonly history: History
   readonly fates: Fates
@@ -35,12 +35,12 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
 }
 
 /**
- * A producer may need several attempts to write one record. Returns the attempts to leave out of the report of lost
- * records. That is all but the last attempt, or all of them if an earlier attempt is known to have stored the record.
+ * Given a producer's attempts to write one record, returns the attempts that must not be reported as lost. Only the
+ * last attempt may be reported, and even that attempt is excused if an earlier one is known to have stored the record.
  */
 function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
-  // A failed retry loses nothing if an earlier attempt was stored. But it must certainly be a retry: an attempt marked
-  // `isDoubtful` may be a new record with the same content.
+  // A failed retry loses nothing if an earlier attempt was stored. An attempt marked `isDoubtful` does not count as a
+  // retry, because it may be a new record with the same content.
   const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)
   return isStored ? attempts : attempts.slice(0, -1)
 }
@@ -62,8 +62,8 @@ function lossCharge({ sends, failures }: History, send: number): Charge {
 }
 
 /**
- * Reports duplicates caused by retries: the broker stored a record, but the producer got no acknowledgement and sent it
- * again.
+ * Reports duplicates caused by retries: the broker stored a record, but the producer got no acknowledgement and sent
+ * the record again.
  */
 export function findDoubled({ history, fates, retries }: ProducerCase, report: Report): void {
   for (const attempts of retries) {

@@ -1,8 +1,8 @@
 import { type Client, likelyLibrary } from '../evidence/clients.ts'
 
 /**
- * Advice on how to fix one mistake, such as producing without idempotence, keyed by client library. `other` is the
- * fallback, and uses Apache Kafka's setting names.
+ * Maps each client library to advice on how to fix one mistake, such as producing without idempotence. The entry
+ * `other` is for unlisted libraries, and uses Apache Kafka's setting names.
  */
 type Remedies = { readonly other: string } & Readonly<Record<string, string>>
 

@@ -51,9 +51,9 @@ function isOvertaken(
 }
 
 /**
- * `attempts` are all attempts to write one record. Returns whether the same producer created the record `other` after
- * that one. This compares sequence numbers, or timestamps if the producer is not idempotent. Arrival order could
- * mislead, because a record's first attempt may never reach a broker.
+ * `attempts` lists all attempts to write one record. Returns whether `other` is a newer record from the same producer.
+ * The order is determined by sequence numbers, or by timestamps if the producer is not idempotent. Arrival order would
+ * be unreliable, because a record's first attempt may never reach a broker.
  */
 function isLater({ sends, records }: History, other: Attempt, attempts: readonly Attempt[]): boolean {
   const first = attempts[0]!

@@ -34,10 +34,10 @@ const MAX_CANDIDATES = 16
 const KEEP_TIMESTAMPS: readonly (string | null)[] = ['Java', 'librdkafka']
 
 /**
- * Finds the records that were retried or never acknowledged, and returns each one's write attempts, oldest first.
- * Produce requests do not mark retries, so they are inferred: the producer may have missed an acknowledgement, and then
- * sends the same record again. If the application might have sent it twice on purpose, the attempt is marked
- * `isDoubtful`.
+ * Finds the records that were retried or never acknowledged, and returns each record's write attempts, oldest first.
+ * Produce requests do not mark retries, so a retry is inferred when a producer sends the same record again after
+ * possibly missing the acknowledgement. If the application might have sent the record twice on purpose, the attempt is
+ * marked `isDoubtful`.
  */
 export const findRetries = (history: History, fates: Fates): Attempt[][] => new RetryFinder(history, fates).find()
 
@@ -117,8 +117,9 @@ class RetryFinder {
   }
 
   /**
-   * Works out which of these write attempts are retries of earlier ones. All come from one client and have the same
-   * topic, key and value. They are matched by sequence number first, then by timestamp, and finally by content alone.
+   * Works out which of these write attempts are retries of earlier ones. All the attempts come from one client and have
+   * the same topic, key and value. A retry is matched to its original by sequence number first, then by timestamp, and
+   * finally by content alone.
    */
   #link(attempts: readonly Attempt[]): void {
     const { sends, records } = this.#history
@@ -152,8 +153,8 @@ class RetryFinder {
       const isUnique = alike === undefined ? originals.length === 1 : alike[0]!.send === alike.at(-1)!.send
       retry.isDoubtful = !isUnique || this.#isKilledBefore(retry)
     }
-    // These records look like retries only because they repeat an earlier key and value. The application may have sent
-    // the same data twice on purpose, so mark them as doubtful if there is any sign of that.
+    // These records look like retries only because they repeat an earlier key and value. Mark a retry as doubtful if
+    // there is any sign that the application sent the same data twice on purpose.
     for (const retry of byContent) {
       const previous = retry.previous!
       retry.isInferred = true

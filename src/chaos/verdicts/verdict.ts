@@ -38,7 +38,10 @@ export interface Verdict {
    * was injected around that time.
    */
   readonly cause: { readonly kind: string; readonly text: string; readonly atMs: number } | null
-  /** The total number of affected records, for example of lost records. `records` lists at most 10,000 of them. */
+  /**
+   * The total number of records that the problem affects, such as the number of lost records. The `records` field lists
+   * at most 10,000 of them.
+   */
   readonly count: number
   /**
    * The affected records. Which record is listed depends on the kind of problem:

@@ -13,8 +13,8 @@ const ZOOKEEPER_FLAG = /--zookeeper[= ]+[\w.,:/-]+/g
 const USES_ZOOKEEPER = /--zookeeper|zk-ready|zookeeper-shell|:2181\b| 2181\b/
 
 /**
- * Converts a parsed Docker Compose file in place. It also collects messages for the user about what was changed and
- * what was left unchanged.
+ * Converts a parsed Docker Compose file in place, and collects messages that tell the user what was changed and what
+ * was left unchanged.
  */
 export class Conversion {
   readonly changed: string[] = []

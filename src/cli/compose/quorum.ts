@@ -15,8 +15,8 @@ export function formQuorum(brokers: readonly Service[]): void {
   const port = freePort(FIRST_CONTROLLER_PORT, brokers)
   const voters = brokers.map(({ name }, index) => `${ids[index]}@${name}:${port}`).join()
   for (const [index, broker] of brokers.entries()) {
-    // The added controller listener must use PLAINTEXT. That is the default on an all-PLAINTEXT broker. A broker with
-    // TLS or SASL needs it spelled out in listener.security.protocol.map.
+    // The added controller listener must use PLAINTEXT, which is the default on an all-PLAINTEXT broker. On a broker
+    // with TLS or SASL, the protocol must be set explicitly in listener.security.protocol.map.
     const protocols =
       broker.setting('listener.security.protocol.map') ?? (hasTlsOrSasl(broker) ? ownProtocols(broker) : undefined)
     if (broker.setting('broker.id') !== ids[index]) broker.unset((key) => key === 'broker.id')
@@ -31,8 +31,8 @@ export function formQuorum(brokers: readonly Service[]): void {
 }
 
 /**
- * Returns the first port from `wanted` upwards that is not in use. It skips the ports in `taken`, in the brokers'
- * listeners and in controller.quorum.voters.
+ * Returns the lowest unused port at or above `wanted`. A port counts as used if it appears in `taken`, in a broker's
+ * listeners or in controller.quorum.voters.
  */
 export function freePort(wanted: number, brokers: readonly Service[], taken: readonly string[] = []): string {
   const texts = brokers.flatMap((broker) => [listenersOf(broker), broker.setting('controller.quorum.voters') ?? ''])

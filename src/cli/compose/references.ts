@@ -1,9 +1,9 @@
-// Updates the references to removed services in a compose file. It also removes the volumes that were used only by
-// those services.
+// After services are removed from a compose file, this module updates the references to them, and removes the volumes
+// that were used only by those services.
 import type { Service } from './service.ts'
 import { allText, isMapping, listOf, type Mapping, namesIn, setUnlessEmpty, textOf, type Value } from './values.ts'
 
-/** For each removed service, the name of the broker that has taken its place; undefined if none has. */
+/** Maps each removed Compose service to the name of the broker that replaces it, or to undefined if no broker does. */
 export type Successors = ReadonlyMap<string, string | undefined>
 
 /**
@@ -15,8 +15,9 @@ export function followSuccessors(
   successors: Successors,
   brokers: ReadonlySet<string>,
 ): void {
-  // Redirect a dependency on a removed service to the broker that replaces that service. A broker just loses such a
-  // dependency, because brokers that depend on each other could form a cycle.
+  // If this service depends on a removed service, redirect the dependency to the broker that replaces the removed one.
+  // If this service is itself a broker, drop the dependency instead, because dependencies between brokers could form a
+  // cycle.
   const successorOf = (old: string) =>
     !successors.has(old) ? old : brokers.has(name) ? undefined : successors.get(old)
   const { depends_on: dependencies, links } = definition

@@ -1,7 +1,7 @@
 import { keyOfVariable } from '../../node/config/config-sources.ts'
 import { allText, isMapping, listOf, type Mapping, setUnlessEmpty, textOf } from './values.ts'
 
-/** A service of a compose file. Its methods change the definition in place. */
+/** A service in a Docker Compose file. The methods of this class modify the service's definition in place. */
 export class Service {
   readonly name: string
   readonly definition: Mapping

@@ -13,8 +13,8 @@ const PARTS = {
 } as const
 
 /**
- * The console password that is written into the compose file. Docker Compose expands it to the value of
- * ODRADEK_CONSOLE_PASSWORD, or to `odradek` if that is not set.
+ * The expression that is written into the compose file as the console password. Docker Compose expands the expression
+ * to the value of ODRADEK_CONSOLE_PASSWORD, or to `odradek` if that variable is not set.
  */
 // biome-ignore lint/suspicious/noTemplateCurlyInString: the variable is one of Compose
 const CONSOLE_PASSWORD = '${ODRADEK_CONSOLE_PASSWORD:-odradek}'
@@ -28,7 +28,7 @@ const UI_RESTRICTION = /^AUTH_TYPE$|_READONLY$|_AUTH_ENABLED$|^CDK_ADMIN_PASSWOR
 
 /**
  * Returns the reason why a schema registry or web UI service must stay in the compose file. Returns undefined if the
- * brokers can replace it.
+ * brokers can replace the service.
  */
 export function reasonToKeep(service: Service, part: Part, brokers: readonly Service[]): string | undefined {
   if (service.definition.profiles !== undefined) return 'it runs only with a profile'

@@ -32,7 +32,7 @@ export class Editor {
   readonly changed = new Set<Node>()
   readonly #document: Document
   readonly #errorAt: (node: Node, problem: string) => Error
-  /** The nodes with YAML anchors that the editor has visited so far in the document, by anchor name. */
+  /** Maps the name of each YAML anchor seen so far to the node that carries the anchor. */
   readonly #anchors = new Map<string, Node>()
   #visited = 0
   #changes = 0
@@ -99,8 +99,8 @@ export class Editor {
   }
 
   /**
-   * Returns a YAML node with the value `wanted`, to put in place of an alias such as `*base`. For a map, it tries to
-   * write `<<: *base` followed by only the entries that differ.
+   * Returns a YAML node that has the value `wanted` and can replace an alias such as `*base`. If the value is a map,
+   * this method tries to write `<<: *base`, followed by only the entries that differ from `base`.
    */
   #updateAlias(alias: Alias, wanted: Value): Node | null {
     const current = this.#current(alias)
@@ -137,8 +137,8 @@ export class Editor {
   #updateMap(map: YAMLMap, wanted: Mapping): void {
     const merge = map.items.find((pair) => keyOf(pair) === MERGE_KEY)
     const merged = merge && this.#current(merge.value)
-    // With a merge key (`<<`), this map inherits all entries of another map. A single inherited entry cannot be
-    // removed, so keep the merge key only if all of them are still wanted.
+    // With a merge key (`<<`), this map inherits all entries of another map. Inherited entries cannot be removed
+    // individually, so keep the merge key only if every inherited entry is still wanted.
     const keepsMerge =
       merged !== undefined && Object.keys(inheritedFrom(merged)).every((key) => Object.hasOwn(wanted, key))
     const inherited = keepsMerge ? inheritedFrom(merged) : {}

@@ -6,8 +6,8 @@ import { isEqual, type Value } from './values.ts'
 import { Editor } from './yaml-editor.ts'
 
 /**
- * The YAML parser's options. They make it read every scalar as a string, so that `1.10` or `010` is not rewritten as
- * `1.1` or `10`.
+ * These options make the YAML parser read every scalar as a string, so that `1.10` or `010` is not rewritten as `1.1`
+ * or `10`.
  */
 const OPTIONS = { schema: 'failsafe', merge: false, logLevel: 'silent' } as const
 
@@ -44,7 +44,8 @@ export class YamlFile {
   }
 
   /**
-   * Updates the YAML document to match `content`, and returns its text. The original formatting is kept where possible.
+   * Updates the YAML document to match `content`, and returns the document's new text. The original formatting is kept
+   * where possible.
    */
   print(content: Value): string {
     const style = this.#style()

@@ -147,8 +147,8 @@ class Fetcher {
     const advanced = answers.filter(advance)
     const held = advanced.flatMap(({ batches }) => batches[0]?.buffer ?? [])
     for (const buffer of held) hold(buffer)
-    // Send the next Fetch before writing these batches to disk, so that the broker can work on it meanwhile. The client
-    // sends requests only at the end of an event loop iteration, so yield twice.
+    // Send the next Fetch before writing these batches to disk, so that the broker can serve the Fetch during the
+    // write. The client sends requests only at the end of an event loop iteration, so yield twice.
     await nextIteration()
     await nextIteration()
     for (const answer of advanced) this.#write(answer)

@@ -68,8 +68,8 @@ export class PartitionCopy {
 
   /**
    * Finishes the copy, and returns its offset range and segments. The copy must have the same end offset as the source.
-   * If it ends early because the last records were aborted or compacted away, an empty batch is written at the last
-   * offset. Apache Kafka's compaction does the same.
+   * If the copy falls short because the last records were aborted or compacted away, an empty batch is written at the
+   * last offset, as in Apache Kafka's compaction.
    */
   finish(): DumpedPartition {
     if ((this.#written ?? this.#start) < this.end)

@@ -1,6 +1,6 @@
-// This file decides which topics, offset ranges and groups `odradek dump` copies from a cluster. It sends only requests
-// that change nothing in the cluster. It avoids FindCoordinator, which creates `__consumer_offsets` if that topic is
-// missing.
+// This file decides which topics, offset ranges and groups `odradek dump` copies from a cluster. The requests sent here
+// must change nothing in the cluster. That rules out FindCoordinator, which creates `__consumer_offsets` if the topic
+// is missing.
 import { groupBy } from '../../base/group-by.ts'
 import { type Client, check, type TopicMetadata } from '../../client/client.ts'
 import { CONFIG_SOURCE, type Config, topicConfigs } from '../../client/configs.ts'
@@ -26,8 +26,8 @@ const INHERITED = ['cleanup.policy', 'max.message.bytes', 'message.timestamp.typ
 /** The user's choice of what `odradek dump` copies. */
 export interface Selection {
   /**
-   * The topics to copy. If empty, it defaults to the topics in which `groups` have committed offsets. If `groups` is
-   * empty too, all non-internal topics are copied.
+   * The topics to copy. An empty list selects the topics in which `groups` have committed offsets. If `groups` is empty
+   * too, all non-internal topics are copied.
    */
   readonly topics: readonly string[]
   /** The groups whose committed offsets are copied. An empty list means all groups. */

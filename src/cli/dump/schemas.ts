@@ -133,8 +133,8 @@ async function versionsNamed(registry: RegistryClient, names: ReadonlySet<number
 async function readVersion(registry: RegistryClient, { subject, version }: VersionName): Promise<ImportedVersion[]> {
   const found = (await registry.byVersion(subject, version)) as Partial<ImportedVersion> | undefined
   if (found === undefined) return []
-  // Older registries omit the `deleted` field. To find out anyway, request the version without `?deleted=true`. If it
-  // is not found that way, it is soft-deleted.
+  // Older registries omit the `deleted` field. In that case, request the version again without `?deleted=true`. If that
+  // request finds nothing, the version is soft-deleted.
   const deleted = found.deleted ?? (await registry.get(`${subjectPath(subject)}/versions/${version}`)) === undefined
   const { id, guid, schemaType, schema, references, metadata, ruleSet } = found
   const optional = { ...(guid && { guid }), ...(metadata && { metadata }), ...(ruleSet && { ruleSet }) }
@@ -142,7 +142,7 @@ async function readVersion(registry: RegistryClient, { subject, version }: Versi
   return [{ subject, version, id: id!, deleted, ...content, ...optional }]
 }
 
-/** Calls `ask` for each item, with a few requests in flight, and returns all results in one list. */
+/** Calls `ask` for each item, running a few calls at a time, and returns all results in one list. */
 async function fewAtOnce<Item, Result>(items: readonly Item[], ask: (item: Item) => Promise<Result[]>) {
   const results: Result[][] = []
   for (let from = 0; from < items.length; from += REQUESTS_AT_ONCE)

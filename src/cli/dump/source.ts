@@ -41,7 +41,7 @@ export class Source {
   #failingSinceMs: number | undefined
 
   constructor(bootstrap: Bootstrap) {
-    // A pool lets Fetch responses reuse buffers, which saves the time for allocating and garbage-collecting them.
+    // A pool lets Fetch responses reuse buffers, which saves time on allocation and garbage collection.
     this.#bootstrap = { ...bootstrap, slabs: new SlabPool() }
   }
 

@@ -26,8 +26,8 @@ const quotaEntity = (entities: readonly Entity[]): QuotaEntity =>
   )
 
 /**
- * Only users have SCRAM passwords. If the command selects one named user or all users, this returns that entity. It
- * returns undefined for anything else, such as the default user (name '') or a user combined with a client id.
+ * Returns the entity that the command selects, if that entity can have SCRAM passwords: either one named user or all
+ * users. Returns undefined for anything else, such as the default user (name '') or a user combined with a client id.
  */
 const scramUser = ([first, ...more]: readonly Entity[]): Entity | undefined =>
   first?.type === 'users' && first.name !== '' && more.length === 0 ? first : undefined

@@ -21,7 +21,10 @@ export type Changes = ReadonlyMap<string, string | null>
 
 interface ResourceType {
   readonly resourceType: number
-  /** The config source that DescribeConfigs reports for configs set directly on a resource of this type. */
+  /**
+   * When a config is set directly on a resource of this type, DescribeConfigs reports this value as the config's
+   * source.
+   */
   readonly source: number
   names(client: Client): Promise<string[]>
 }

@@ -9,7 +9,10 @@ import { printError } from './tool.ts'
 
 /** The default of `default.api.timeout.ms` and `max.block.ms` in the Java client. */
 export const PATIENCE_MS = 60_000
-/** Matches the listener name before an address, as in `PLAINTEXT://kafka:9092`. Java clients accept and ignore it. */
+/**
+ * Matches the listener name before an address, as in `PLAINTEXT://kafka:9092`. Java clients accept and ignore this
+ * prefix.
+ */
 const LISTENER_NAME = /^[\w%.-]*:\/\//
 
 export type Properties = Readonly<Record<string, string>>

@@ -123,8 +123,8 @@ async function produce(
       }
     }
   } finally {
-    // Close standard input, or a pending read would keep the process alive. Then flush: like Apache Kafka's tool, this
-    // one still sends the records that it read before an invalid line.
+    // Close standard input, or a pending read would keep the process alive. Then flush, so that even after an invalid
+    // line, the records read so far are sent. Apache Kafka's tool does the same.
     process.stdin.destroy()
     await producer.flush()
   }

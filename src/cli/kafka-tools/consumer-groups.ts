@@ -59,9 +59,9 @@ export const tool: Tool = {
       if (!(error instanceof ClientError)) throw error
       print('', `Error: Executing consumer group command failed due to ${javaText(error)}`)
       printError(javaText(error))
-      // Returning true means exit code 0. Apache Kafka's tool exits with 0 even when the broker answers with an error,
-      // so this one does too. Other failures, such as an unreachable broker, exit non-zero, which makes the command
-      // usable as a health check.
+      // Returning true means exit code 0. Like Apache Kafka's tool, this command exits with 0 even when the broker
+      // answers with an error. Other failures, such as an unreachable broker, give a non-zero exit code, so that the
+      // command can be used as a health check.
       return error.errorCode !== undefined
     }
     return true

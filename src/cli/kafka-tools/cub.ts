@@ -7,8 +7,8 @@ import { commandOf, type Tool } from './tool.ts'
 const POLL_MS = 200
 
 /**
- * Imitates `cub` (Confluent utility belt), a tool in Confluent's Docker images. Set-up containers run it to wait until
- * a cluster is ready.
+ * Imitates `cub` (Confluent utility belt), a tool in Confluent's Docker images. Setup containers run `cub` to wait
+ * until a cluster is ready.
  */
 export const tool: Tool = {
   about: 'Waits until a cluster is ready.',

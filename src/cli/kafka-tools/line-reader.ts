@@ -4,7 +4,7 @@ import type { Properties } from './connection.ts'
 import { isTrue } from './console-options.ts'
 
 /**
- * Returns a function that turns an input line into a record. It is configured by the same properties as Apache Kafka's
+ * Returns a function that turns an input line into a record. `properties` takes the same settings as Apache Kafka's
  * LineMessageReader.
  */
 export function lineReader(properties: Properties): (line: Buffer) => NewRecord {
@@ -21,8 +21,8 @@ export function lineReader(properties: Properties): (line: Buffer) => NewRecord 
   let lineNumber = 0
 
   /**
-   * Splits the bytes at the first separator. A missing separator is an error. With `ignore.error=true`, it yields
-   * `[null, bytes]` instead.
+   * Splits the bytes at the first separator. If there is no separator, the function throws, or returns `[null, bytes]`
+   * when `ignore.error=true` is set.
    */
   function cut(bytes: Buffer, separator: string, problem: () => string): [Buffer | null, Buffer] {
     const at = bytes.indexOf(separator)

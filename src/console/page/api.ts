@@ -44,7 +44,7 @@ export async function call<T>(method: string, path: string, body?: object, signa
 export const topicPath = (topic: string, rest = ''): string => `topics/${encodeURIComponent(topic)}${rest}`
 
 export interface Loaded<T> {
-  /** The last successful answer, which is still shown during an outage. */
+  /** The data from the last successful response. The page keeps showing this data during an outage. */
   readonly data?: T
   readonly atMs?: number
   readonly error?: ApiError

@@ -35,7 +35,7 @@ export function dateTime(ms: number): string {
   return Number.isNaN(local.getTime()) ? String(ms) : local.toISOString().replace('T', ' ').slice(0, -1)
 }
 
-/** Formats a timestamp in local time, and omits the date if it is today. */
+/** Formats a timestamp in local time. The date is omitted for timestamps from today. */
 export const time = (ms: number): string => dateTime(ms).replace(dateTime(Date.now()).slice(0, 11), '')
 
 export const clockTime = (ms: number): string => time(ms).replace(/\.\d+$/, '')

@@ -10,8 +10,8 @@ import type { Pace } from './pace.ts'
 const LARGE_BYTES = 4 * 1024 * 1024
 
 /**
- * HTTP requests take turns processing large batches. This promise is the tail of their queue: the next request waits
- * for it.
+ * HTTP requests take turns processing large batches. This promise resolves when the last request in the queue has had
+ * its turn.
  */
 let largeBatchesDone: Promise<unknown> = Promise.resolve()
 

@@ -1,5 +1,5 @@
-// Encodes the cursor of a search: the offsets that remain to be searched. The HTTP client keeps it, so that the console
-// needs no state between requests.
+// Encodes the cursor of a search: the offsets that remain to be searched. The HTTP client keeps the cursor, so that the
+// console needs no state between requests.
 import { HttpError } from '../../http/routes.ts'
 
 /** Encodes rows of whole numbers as text, with colons between numbers and commas between rows: `0:5:9,1:0:4`. */

@@ -44,8 +44,8 @@ export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers
 
 /**
  * Guesses whether a key or value that failed to decode is just a binary int32 or int64. Small integers get mistaken for
- * schema-encoded data, because both begin with a zero byte. For an 8-byte record value, the length is not proof enough:
- * the bytes in the place of the schema id must also be 0, an id that no schema has.
+ * schema-encoded data, because both begin with a zero byte. The guess is normally based on the length alone. An 8-byte
+ * record value must also have zeros where the schema id would be, since no schema has the id 0.
  */
 export const isPlainInteger = (bytes: Buffer, part: RecordPart): boolean =>
   bytes.length === 4 || (bytes.length === 8 && (part === 'key' || bytes.readInt32BE(1) === 0))

@@ -31,9 +31,9 @@ export class Page {
     this.#ofScans.set(scan, state)
     state.count += records.length
     for (const record of records) {
-      // Records are sorted by `rank`, which is their timestamp (negated for newest first). Timestamps can be out of
-      // order, so never let the rank decrease within a partition. Paging continues by offset, and would skip records if
-      // the sort reordered a partition.
+      // Records are sorted by `rank`, which is their timestamp (negated for newest first). The sort must not reorder a
+      // partition's records, because paging continues by offset and would then skip some. So the rank never decreases
+      // within a partition, even if the timestamps are out of order.
       state.rank = Math.max(state.rank, this.#sign * record.timestamp)
       this.#entries.push({ record, scan, rank: state.rank })
     }

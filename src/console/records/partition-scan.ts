@@ -37,8 +37,8 @@ export interface ScanOptions {
 }
 
 /**
- * Searches one partition in steps, either forward or backward. It covers the offsets from `low` (inclusive) to `high`
- * (exclusive).
+ * Searches one partition in steps, either forward or backward. The search covers the offsets from `low` (inclusive) to
+ * `high` (exclusive).
  */
 export class PartitionScan {
   readonly from: LedPartition
@@ -130,8 +130,8 @@ export class PartitionScan {
       for (const each of read.filter(({ batch }) => batch.baseOffset < this.high)) {
         found.push(...(await this.#matches(each, limit)))
         found.splice(0, found.length - limit)
-        // Track the lowest offset searched so far. A Fetch returns whole batches, so this can be lower than the fetch
-        // offset.
+        // Track the lowest offset searched so far. A Fetch returns whole batches, so `start` can be lower than the
+        // fetch offset.
         start = Math.max(this.low, Math.min(start, each.batch.baseOffset))
         bytes += each.batch.bytes.length
       }
@@ -166,8 +166,8 @@ export class PartitionScan {
   }
 
   /**
-   * Adds the matching records of a batch to `matches`. It is a generator, so that the caller can pause it for other
-   * work.
+   * Adds the matching records of a batch to `matches`. This method is a generator, so that the caller can pause the
+   * scan to do other work.
    */
   *#gather(matches: Match[], batch: ReadBatch['batch'], body: Buffer, most: number): Steps<void> {
     const { filter, isBackward, reader } = this.#options

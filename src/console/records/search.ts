@@ -25,15 +25,17 @@ const FILTERED_MS = 250
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * A client that polls for new records sends an offset for each partition, possibly including partitions outside the
- * search. This is how many extra entries the list may have. The rest are ignored.
+ * A client that polls for new records sends a list with one offset per partition, and may include partitions that are
+ * not being searched. The list may exceed the number of searched partitions by this many entries. Any further entries
+ * are ignored.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
 
 /**
- * How many partitions a search reads at once, and how much per Fetch. If the broker shares this process, reads are
- * small and sequential, so as not to delay its clients. For remote brokers, parallel reads hide the network latency.
+ * How many partitions a search reads at once, and how many bytes each Fetch asks for. If the broker runs in this
+ * process, the search makes small reads one at a time, so that the broker's clients are not delayed. For remote
+ * brokers, reading in parallel hides the network latency.
  */
 const READING = {
   besideBroker: { readers: 1, fetchBytes: 128 * 1024 },
@@ -154,10 +156,12 @@ const shortened = (problems: readonly string[]): readonly string[] =>
     ? [...problems.slice(0, MAX_PROBLEMS), `And ${problems.length - MAX_PROBLEMS} more partitions.`]
     : problems
 
-/** Decodes the cursor that a client sends to continue a search. It lists the offset ranges still to be searched. */
+/**
+ * Decodes the cursor that a client sends to continue a search. The cursor lists the offset ranges still to be searched.
+ */
 const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => ({
   // A valid cursor has at most one offset range per partition. Decode up to one extra range, so that a cursor with too
-  // many can be detected and rejected later.
+  // many ranges can be detected and rejected later.
   ranges: unpacked('cursor', cursor, 3, partitions.length + 1),
   ends: null,
   problems: [],
@@ -187,7 +191,7 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })
-  // `ends` holds the offset at which the client's next poll resumes each partition. Partitions that were not searched
-  // keep the offset that the client sent.
+  // For each partition, `ends` holds the offset from which the client's next poll continues. Partitions that were not
+  // searched keep the offset that the client sent.
   return { ranges, ends: packed([...seen]), problems: [...new Set([...ends.problems, ...starts.problems])], leftOut }
 }

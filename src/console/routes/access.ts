@@ -19,8 +19,8 @@ const ENTITY_TYPES = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
 type Codes = Readonly<Record<string, number>>
 
 /**
- * Takes a table of ACL codes, such as the operations, and returns the names that are valid in an ACL. It leaves out
- * names such as ANY and MATCH, which only filters use.
+ * Takes a table of ACL codes, such as the table of operations, and returns the names that are valid in an ACL. Leaves
+ * out names such as ANY and MATCH, which are valid only in ACL filters.
  */
 const namesIn = (codes: Codes) => Object.keys(codes).filter((name) => !['ANY', 'MATCH', 'LAST'].includes(name))
 const nameOf = (codes: Codes, code: number) => namesIn(codes).find((name) => codes[name] === code) ?? String(code)

@@ -81,7 +81,10 @@ function headerNamesOf(names: readonly unknown[] = []): readonly string[] {
   throw new HttpError(400, `headers must be a list of at most ${MAX_HEADER_COLUMNS} names.`)
 }
 
-/** Encodes a record's key and value with the schemas of the registry subjects that are specified in the record. */
+/**
+ * Encodes a record's key and value with schemas from the schema registry. `record.subjects` says which subject to use
+ * for the key and which for the value.
+ */
 async function encoded(call: Call, record: NewRecord): Promise<NewRecord> {
   const parts = (['key', 'value'] as const).filter((part) => record.subjects?.[part] && record[part])
   if (parts.length === 0) return record
@@ -104,7 +107,8 @@ async function write(
   if (to.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(to))
   await ownLoopTurn()
   const batch = { ...to, records: buildBatch({ records: [{ timestamp, key, value, headers }] }) }
-  // Give the broker only half of the client's timeout, so that its timeout error arrives before the client gives up.
+  // Give the broker only half of the client's timeout, so that a timeout error from the broker arrives before the
+  // client gives up.
   const timeoutMs = Math.ceil(client.timeoutMs / 2)
   const outcome = await produceBatch(await client.broker(to.leaderId), batch, { acks, timeoutMs })
   checkAll([outcome])

@@ -15,8 +15,8 @@ const MAX_SUBJECTS = 1000
 /** The number of concurrent requests to the schema registry while the details of the listed subjects are loaded. */
 const SUBJECTS_AT_ONCE = 8
 /**
- * The size limit of a request body that contains a schema. It leaves room for the largest schema that the registry
- * accepts, even after its quotation marks and line ends have been escaped.
+ * The size limit of a request body that contains a schema. The limit leaves room for the largest schema that the
+ * registry accepts, even after the schema's quotation marks and line breaks have been escaped.
  */
 const MAX_SCHEMA_BODY_BYTES = 2_500_000
 

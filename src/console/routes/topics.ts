@@ -93,7 +93,7 @@ async function untilKnown(call: Pick<Call, 'client' | 'topic'>): Promise<void> {
   for (let tries = 0; tries < 20 && !(await topicOf(call).catch(() => false)); tries++) await call.client.pause(50)
 }
 
-/** Checks an upper limit: returns `value` unchanged, or throws an HttpError with status 400 if it exceeds `most`. */
+/** Returns `value` unchanged, or throws an HttpError with status 400 if `value` exceeds the upper limit `most`. */
 function atMost<Value extends number | undefined>(most: number, name: string, value: Value): Value {
   if (value !== undefined && value > most) throw new HttpError(400, `${name} must be at most ${most}.`)
   return value

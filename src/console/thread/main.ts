@@ -19,8 +19,8 @@ import type { RouteRequest, ThreadData, ToThread } from './messages.ts'
 import { parentRegistry } from './parent-registry.ts'
 
 /**
- * Lowers the priority of this thread, so that the broker's thread runs first. This is done only on Linux, since
- * elsewhere it would slow the whole process.
+ * Lowers the priority of this thread, so that the broker's thread runs first. This is done only on Linux, because other
+ * systems would lower the priority of the whole process.
  */
 function lowerPriority(): void {
   if (process.platform !== 'linux') return

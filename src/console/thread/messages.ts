@@ -23,8 +23,8 @@ export interface RouteRequest {
 }
 
 /**
- * A message with which the worker thread asks the main thread to look something up in the schema registry, by calling a
- * method of `SchemaLookup`.
+ * A message from the worker thread that asks the main thread to call a `SchemaLookup` method, which queries the schema
+ * registry.
  */
 export interface SchemaQuestion {
   readonly method: keyof SchemaLookup

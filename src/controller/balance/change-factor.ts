@@ -21,8 +21,8 @@ export function planFactor(view: PlanView, topic: string, factor: number, inSync
 }
 
 /**
- * Adjusts a plan for changing a topic's replication factor, so that the brokers end up with similar replica counts. It
- * only changes which brokers gain or lose a replica, so no extra data has to be copied.
+ * Adjusts a plan for changing a topic's replication factor, so that the brokers end up with similar replica counts. The
+ * adjustment only changes which brokers gain or lose a replica, so no extra data has to be copied.
  */
 function even(layout: Layout, topic: string, inSync: InSync): void {
   const changed = layout.partitions.filter((one) => one.topic === topic && one.replicas.length !== one.original.length)
@@ -38,9 +38,9 @@ function even(layout: Layout, topic: string, inSync: InSync): void {
 }
 
 /**
- * Returns whether putting a replica on broker `to` instead of `from` needs no extra copying. There are two such cases:
- * - Neither broker has the partition yet, so it is copied either way.
- * - Both have it, and `to` is in sync.
+ * Returns whether a replica can go on broker `to` instead of `from` without extra copying. There are two such cases:
+ * - Neither broker has the partition yet, so the data must be copied either way.
+ * - Both brokers have the partition, and `to` is in sync.
  */
 function isEquallyGood(
   layout: Layout,
@@ -66,7 +66,7 @@ function grow(layout: Layout, partition: PlannedPartition): boolean {
 }
 
 /**
- * Removes the replica that a partition can best do without. In order of priority, it looks for one that:
+ * Removes the least useful replica of a partition. In order of priority, this function picks a replica that:
  * 1. is out of sync,
  * 2. is not the preferred leader,
  * 3. shares its rack with another replica,

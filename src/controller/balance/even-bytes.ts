@@ -1,12 +1,12 @@
 import { type Layout, lowest, type PlannedBroker, type PlannedPartition } from './layout.ts'
 
-/** The tolerated difference in bytes between two brokers, as a fraction of the average bytes per broker. */
+/** How much the data sizes of two brokers may differ, as a fraction of the average data size per broker. */
 const TOLERANCE = 0.1
 /** Two brokers count as balanced if the sizes of their data differ by no more than this many bytes. */
 const SMALL_GAP = 64 * 1024 * 1024
 /**
- * A replica move is only worth the copying if it improves the balance by at least this much. The value is a fraction of
- * the average bytes per broker.
+ * Moving a replica means copying its data, so a move must improve the balance by at least this much to be worthwhile.
+ * The value is a fraction of the average bytes per broker.
  */
 const MIN_IMPROVEMENT = 0.02
 /**

@@ -2,8 +2,8 @@ import { evenOut, type Step } from './even-out.ts'
 import { type Layout, lowest, type PlannedBroker, type PlannedPartition } from './layout.ts'
 
 /**
- * Evens out the number of preferred leaders per broker. It first reorders replica lists, which moves no data. Where
- * that is not enough, as with single-replica partitions, it swaps replicas between brokers.
+ * Evens out the number of preferred leaders per broker. The first step is to reorder replica lists, which moves no
+ * data. Where reordering is not enough, as with single-replica partitions, replicas are swapped between brokers.
  */
 export function evenLeaders(layout: Layout): void {
   demoteDrained(layout)
@@ -57,9 +57,9 @@ function* transferable(from: PlannedBroker, to: PlannedBroker): Generator<Planne
 
 /**
  * Returns the cost of making broker `to` the partition's preferred leader. The costs favor small reassignment plans:
- * - 0 if it restores the original preferred leader
+ * - 0 if the change restores the original preferred leader
  * - 1 if the partition is already in the plan
- * - 2 if it adds the partition to the plan
+ * - 2 if the change adds the partition to the plan
  */
 function rotationCost({ original, replicas }: PlannedPartition, to: PlannedBroker): number {
   if (original[0] === to.id) return 0

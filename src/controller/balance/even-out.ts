@@ -20,7 +20,7 @@ export interface EvenOutOptions {
   take(step: Step): boolean
   undo(): void
   /**
-   * Makes the moves so far final, so that `undo` no longer reverts them. It is called when a whole chain of moves has
+   * Finalizes the moves made so far, so that `undo` no longer reverts them. Called when a whole chain of moves has
    * succeeded.
    */
   commit(): void

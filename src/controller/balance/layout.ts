@@ -22,8 +22,8 @@ export interface PlannedBroker {
 }
 
 /**
- * The assignment of replicas to brokers, which the planner modifies step by step. Its brokers are sorted by id and its
- * partitions by topic and index, so that a plan does not depend on the order of the input.
+ * The assignment of replicas to brokers. The planner modifies this assignment step by step. Brokers are sorted by id,
+ * and partitions by topic and index, so that a plan does not depend on the order of the input.
  */
 export class Layout {
   readonly partitions: readonly PlannedPartition[]
@@ -53,9 +53,9 @@ export class Layout {
   }
 
   /**
-   * Returns how moving a replica would affect the partition's distribution over racks: negative if it improves, 0 if it
-   * stays the same, positive if it gets worse. In the ideal distribution, the racks' replica counts differ by at most
-   * one, except where a rack has too few brokers for that.
+   * Returns how moving a replica would affect the partition's distribution over racks. The result is negative if the
+   * distribution improves, 0 if it stays the same, and positive if it gets worse. Ideally, the racks' replica counts
+   * differ by at most one, unless a rack has too few brokers.
    */
   spreadChange(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): number {
     if (from.rack === to.rack) return 0
@@ -72,8 +72,8 @@ export class Layout {
   }
 
   /**
-   * Moves a replica to another broker. It keeps its position in the replica list, so preferred leadership moves with
-   * it.
+   * Moves a replica to another broker. The new broker takes the old broker's position in the replica list. So if the
+   * old broker was the preferred leader, the new broker becomes the preferred leader.
    */
   move(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): void {
     partition.replicas[partition.replicas.indexOf(from.id)] = to.id

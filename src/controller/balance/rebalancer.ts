@@ -56,7 +56,7 @@ export class Rebalancer {
   readonly #presence: Presence
   /**
    * True while the cluster needs rebalancing: brokers have joined or left, or the previous controller's rebalance looks
-   * unfinished. It is cleared when all reassignments are done.
+   * unfinished. The flag is cleared when all reassignments are done.
    */
   #wanted = false
   #queue: Move[] = []
@@ -131,8 +131,8 @@ export class Rebalancer {
   }
 
   /**
-   * Cancels reassignments to brokers that have been down for so long that the rebalancer has given up on them. These
-   * reassignments would never finish.
+   * Cancels each reassignment whose target broker has been down for so long that the rebalancer has given up on that
+   * broker. Such a reassignment would never finish.
    */
   async #cancelLost(image: MetadataImage): Promise<void> {
     const lost = reassigning(image).filter(({ partition }) =>
@@ -164,8 +164,8 @@ export class Rebalancer {
   }
 
   /**
-   * Plans new partition moves when the queue is empty. It also replans if a partition's replicas have changed while its
-   * move was waiting in the queue.
+   * Plans new partition moves if the queue is empty, or if a queued move is out of date because the partition's
+   * replicas have changed.
    */
   async #updateQueue(): Promise<void> {
     const { target, logger } = this.#options

@@ -23,8 +23,8 @@ export interface ConfigChange {
 }
 
 /**
- * Returns the dynamic configs that are currently set on a broker or topic. Callers use them to skip changes that would
- * have no effect.
+ * Returns the dynamic configs that are currently set on a broker or topic. Callers use the result to skip changes that
+ * would have no effect.
  */
 export type Overrides = (resourceType: number, resourceName: string) => ReadonlyMap<string, string>
 
@@ -63,10 +63,10 @@ export function unthrottleOf(brokers: readonly number[], topics: readonly string
 }
 
 /**
- * Returns the config changes that remove the rebalancer's replication throttles. A throttle's origin is not recorded,
- * and the throttle may predate a controller failover. So the rebalancer recognizes its own by value: the broker's
- * leader and follower rates both equal `bytesPerSecond`. If any broker has such a throttle, the lists of throttled
- * replicas are also removed from all topics.
+ * Returns the config changes that remove the rebalancer's replication throttles. A broker's throttle counts as the
+ * rebalancer's if the leader and follower rates both equal `bytesPerSecond`. The rates are the only clue, because a
+ * throttle's origin is not recorded and the throttle may predate a controller failover. If any broker has a matching
+ * throttle, the lists of throttled replicas are also removed from all topics.
  */
 export function unthrottle(image: MetadataImage, bytesPerSecond: number): ConfigChange[] {
   const rate = String(bytesPerSecond)

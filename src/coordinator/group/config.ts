@@ -17,7 +17,7 @@ export const groupConfig = configTable({
     default: 1800000,
     doc: 'Longest session timeout that a member of a classic group may ask for.',
   }),
-  // The default differs from Apache Kafka's 3000 ms, which would delay the first poll of every new group.
+  // The default is 0, because Apache Kafka's default of 3000 ms would delay the first poll of every new group.
   'group.initial.rebalance.delay.ms': int({
     default: 0,
     doc: 'Milliseconds that the first members of an empty classic group wait for others before partitions are assigned.',

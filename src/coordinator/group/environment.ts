@@ -8,8 +8,8 @@ import type { GroupEvent, TopicDirectory } from './ports.ts'
 import type { GroupRecord } from './records.ts'
 
 /**
- * The result of a group operation: the records to write, without a response. It is used by timers, which have no client
- * to answer, and by request handlers that answer separately through a `reply` callback.
+ * The result of a group operation that has records to write but no response. This type is used by timers, which have no
+ * client to answer, and by request handlers that answer separately through a `reply` callback.
  */
 export type Decision = Outcome<GroupRecord, void>
 
@@ -30,7 +30,7 @@ export interface GroupEnvironment {
     streamsRebalances: number
     topicCreations: number
   }
-  /** Lets only one group on this node at a time match topics against large regular expressions. */
+  /** Makes the groups on this node take turns when they match topic names against large regular expressions. */
   readonly largeSearches: LargeSearches
   /**
    * Returns the value of a config for this group. If the group does not override the config, returns the broker's
@@ -48,7 +48,7 @@ export interface GroupEnvironment {
 }
 
 /**
- * Returns `what`, followed by the reason that the client gave for joining or leaving the group, if it gave one
+ * Returns `what`, followed by the client's reason for joining or leaving the group, if the client gave a reason
  * (KIP-800).
  */
 export const withReason = (what: string, reason: string | null | undefined): string =>

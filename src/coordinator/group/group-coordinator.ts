@@ -52,7 +52,7 @@ export interface GroupCoordinatorOptions {
    * HEAP_SHARE).
    */
   readonly heapBytes: () => number
-  /** Called for each join of a member and each rebalance. */
+  /** Called whenever a member joins a group or a group rebalances. */
   readonly onEvent?: ((event: GroupEvent) => void) | undefined
 }
 
@@ -155,7 +155,9 @@ export class GroupCoordinator {
     await Promise.all(writes)
   }
 
-  /** The estimated memory of the groups and offsets of all partitions that this node serves. */
+  /**
+   * The estimated memory used by groups and offsets, across all `__consumer_offsets` partitions that this node serves.
+   */
   get heldBytes(): number {
     let bytes = 0
     for (const shard of this.#runtime.states()) bytes += shard.heldBytes

@@ -30,10 +30,10 @@ const ofType = <Type extends AnyModernGroup['type']>(type: Type, group: AnyModer
   group?.type === type ? (group as Extract<AnyModernGroup, { type: Type }>) : undefined
 
 /**
- * The groups and committed offsets of one partition of `__consumer_offsets`, built by replaying its records. A group id
- * has one type at a time: classic, consumer, share or streams.
- * Classic groups also have state outside the records. A ClassicGroup object tracks their connected members and waiting
- * requests, even before the group's first record is committed.
+ * The groups and committed offsets of one partition of `__consumer_offsets`, built by replaying the partition's
+ * records. A group id has one type at a time: classic, consumer, share or streams. A classic group also has state that
+ * is not stored in records: a ClassicGroup object tracks the group's connected members and waiting requests, even
+ * before the group's first record is committed.
  */
 export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly env: GroupEnvironment
@@ -215,8 +215,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     }
     this.#stored.delete(groupId)
     const group = this.#live.get(groupId)
-    // A tombstone removes the classic group. If the group still has members, it is being converted to a consumer group,
-    // so tell them to rejoin.
+    // A tombstone removes the classic group. A group that still has members at this point is being converted to a
+    // consumer group, so tell the members to rejoin.
     if (group) this.#fail(group, ErrorCode.REBALANCE_IN_PROGRESS)
   }
 

@@ -31,7 +31,10 @@ export interface Group {
   checkDelete(): ErrorCode
   /** Returns whether a member may need the offsets of a topic. */
   isSubscribedTo(topic: string): boolean
-  /** Returns the wall-clock time at which the retention of an offset started; undefined if it does not expire. */
+  /**
+   * Returns the wall-clock time at which an offset's retention period started, or undefined if the offset does not
+   * expire.
+   */
   expiryBase(offset: CommittedOffset): number | undefined
   /**
    * Returns tombstones for all records of the group except its committed offsets, in the order in which Apache Kafka

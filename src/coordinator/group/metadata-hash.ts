@@ -37,7 +37,10 @@ export function existingTopics(
   return existing
 }
 
-/** Returns the combined hash of the named topics as an int64. Skips missing topics, and is 0 if all are missing. */
+/**
+ * Returns the combined hash of the named topics as an int64. Missing topics are skipped. If all topics are missing, the
+ * hash is 0.
+ */
 export function metadataHash(topics: Pick<TopicDirectory, 'hashOf'>, names: Iterable<string>): bigint {
   const hashes = [...names].sort().flatMap((name) => topics.hashOf(name) ?? [])
   if (hashes.length === 0) return 0n

@@ -36,7 +36,7 @@ export interface GroupRequestContext {
   readonly now?: number
 }
 
-/** A join or a rebalance of a group, with its reason. */
+/** Reports that a member has joined a group or that the group is rebalancing, and gives the reason. */
 export interface GroupEvent {
   readonly groupId: string
   readonly event: 'join' | 'rebalance'

@@ -2,8 +2,8 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Group } from './group.ts'
 
 /**
- * Returns the Group object for a group id under which clients have committed offsets without ever joining. Clients see
- * it as an empty classic group.
+ * Returns the Group object for a group id under which clients have committed offsets without ever joining. To clients,
+ * such a group looks like an empty classic group.
  */
 export const simpleGroup = (groupId: string): Group => ({
   type: 'classic',

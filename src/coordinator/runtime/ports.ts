@@ -1,6 +1,9 @@
 import type { ErrorCode } from '../../../protocol/errors.ts'
 
-/** The internal topic in which a coordinator stores its state. `src/node` implements it with the replica manager. */
+/**
+ * The internal topic in which a coordinator stores its state. The code in `src/node` implements this interface on top
+ * of the replica manager.
+ */
 export interface CoordinatorLog {
   /**
    * Appends one v2 batch as leader, like a produce request with acks=all but without a timeout. The batch is in the log
@@ -20,8 +23,8 @@ export interface CoordinatorLog {
    */
   refusalOf(partition: number, batch: Buffer, proof: TransactionProof): ErrorCode
   /**
-   * Checks with the transaction coordinator that the partition is part of a client's transaction (KIP-890). It is
-   * called before the transaction's records are written.
+   * Asks the transaction coordinator whether the partition is part of a client's transaction (KIP-890). Called before
+   * the transaction's records are written.
    */
   verify(partition: number, write: TransactionalWrite): Promise<Verified>
   /**
@@ -62,7 +65,7 @@ interface Verified {
   readonly proof: TransactionProof
 }
 
-/** The extra data that the log needs to validate a transactional batch before it appends it. */
+/** The extra data that the log needs in order to validate a transactional batch before appending the batch. */
 export interface TransactionProof {
   /**
    * An opaque token from `CoordinatorLog.verify`, which proves that this partition is part of the client's transaction.
@@ -106,8 +109,8 @@ export interface TransactionalProducer {
 /** Tells where a replayed record is in the log, and to which transaction it belongs. */
 export interface RecordOrigin {
   /**
-   * A number that increases in log order. For a record loaded from the log, it is the offset. Records written after
-   * loading are numbered by a counter, which may differ from their offsets.
+   * A number that increases in log order. For a record loaded from the log, the number is the record's offset. A record
+   * written after loading gets its number from a counter, so the number may differ from the offset.
    */
   readonly position: number
   /** The producer, if the record belongs to an open transaction. */

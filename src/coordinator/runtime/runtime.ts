@@ -3,11 +3,12 @@ import type { CoordinatorState, EndMarker, Leadership, Outcome } from './ports.t
 import { Shard, type ShardOptions } from './shard.ts'
 
 /**
- * Runs a coordinator that stores its state in an internal topic. For each partition that this node leads, it builds an
- * in-memory shard by replaying the log.
- * A request produces records and a response. The records are applied to the shard at once and appended to the log. The
- * response waits until they are committed. If the append fails, the shard is rolled back to its state before those
- * records.
+ * Runs a coordinator that stores its state in an internal topic. For each partition that this node leads, the runtime
+ * replays the log to build that partition's in-memory state, called a shard.
+ *
+ * Handling a request yields records and a response. The records are applied to the shard at once and appended to the
+ * log. The response is held back until the records are committed. If the append fails, the shard is rolled back to its
+ * state before those records.
  */
 export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> implements Leadership {
   readonly #options: ShardOptions<State, Record>
@@ -37,9 +38,9 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   }
 
   /**
-   * Runs an operation on the state of a partition, and resolves with the operation's response once its records are
-   * committed. If this node is not serving the partition, or if the records cannot be written, the promise resolves
-   * with the result of calling `refused`.
+   * Runs an operation on the state of a partition. Once the operation's records are committed, the promise resolves
+   * with the operation's response. If this node is not serving the partition, or if the records cannot be written, the
+   * promise resolves with the result of calling `refused`.
    */
   write<T>(
     partition: number,
@@ -81,7 +82,8 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   }
 
   /**
-   * Yields the in-memory state of each partition of the internal topic that this node leads and has finished loading.
+   * Yields the in-memory state of the internal topic's partitions. Only partitions that this node leads and has
+   * finished loading are included.
    */
   *states(): Iterable<State> {
     for (const { state } of this.#shards.values()) if (state) yield state

@@ -46,8 +46,8 @@ export interface ShardContext<Record> {
    */
   readonly leaderEpoch: () => number
   /**
-   * Runs an operation that the coordinator starts itself, without a request. It does nothing once the state is
-   * unloaded.
+   * Runs an operation that is initiated by the coordinator instead of by a request. Does nothing once the partition's
+   * state has been unloaded.
    */
   readonly run: (operation: () => Outcome<Record, void>) => void
 }
@@ -173,8 +173,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Writes a transactional batch. It checks beforehand that the log will accept the batch, because rolling back a
-   * refused batch would undo other clients' writes too.
+   * Writes a transactional batch, after checking that the log will accept it. The check is needed because rolling back
+   * a refused batch would undo other clients' writes too.
    */
   #writeAlone(
     life: Life<State, Record>,

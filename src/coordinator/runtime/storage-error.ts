@@ -18,8 +18,9 @@ export function storageErrorToResponse(code: ErrorCode): ErrorCode {
     case ErrorCode.RECORD_LIST_TOO_LARGE:
     case ErrorCode.INVALID_FETCH_SIZE:
       return ErrorCode.UNKNOWN_SERVER_ERROR
-    // NETWORK_EXCEPTION means that the transaction coordinator did not respond. It becomes
-    // COORDINATOR_LOAD_IN_PROGRESS, which even old clients retry without looking up their coordinator again.
+    // NETWORK_EXCEPTION means that the transaction coordinator did not respond. The client gets
+    // COORDINATOR_LOAD_IN_PROGRESS instead. After that error, even old clients simply retry, without looking up their
+    // coordinator again.
     case ErrorCode.NETWORK_EXCEPTION:
       return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
     default:

@@ -1,8 +1,8 @@
 import { assert } from '../../base/assert.ts'
 
 /**
- * The undo data for one uncommitted batch: the old value of each key that the batch changed, or undefined for a key
- * that it added.
+ * The undo data for one uncommitted batch. Maps each key that the batch changed to the key's old value, or to undefined
+ * if the key is new.
  */
 type Before = Map<unknown, unknown>
 type Step = Map<Restorable, Before>
@@ -13,9 +13,9 @@ interface Restorable {
 
 /**
  * An undo log for a coordinator's in-memory maps. A coordinator applies records before they are committed. For each
- * uncommitted batch, this class saves the old values of the changed keys. They serve two purposes:
- * - Client reads see only committed state, while writes build on the newest state.
- * - When an append fails, that batch and all later ones are rolled back.
+ * uncommitted batch, this class saves the old values of the changed keys. The saved values serve two purposes:
+ * - Clients read only committed state, while writes are based on the newest state.
+ * - When a batch cannot be appended, that batch and all later ones are rolled back.
  * Changes made while no batch is pending, as during loading, are final at once.
  *
  * Apache Kafka uses SnapshotRegistry and TimelineHashMap instead. An undo log is enough because few batches are pending

@@ -18,7 +18,7 @@ export interface WriteQueueOptions {
   compression: number
   /** Time after which pending responses fail with REQUEST_TIMED_OUT. */
   writeTimeoutMs: number
-  /** Appends a batch to the partition's log, and resolves when it is committed. See `CoordinatorLog.append`. */
+  /** Appends a batch to the partition's log, and resolves when the batch is committed. See `CoordinatorLog.append`. */
   append: (batch: Buffer, proof?: TransactionProof) => Promise<void>
   /** Called when a batch has been committed, before the responses that wait for it are sent. */
   onCommitted: () => void
@@ -27,7 +27,9 @@ export interface WriteQueueOptions {
    * back.
    */
   onReverted: (code: ErrorCode) => void
-  /** Called when an append has failed in a way that leaves it unknown whether the batch was written to the log. */
+  /**
+   * Called when an append has failed with an unknown outcome: the batch may or may not have been written to the log.
+   */
   onUnknown: (code: ErrorCode) => void
 }
 
@@ -39,13 +41,14 @@ interface Batch {
   /** An already encoded transactional batch. If it is set, it is appended instead of the collected records. */
   readonly transactional: { readonly bytes: Buffer; readonly proof: TransactionProof } | undefined
   /**
-   * The size of the batch in bytes, including its header. It is exact for a transactional batch, which is already
-   * encoded. For other batches, it is an upper bound on the uncompressed size.
+   * The size of the batch in bytes, including its header. This number is exact for a transactional batch, which is
+   * already encoded. For other batches, the number is an upper bound on the uncompressed size.
    */
   bytes: number
   waiting: Settle[]
   /**
-   * The batch's write timeout. It runs as long as the batch is queued or a request is waiting for it to be committed.
+   * The timer for the batch's write timeout. The timer runs while the batch is queued, and while any request is waiting
+   * for the batch to be committed.
    */
   timeout: Timer | undefined
 }
@@ -56,7 +59,7 @@ const BATCH_HEADER_BYTES = 61
  * Further batches stay queued until earlier ones are committed.
  */
 export const IN_FLIGHT_LIMITS = { batches: 1000, bytes: 16 * 1024 * 1024 } as const
-/** Append errors that leave it unknown whether the batch was written to the log. */
+/** If an append fails with one of these errors, the batch may or may not have been written to the log. */
 const UNKNOWN_OUTCOME: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.REQUEST_TIMED_OUT,
   ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
@@ -64,7 +67,8 @@ const UNKNOWN_OUTCOME: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ])
 
 /**
- * Append errors that concern only one producer's transaction. The log can still accept batches from other producers.
+ * The append errors that concern only one producer's transaction. After such an error, the log can still accept batches
+ * from other producers.
  */
 const OF_PRODUCER: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.INVALID_PRODUCER_EPOCH,
@@ -143,8 +147,8 @@ export class WriteQueue {
   }
 
   /**
-   * Drops all pending batches and fails their responses with `code`. Their changes to the in-memory state are not
-   * rolled back.
+   * Drops all pending batches, and fails the waiting requests with `code`. The changes that those batches made to the
+   * in-memory state are not rolled back.
    */
   close(code: ErrorCode): void {
     this.#closed = true
@@ -193,10 +197,7 @@ export class WriteQueue {
     else timers.soon(flush)
   }
 
-  /**
-   * Appends the queued batches. Each time that it has appended `maxBatchBytes` bytes, it yields to the event loop
-   * before it continues.
-   */
+  /** Appends the queued batches, and yields to the event loop after every `maxBatchBytes` bytes. */
   #flush(): void {
     for (let bytes = 0; bytes < this.#options.maxBatchBytes && this.#canAppend; ) {
       const batch = this.#queued[0]!

@@ -109,8 +109,8 @@ const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
   env.hasPartition(key) ? undefined : stateResult(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 
 /**
- * Refuses a write that would leave a share partition with too many state batches. It uses UNKNOWN_SERVER_ERROR, as
- * Apache Kafka does for an oversized write.
+ * Refuses a write that would leave a share partition with too many state batches. The error code is
+ * UNKNOWN_SERVER_ERROR, which Apache Kafka also returns for an oversized write.
  */
 function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress): StateResult | undefined {
   const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
@@ -120,7 +120,8 @@ function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress)
   const most = 2 * (count + change.stateBatches.length)
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))
-  // If even the upper bound on the number of state batches is within the limit, skip the expensive exact count.
+  // `most` is an upper bound on the number of state batches. If that bound is within the limit, the expensive exact
+  // count is not needed.
   if (most <= limit) return undefined
   const startOffset = Math.max(change.startOffset, value.startOffset)
   if (applyBatches(value.stateBatches, change.stateBatches, startOffset).length <= Math.max(limit, count))

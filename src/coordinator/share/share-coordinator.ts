@@ -52,7 +52,10 @@ export class ShareCoordinator {
     })
   }
 
-  /** Handles a share state request. Resolves when the change that it made, or the state that it read, is committed. */
+  /**
+   * Handles a request to read or change share group state. Resolves once the state that was read or written has been
+   * committed.
+   */
   handle<Name extends keyof StateRequests>(
     name: Name,
     key: ShareKey,

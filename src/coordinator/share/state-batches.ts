@@ -1,8 +1,8 @@
 import { placeOf, type StateBatch } from '../../../protocol/share/state.ts'
 
 /**
- * Orders two delivery states of the same record by how far delivery has progressed. Writes can arrive out of order, so
- * this order decides which state wins.
+ * Compares two delivery states of the same record by how far delivery has progressed. Writes can arrive out of order,
+ * so the more advanced state wins, not the state that was written last.
  */
 const compare = (one: StateBatch, other: StateBatch): number =>
   one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState
@@ -78,8 +78,8 @@ function overlay(left: readonly StateBatch[], right: readonly StateBatch[]): Sta
 }
 
 /**
- * Returns where the range that contains `offset` ends. That range is either the batch itself or the gap before it. For
- * a batch of offsets 10 to 19, offset 5 gives 9 and offset 12 gives 19.
+ * Returns the last offset of the batch or, if `offset` lies in the gap before the batch, the last offset of that gap.
+ * For a batch of offsets 10 to 19, offset 12 gives 19 and offset 5 gives 9.
  */
 const nextEdge = (batch: StateBatch, offset: number): number =>
   batch.firstOffset > offset ? batch.firstOffset - 1 : batch.lastOffset

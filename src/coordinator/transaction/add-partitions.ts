@@ -19,8 +19,8 @@ export function addPartitions(
   const isOngoing = state === 'Ongoing'
   if (isOngoing && request.partitions.every((partition) => before.has(partition))) return { response: ErrorCode.NONE }
   const partitions = before.with(request.partitions)
-  // The transaction's state must fit into one `__transaction_state` record. That record grows at commit or abort, when
-  // the write must not fail. So check the final size now, while the request can still be refused.
+  // The transaction's state must fit into one `__transaction_state` record. The record written at commit or abort is
+  // larger, and that write must not fail. So check the final size now, while the request can still be refused.
   const bytes = partitions.encodedBytes + Buffer.byteLength(request.transactionalId) + OTHER_FIELDS_BYTES
   if (bytes > maxRecordBytes) return { response: ErrorCode.UNKNOWN_SERVER_ERROR }
   const next = changed(transaction!, {

@@ -51,8 +51,9 @@ export const withoutProducer = (errorCode: ErrorCode): ProducerIdResult => ({
 })
 
 /**
- * Returns a copy of the transaction with `changes` applied. The copy also remembers the current producer id. A producer
- * that runs out of epochs gets a new id, but may still retry a request with the old one.
+ * Returns a copy of the transaction with `changes` applied. The copy also remembers the producer id from before the
+ * changes. That id is needed because a producer that runs out of epochs gets a new id, but may still retry a request
+ * with the old id.
  */
 export function changed(transaction: Transaction, changes: Partial<Transaction>): Transaction {
   return { ...transaction, previousProducerId: transaction.producerId, ...changes }

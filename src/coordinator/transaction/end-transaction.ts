@@ -82,7 +82,7 @@ export function fence(situation: Situation, transaction: Transaction): Transacti
   })
 }
 
-/** Aborts the transaction if it is open for longer than its timeout. */
+/** Aborts the transaction if it has been open for longer than its timeout. */
 export function abortTimedOut(situation: Situation): DecisionWithProducerId<ErrorCode> {
   const { transaction, isChanging, nowMs } = situation
   if (isChanging || !transaction || !isTimedOut(transaction, nowMs)) {

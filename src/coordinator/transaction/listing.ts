@@ -5,8 +5,8 @@ export function isListed(transaction: Transaction, filters: TransactionFilters, 
   const { states, producerIds, openForMs } = filters
   if (producerIds.length > 0 && !producerIds.includes(transaction.producerId)) return false
   if (states.length > 0 && !states.includes(transaction.state)) return false
-  // As in Apache Kafka, the duration filter looks only at the start time. It can therefore also match a transaction
-  // that has already ended, or an id that has not started one (`startMs` is -1).
+  // As in Apache Kafka, the duration filter looks only at the start time. So the filter can also match a transaction
+  // that has already ended, or a transactional id that has not started a transaction (`startMs` is -1).
   return openForMs < 0 || nowMs - transaction.startMs > openForMs
 }
 

@@ -5,8 +5,8 @@ import type { MarkerPorts, TopicPartition, TransactionMarkers } from './ports.ts
 import type { Transaction } from './transaction.ts'
 
 /**
- * A transaction in the state PrepareCommit or PrepareAbort, for which commit or abort markers are being written to its
- * partitions.
+ * A transaction whose commit or abort markers are being written to its partitions. The transaction is in the state
+ * PrepareCommit or PrepareAbort.
  */
 export interface Ending {
   readonly transaction: Transaction
@@ -30,11 +30,11 @@ export interface MarkerSenderOptions {
   readonly logger: Logger
 }
 
-/** For each ending transaction, the partitions to which its marker must still be written. */
+/** Maps each transaction that is being committed or aborted to the partitions that still need its marker. */
 type Work = Map<Ending, TopicPartition[]>
 
 interface Leader {
-  /** The markers that wait to be sent. They accumulate here until another request may be sent to this leader. */
+  /** The markers that are waiting to be sent. They accumulate here until another request may be sent to this leader. */
   waiting: Work
   inFlight: number
   isFlushPlanned: boolean

@@ -42,7 +42,10 @@ export interface EndTransactionRequest extends ProducerIdentity {
   readonly clientVersion: ClientTransactionVersion
 }
 
-/** The commit or abort markers of one transaction, for those of its partitions that one broker leads. */
+/**
+ * The commit or abort markers that one broker must write for a transaction. The markers cover only the partitions led
+ * by that broker.
+ */
 export interface TransactionMarkers {
   readonly producerId: number
   readonly producerEpoch: number
@@ -58,8 +61,8 @@ export interface TransactionMarkers {
 }
 
 /**
- * The calls with which the transaction coordinator finds partition leaders and sends them markers. `src/node`
- * implements them.
+ * The functions that the transaction coordinator calls to find partition leaders and send them markers. The
+ * implementation is in `src/node`.
  */
 export interface MarkerPorts {
   /** Returns the leader's broker id, -1 while there is none, or undefined if the partition does not exist. */

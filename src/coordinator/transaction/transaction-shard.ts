@@ -75,8 +75,8 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
    * leader starts by writing a no-op record. If that write fails, requests are refused until it is retried.
    */
   get availability(): ErrorCode {
-    // A new leader writes a no-op record to confirm that the log it has loaded is committed. It can already accept
-    // requests during that write, because their responses are held back until the record is committed.
+    // A new leader writes a no-op record to confirm that the loaded log is committed. Requests can already be accepted
+    // during that write, because their responses are held back until the record is committed.
     return this.#isConfirmed || this.#isConfirming ? ErrorCode.NONE : ErrorCode.COORDINATOR_NOT_AVAILABLE
   }
 
@@ -167,8 +167,8 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * Called when this node wins a leader election for this `__transaction_state` partition. Transaction markers that
-   * brokers refused are sent again, since they may be accepted with the new, higher coordinator epoch.
+   * Called when this node is elected leader of this `__transaction_state` partition. Resends the transaction markers
+   * that were refused earlier, since brokers may accept those markers with the new, higher coordinator epoch.
    */
   elected(): void {
     const refused = [...this.#refused]

@@ -14,14 +14,14 @@ export interface Transaction {
   readonly producerId: number
   readonly producerEpoch: number
   /**
-   * The producer epoch before the last bump, or -1. It lets the coordinator recognize a retry: a producer that missed
-   * the response to InitProducerId or EndTxn still uses its old epoch. It is persisted only while the transaction's
-   * state is 'Empty' (KAFKA-20357).
+   * The producer epoch before the last bump, or -1. The coordinator uses this field to recognize a retry: a producer
+   * that missed the response to InitProducerId or EndTxn still sends its old epoch. The field is persisted only while
+   * the transaction's state is 'Empty' (KAFKA-20357).
    */
   readonly lastProducerEpoch: number
   /**
-   * Normally the same as `producerId`. If the last state change gave the producer a new id because it ran out of
-   * epochs, this is the old id.
+   * Normally the same as `producerId`. If the producer ran out of epochs and got a new id in the last state change,
+   * this field holds the old id.
    */
   readonly previousProducerId: number
   /**
@@ -38,7 +38,8 @@ export interface Transaction {
 }
 
 /**
- * The highest producer epoch. No client gets it, so that the coordinator can always bump the epoch to fence a client.
+ * The highest producer epoch. This value is never given to a client, so that the coordinator can always fence a client
+ * by bumping its epoch.
  */
 export const MAX_EPOCH = 32767
 
@@ -55,7 +56,7 @@ export function isTimedOut({ state, startMs, timeoutMs }: Transaction, nowMs: nu
   return state === 'Ongoing' && timeoutMs !== NO_TIMEOUT_MS && startMs + timeoutMs < nowMs
 }
 
-/** Whether the transactional id has been idle for so long that it is removed. */
+/** Returns whether the transactional id has been idle long enough to be removed. */
 export function isExpired(transaction: Transaction, expirationMs: number, nowMs: number): boolean {
   const isIdle = transaction.state !== 'Ongoing' && !isPrepared(transaction)
   return isIdle && transaction.lastUpdateMs <= nowMs - expirationMs

@@ -18,9 +18,9 @@ const ADVICE =
 export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Finding[] {
   if (!hasAllHistory) return []
   const arrived = clients.filter(({ hasArrived }) => hasArrived)
-  // Do not report a client as unable to connect if a leader or coordinator has seen its host or its client id. The
-  // client id is needed for clients that bootstrap through a load balancer, which hides their real host from the
-  // bootstrap server.
+  // Do not report a client as unable to connect if a leader or coordinator has had a request from the same host or with
+  // the same client id. Comparing hosts alone is not enough, because a load balancer may hide the client's real host
+  // from the bootstrap server.
   const [hosts, ids] = [new Set(arrived.map(({ host }) => host)), new Set(arrived.map(({ clientId }) => clientId))]
   const stranded = clients.filter(
     ({ search, host, clientId }) =>

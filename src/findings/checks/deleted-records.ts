@@ -20,8 +20,9 @@ interface Gap extends TopicPartition {
 /** Finds groups whose next records were deleted, by retention or by DeleteRecords, before the group had read them. */
 export async function deletedRecords(survey: Survey): Promise<Finding[]> {
   const ahead = (await survey.offsets()).map(({ groupId, topic, partition, offset }): Gap => {
-    // Trust the committed offset only for an empty group. Running consumers may have read past it, so for them use the
-    // brokers' fetch history instead. If that history is incomplete, fall back to the committed offset.
+    // Trust the committed offset only for an empty group, because running consumers may have read past that offset. For
+    // a group with members, use the brokers' fetch history instead. If that history is incomplete, fall back to the
+    // committed offset.
     const isEmpty = survey.groups.get(groupId)?.members.length === 0 || !survey.hasAllHistory
     const start = survey.spans.get(partitionKey({ topic, partition }))?.start ?? 0
     return { groupId, topic, partition, from: offset, to: isEmpty && offset >= 0 ? start : offset }
@@ -48,8 +49,8 @@ export async function deletedRecords(survey: Survey): Promise<Finding[]> {
 }
 
 /**
- * Returns the offset ranges that a group tried to fetch after they had been deleted. Looking at committed offsets would
- * miss most of these, because a consumer soon resets its offset and commits past the gap.
+ * Returns the ranges of records that were already deleted when a group tried to fetch them. Checking committed offsets
+ * would miss most of these gaps, because a consumer soon resets its offset and commits past the gap.
  */
 const passedGaps = (survey: Survey): Gap[] =>
   [...survey.partitionHistory.values()].flatMap(({ topic, partition, gaps = [] }) =>

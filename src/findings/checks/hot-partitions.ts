@@ -6,7 +6,10 @@ import type { Span, Survey } from '../survey.ts'
 import { count } from '../words.ts'
 
 const MIN_RECORDS = 1000
-/** A hot partition has at least this many times the average number of records of the topic's other partitions. */
+/**
+ * To count as hot, a partition must have at least MIN_FACTOR times as many records as the topic's other partitions have
+ * on average.
+ */
 const MIN_FACTOR = 5
 /**
  * The check samples up to `most` records from the end of a partition. A key is hot if it appears in more than half of

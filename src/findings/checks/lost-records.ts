@@ -9,12 +9,12 @@ type Truncation = Survey['truncations'][number]
 
 const MAX_EVIDENCE = 5
 
-/** Finds acknowledged records that a replica has removed, because a new leader did not have them. */
+/** Finds acknowledged records that a replica had to remove because the new leader did not have them. */
 export function lostRecords(survey: Survey): Finding[] {
   return [...groupBy(survey.truncations, partitionKey)].flatMap(([key, all]) => {
-    // A restarted broker does not know whether the records it truncates were ever acknowledged. With acks=all,
-    // acknowledged records are safe from truncation. So report these uncertain cases only if the partition has an
-    // acks=1 producer.
+    // A restarted broker does not know whether the records it truncates were ever acknowledged. Report such a
+    // truncation only if the partition has an acks=1 producer, because records acknowledged with acks=all are safe from
+    // truncation.
     const acksOneClient = survey.acksOneClients.get(key)
     const lost = withoutOverlaps(all.filter(({ reason }) => reason !== 'unknown' || acksOneClient !== undefined))
     if (lost.length === 0) return []
@@ -42,8 +42,8 @@ export function lostRecords(survey: Survey): Finding[] {
 }
 
 /**
- * When several replicas truncate the same records, each of them reports it. This keeps only the largest of the
- * overlapping reports.
+ * When several replicas truncate the same records, each replica reports the truncation. This function keeps only the
+ * largest of such overlapping reports.
  */
 function withoutOverlaps(truncations: readonly Truncation[]): Truncation[] {
   const kept: Truncation[] = []

@@ -8,8 +8,8 @@ import { count, duration, listed, shellWord } from '../words.ts'
 
 const MIN_DROPOUTS = 3
 /**
- * Detects a group that rebalances constantly. The last 30 minutes are split into one-minute slots, and at least this
- * many slots must contain a rebalance. A rolling restart is too short to reach that number.
+ * The threshold for reporting that a group rebalances constantly. The last 30 minutes are split into one-minute slots,
+ * and at least this many slots must contain a rebalance. A rolling restart is too short to reach the threshold.
  */
 const MIN_REBALANCE_MINUTES = 20
 /**
@@ -75,8 +75,8 @@ export const idleMembers = (survey: Survey): Finding[] =>
 
 /**
  * Finds partitions that go unread because a group's members subscribe to different topics. Some assignors, including
- * the kafkajs default, assume that all members share the leader's subscription. They may then give a partition to a
- * member that does not read that topic.
+ * the kafkajs default, assume that all members share the leader's subscription. Such an assignor may give a partition
+ * to a member that does not subscribe to the partition's topic.
  */
 export const unreadPartitions = (survey: Survey): Finding[] =>
   [...survey.groups.values()].flatMap((group) => {

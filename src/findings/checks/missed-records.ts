@@ -5,8 +5,8 @@ import type { Survey } from '../survey.ts'
 import { count, duration, listed, shellWord } from '../words.ts'
 
 /**
- * A new consumer that skips old records probably does so on purpose. So skipped records are reported only if they were
- * at most this old at the time.
+ * Records that a new consumer skips are reported only if they were at most this old when skipped. A consumer that skips
+ * older records probably does so on purpose.
  */
 const YOUNG_MS = 60 * 60_000
 /**
@@ -28,8 +28,8 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
   )
   const skips = [...survey.partitionHistory].flatMap(([key, { topic, skip }]) => {
     const span = survey.spans.get(key)
-    // A consumer skipped to the end of the log. Its client id is known, but its group is not. Infer the group from the
-    // client's OffsetFetch requests: it is the group that had no committed offset.
+    // A consumer skipped to the end of the log. The consumer's client id is known, but its group is not. Assume that
+    // the consumer belongs to the group for which this client's OffsetFetch found no committed offset.
     const [group, other] = newGroups.get(`${topic} ${skip?.clientId}`) ?? []
     // If the client id matches several groups, the consumer's group is unknown, so report nothing.
     return skip && span && group && !other && skip.offset > span.start ? { ...skip, span, groupId: group.groupId } : []

@@ -110,11 +110,7 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
   ]
 }
 
-/**
- * A disk is reported as nearly full in two cases:
- * - Less than 1% is free.
- * - Less than 10% and less than 1 GiB is free.
- */
+/** A disk is reported as nearly full if its free space is below 1%, or below both 10% and 1 GiB. */
 const FREE = { always: 0.01, small: 0.1, bytes: 2 ** 30 }
 
 const mebibytes = (bytes: number): string => `${withCommas(Math.floor(bytes / 2 ** 20))} MiB`

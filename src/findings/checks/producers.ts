@@ -5,7 +5,7 @@ import { duration } from '../words.ts'
 
 /**
  * The client id of the `odradek` command. The check below warns about clients that create a new producer for each send.
- * It skips this client, because each run of `odradek produce` is a new process.
+ * This client is exempt, because each run of `odradek produce` has to create its own producer.
  */
 const COMMAND_LINE = 'odradek-cli'
 

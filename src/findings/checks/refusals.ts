@@ -57,7 +57,9 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 type Refused = Refusal & { readonly client: ClientEvidence }
 
-/** Finds clients whose logins or requests keep failing, and will do so until someone changes their settings or code. */
+/**
+ * Finds clients whose logins or requests keep failing with errors that can be fixed only by changing settings or code.
+ */
 export function refusedClients({ clients, nowMs }: Survey): Finding[] {
   const [byId, byHost] = [groupBy(clients, ({ clientId }) => clientId), groupBy(clients, ({ host }) => host)]
   // Returns whether the problem has gone away: the same client has since succeeded with that operation, on any broker.

@@ -56,8 +56,9 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
 }
 
 /**
- * Returns whether a group consumes a topic. During a rebalance, members may have no assignment, so assume that it does.
- * Otherwise the check would overlook a consumer in a crash loop, whose group is rebalancing much of the time.
+ * Returns whether a group consumes a topic. During a rebalance, a member that has no assignment is assumed to consume
+ * the topic. Otherwise the check would overlook a consumer in a crash loop, because such a consumer keeps its group
+ * rebalancing much of the time.
  */
 function isReading({ groups }: Survey, { groupId, topic }: GroupOffset): boolean {
   const { members = [], isStable } = groups.get(groupId) ?? {}

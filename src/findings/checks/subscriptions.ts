@@ -7,10 +7,14 @@ import type { Survey } from '../survey.ts'
 import { duration, listed, shellWord } from '../words.ts'
 
 /**
- * A missing topic is reported only after this delay, because a producer or a setup script may be about to create it.
+ * A missing topic is reported only after this delay, because a producer or a setup script may be about to create the
+ * topic.
  */
 export const CREATION_MS = 10_000
-/** The maximum number of topic names to check for typos. Each one is compared with the names of the existing topics. */
+/**
+ * The maximum number of topic names to check for typos. The limit is needed because each name must be compared with the
+ * names of the existing topics.
+ */
 export const MAX_COMPARED = 200
 
 /**
@@ -78,8 +82,8 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
 }
 
 /**
- * Returns the topics in `names` that do not exist. It asks the broker about each name, because the list of all topics
- * leaves out those that ACLs hide.
+ * Returns the topics in `names` that do not exist. The broker is asked for each topic by name, because a listing of all
+ * topics omits topics that are hidden by ACLs.
  */
 async function unknownOf({ client }: Survey, names: readonly string[]): Promise<Set<string>> {
   const topics = await lookUpTopics(client, names)

@@ -10,7 +10,7 @@ const ADVICE =
   'Give producers and consumers the same name. With auto.create.topics.enable=false a misspelled name fails ' +
   'instead of creating a topic.'
 
-/** Finds topics that a client has created by accident, with a misspelling of another topic's name. */
+/** Finds topics that a client has accidentally created by misspelling the name of another topic. */
 export async function twinTopics(survey: Survey): Promise<Finding[]> {
   const ofConsumers = waitingAtTwin(survey)
   const named = new Set(ofConsumers.map(({ twin }) => twin))

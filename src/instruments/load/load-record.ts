@@ -11,9 +11,9 @@ interface LoadNote {
 }
 
 /**
- * Tracks the progress of importing the files written by `odradek dump`. A marker file in the data directory is written
- * before the first topic changes, and renamed at the end. After a crash, the marker shows whether the import was
- * interrupted.
+ * Tracks the progress of importing the files written by `odradek dump`. The import writes a marker file to the data
+ * directory before changing any topic, and renames the file at the end. After a crash, the marker shows whether the
+ * import was interrupted.
  */
 export class LoadRecord {
   readonly unfinishedFile: string

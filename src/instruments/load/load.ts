@@ -31,8 +31,8 @@ export interface LoadOptions {
   readonly system: System
   readonly dump: Dump
   /**
-   * The broker's data directory. Set it if the imported records must survive a restart. They are then synced to disk,
-   * and a marker file in this directory tells the next start to skip the import.
+   * The broker's data directory. Set this option if the imported records must survive a restart. The records are then
+   * synced to disk, and a marker file in the directory makes the broker skip the import when it next starts.
    */
   readonly dataDir?: string | undefined
   readonly logger: Logger
@@ -110,7 +110,7 @@ class Load {
     return this.#view.nodes()[0]!.registry
   }
 
-  /** The names of the topics to be imported that already exist in the cluster. */
+  /** The names of the dump's topics that already exist in the cluster. */
   get #existing(): string[] {
     return this.#names.filter((name) => this.#view.findTopic(name) !== undefined)
   }
@@ -198,8 +198,8 @@ class Load {
   }
 
   /**
-   * Keeps retention from deleting the imported records right away. If they exceed a topic's retention limit, that limit
-   * is set to -1.
+   * Keeps retention from deleting the imported records right away. If the records exceed a topic's retention limit,
+   * that limit is set to -1 (unlimited).
    */
   async #liftRetention(): Promise<void> {
     const view = this.#view

@@ -1,5 +1,6 @@
-// Only a leader in this process can append a dump's batches at their original offsets. So this module moves partition
-// leadership to this process while a dump is loaded, and moves it back afterwards.
+// A dump's batches can be appended at their original offsets only if the partition's leader runs in this process. So
+// this module moves partition leadership to this process before a dump is loaded, and moves the leadership back
+// afterwards.
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { checkAll } from '../../client/outcomes.ts'

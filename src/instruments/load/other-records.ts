@@ -1,5 +1,5 @@
-// Importing the output of `odradek dump` deletes and recreates the dump's topics. That would destroy any records that
-// they hold from another source. This module looks for such records before the import starts.
+// Importing the output of `odradek dump` deletes and recreates the dump's topics. That would destroy any records in
+// those topics that did not come from the dump. This module looks for such records before the import starts.
 
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'

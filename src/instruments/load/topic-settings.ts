@@ -11,10 +11,7 @@ import type { TopicToCreate } from '../../node/config/config-sources.ts'
  * storage configs, and the configs that list broker ids.
  */
 const OF_THE_SOURCE = /^remote\.|^local\.retention\.|\.throttled\.replicas$/
-/**
- * An import checks whether the topic's retention would delete the imported records right away. "Right away" means
- * within this time.
- */
+/** Imported records count as about to expire if the topic's retention would delete them within this time. */
 const EXPIRES_SOON_MS = 10 * 60_000
 
 /**

@@ -33,9 +33,9 @@ export interface FilterOptions {
 
 /**
  * Compacts one batch. Returns the bytes to keep, or undefined to drop the batch.
- * Removing a tombstone takes two compactions, so that slow consumers can still see it (KIP-534). The first stamps the
- * batch with an expiry time, the delete horizon. The second, after that time, removes the tombstone. A transaction
- * marker is removed in the same way once its records are gone.
+ * Removing a tombstone takes two compactions, so that slow consumers can still see the tombstone (KIP-534). The first
+ * compaction stamps the batch with an expiry time, called the delete horizon. A compaction after that time removes the
+ * tombstone. A transaction marker is removed in the same way once the transaction's records are gone.
  * Only v2 batches can store a delete horizon, so older formats are converted (KIP-724).
  */
 export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Buffer | undefined> {
@@ -84,9 +84,9 @@ function isNewest({ offset, keyBytes: bytes, keyStart: start, keyEnd: end }: Rec
 }
 
 /**
- * Returns the delete horizon: the time from which tombstones may be removed. It must be exact, because record
- * timestamps are stored relative to it. If it is too large for a safe integer, returns undefined, and the tombstones
- * are kept forever.
+ * Returns the delete horizon: the time from which tombstones may be removed. The horizon must be exact, because record
+ * timestamps are stored relative to it. So if the horizon exceeds the largest safe integer, this function returns
+ * undefined, and the tombstones are kept forever.
  */
 function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefined {
   const horizonMs = nowMs + deleteRetentionMs
@@ -94,9 +94,9 @@ function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefi
 }
 
 /**
- * Returns whether this batch is needed to rebuild its producer's state after a restart, so that compaction must keep
- * it. Normally the producer's last data batch is needed. For a producer without data batches, a transaction marker with
- * its current epoch is kept instead.
+ * Returns whether compaction must keep this batch so that the producer's state can be rebuilt after a restart. Normally
+ * the producer's last data batch is kept. If the producer has no data batches, a transaction marker with the producer's
+ * current epoch is kept instead.
  */
 function isLastOfProducer(batch: BatchView, producers: ReadonlyMap<number, ProducerEntry>): boolean {
   const producer = batch.hasProducerId ? producers.get(batch.producerId) : undefined

@@ -36,14 +36,14 @@ const BACKLOG_STEP_BYTES = 1024 * 1024
 const MAX_URGENCY = 64
 
 /**
- * Reads a log's batches for compaction. It pauses regularly to let the broker serve clients, but less often when
- * compaction is falling behind. It cancels the compaction if the log is truncated, moved or closed.
+ * Reads a log's batches for compaction. The reader pauses regularly to let the broker serve clients, but less often
+ * when compaction is falling behind. If the log is truncated, moved or closed, the reader cancels the compaction.
  */
 export class BatchReader {
   readonly #log: LogState
   readonly #pace: Pace
   readonly #layoutVersion: number
-  /** Time that the cleaner must still pause to stay below `log.cleaner.io.max.bytes.per.second`. */
+  /** How much longer the cleaner must pause to stay below `log.cleaner.io.max.bytes.per.second`. */
   #owedMs = 0
 
   constructor(log: LogState, pace: Pace) {
@@ -59,10 +59,11 @@ export class BatchReader {
   }
 
   /**
-   * Reads a segment in chunks from byte `position` on, and passes each batch to `visit`.
-   * @param visit a generator that processes one batch. It yields to allow a pause, and returns false to stop reading.
-   * @param write called at the end of each chunk, before its buffer is reused. It saves the batches that survive
-   *   compaction, and returns the number of bytes written.
+   * Reads a segment in chunks, starting at byte `position`, and passes each batch to `visit`.
+   * @param visit a generator that processes one batch. The generator yields to allow a pause, and returns false to stop
+   *   reading.
+   * @param write saves the batches that survive compaction, and returns the number of bytes written. Called at the end
+   *   of each chunk, before the chunk's buffer is reused.
    * @returns whether the segment was read to its end
    */
   async read(

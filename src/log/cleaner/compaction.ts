@@ -71,9 +71,9 @@ export class Compaction {
     const dirty = segments.from(from).slice(0, -1)
     const minLagMs = config['min.compaction.lag.ms']
     const recent = dirty.find((segment) => minLagMs > 0 && age(segment.largestTimestampMs) < minLagMs)
-    // Compaction must not go past:
-    // - the first unflushed record, or a power failure could lose a key's new value after the old value was removed
-    // - a gap left by lost records, or merging the segments on both sides would hide the loss
+    // Compaction must stop at the first unflushed record. Otherwise a power failure could lose a key's new value after
+    // the old value was removed. Compaction must also stop at a gap left by lost records, because merging the segments
+    // on both sides would hide the loss.
     const { holeOffset = logEndOffset } = this.#log.gaps
     const safe = Math.min(this.#log.lastStableOffset(), this.#flusher.recoveryPoint, holeOffset)
     const bound = Math.min(safe, segments.active.baseOffset, recent?.baseOffset ?? logEndOffset)
@@ -143,7 +143,7 @@ export class Compaction {
 
   /**
    * The second pass of compaction: copies the segments, leaving out obsolete records. The first pass has collected keys
-   * only up to the offset `keysEnd`, so segments that begin at or after it are left alone.
+   * only up to `keysEnd`, so segments that begin at or after that offset are left alone.
    */
   async #copy(reader: BatchReader, range: Pick<FilterOptions, 'keys' | 'keysEnd' | 'end'>): Promise<void> {
     const { segments, config, producers, environment } = this.#log
@@ -185,7 +185,10 @@ export class Compaction {
     }
   }
 
-  /** Copies the records that survive compaction from a group of segments into one new segment, and syncs its files. */
+  /**
+   * Compacts a group of segments by copying their surviving records into one new segment, and syncs the new segment's
+   * files.
+   */
   async #copyGroup(
     reader: BatchReader,
     group: readonly Segment[],

@@ -1,7 +1,7 @@
 import type { Slices } from '../../base/slices.ts'
 import { KeyHash } from './key-hash.ts'
 
-/** Bytes for each key: a hash of 128 bits, and an offset. */
+/** The memory needed for each key, which is stored as a 128-bit hash plus an offset. */
 const BYTES_PER_KEY = 24
 const GROUP_OFFSETS = 16
 const MAX_GROUPS = 4 * 1024 * 1024
@@ -29,11 +29,11 @@ export class KeyOffsets {
   #count = 0
 
   /**
-   * Creates an empty table of at most `maxBytes` for the keys and their offsets.
-   *
-   * @param records the most keys that will be added; a small number saves memory
-   * @param loadFactor the fraction of the slots of the table that may be filled
-   * @param secret 16 random bytes, which are the key of the hash function
+   * Creates an empty hash table that maps record keys to offsets. The key hashes and offsets take at most `maxBytes` of
+   * memory.
+   * @param records the maximum number of keys that will be added; a small number saves memory
+   * @param loadFactor the fraction of the table's slots that may be filled
+   * @param secret 16 random bytes that seed the hash function
    */
   constructor(
     { records, maxBytes, loadFactor }: { records: number; maxBytes: number; loadFactor: number },

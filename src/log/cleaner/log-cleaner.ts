@@ -13,21 +13,21 @@ import { CompactionCancelled } from './batch-reader.ts'
 import type { CompactionPlan } from './compaction.ts'
 
 /**
- * How long the cleaner normally works before it yields to the event loop. This is short, because incoming requests have
- * to wait meanwhile. The cleaner works longer when it has a backlog.
+ * How long the cleaner normally works before it yields to the event loop. The time is kept short, because incoming
+ * requests have to wait meanwhile. The cleaner works longer when it has a backlog.
  */
 const SLICE_MS = 0.25
-/** The number of segments that retention removes without a pause. Each removal takes about half a millisecond. */
+/** The number of segments that retention removes between pauses. Each removal takes about half a millisecond. */
 const SEGMENTS_AT_A_TIME = 8
 
 /** The metrics of the log cleaner. They are computed each time the cleaner searches for a log to compact. */
 export interface CleanerMetrics {
-  /** Bytes in closed segments that wait for a compaction. */
+  /** The number of bytes in closed segments that have yet to be compacted. */
   dirtyBytes: number
   maxDirtyRatio: number
   /**
-   * Counts the logs that cannot be compacted because they have damaged records, by log directory. `bytes` is the amount
-   * of uncompacted data in those logs.
+   * Maps each log directory to the number of its logs that cannot be compacted because of damaged records. `bytes` is
+   * the amount of uncompacted data in those logs.
    */
   readonly uncleanable: Map<string, { partitions: number; bytes: number }>
 }
@@ -83,7 +83,7 @@ export class LogCleaner {
     tasks.after(config['log.cleaner.backoff.ms'], compact)
   }
 
-  /** Deletes the segments that are beyond retention in all logs now, without waiting for the next periodic check. */
+  /** Applies retention to all logs now, deleting old segments without waiting for the next periodic check. */
   async removeOldSegments(): Promise<void> {
     await this.#removeOldSegments(false)
     await this.#removeOldSegments(true)
@@ -91,8 +91,7 @@ export class LogCleaner {
 
   /**
    * Compacts the dirtiest log that is due, or the next dirtiest if that fails. Then applies retention to all compacted
-   * topics. Running the two in sequence keeps retention from deleting a segment during a compaction.
-   *
+   * topics. The two steps run in sequence, so that retention cannot delete a segment during a compaction.
    * @returns whether a log was compacted
    */
   compactDirtiest(): Promise<boolean> {
@@ -229,7 +228,8 @@ export class LogCleaner {
         bytes += removed
         if (removed > 0) partitions++
       } catch (error) {
-        // A disk error needs no handling here: the log has already reported it, and its directory is offline.
+        // A disk error needs no handling here: the log has already reported the error, and the log directory is now
+        // offline.
         if (!(error instanceof DiskError)) throw error
       }
     }

@@ -20,7 +20,7 @@ export class BrokerClient {
   readonly #options: BrokerClientOptions
   readonly #pool: PeerPool
   /**
-   * Extra connection pools, used to give a request a connection to itself. Each pool has one connection per broker.
+   * Extra connection pools, for requests that need a dedicated connection. Each pool has one connection per broker.
    * `busy` holds the ids of the brokers to which the pool has a request in flight.
    */
   readonly #lanes: { readonly pool: PeerPool; readonly busy: Set<number> }[] = []
@@ -46,8 +46,8 @@ export class BrokerClient {
 
   /**
    * Sends a slow request, such as one that waits for replication, on a connection of its own. Brokers answer in order,
-   * so on a shared connection it would hold up the requests behind it. The caller must limit the number of concurrent
-   * calls.
+   * so on a shared connection the slow request would hold up later requests. The caller must limit the number of
+   * concurrent calls.
    */
   async sendAlone<Key extends ApiKey>(
     brokerId: number,

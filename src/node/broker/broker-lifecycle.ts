@@ -26,8 +26,8 @@ const NO_CONTROLLER_MS = 3000
  */
 const FIRST_SHUTDOWN_INTERVAL_MS = 50
 /**
- * During a controlled shutdown, the heartbeat interval doubles after each heartbeat, up to this maximum. It grows
- * because each of these heartbeats makes the controller scan all partitions.
+ * During a controlled shutdown, the heartbeat interval doubles after each heartbeat, up to this maximum. The broker
+ * backs off because each of these heartbeats makes the controller scan all partitions.
  */
 const LAST_SHUTDOWN_INTERVAL_MS = 500
 
@@ -61,7 +61,7 @@ export interface LifecycleOptions {
   readonly rack: string | null
   /** Ids of all log directories (KIP-858). */
   readonly logDirs: readonly string[]
-  /** Broker epoch of the previous run if it was stopped cleanly, else -1 (KIP-966). */
+  /** The broker epoch from this broker's previous run, or -1 if that run did not end in a clean shutdown (KIP-966). */
   readonly previousBrokerEpoch: bigint
   /** Returns the offset of the last metadata record that the broker has applied. */
   metadataOffset(): number
@@ -268,8 +268,8 @@ export class BrokerLifecycle {
           wantFence: !this.#isReady,
           wantShutDown,
           offlineLogDirs: [...this.#options.offlineLogDirs()],
-          // Send null while the broker is starting. cordoned.log.dirs (KIP-1066) may have been changed during its
-          // downtime, and it learns the current value only by catching up on the metadata.
+          // Send null while the broker is starting. cordoned.log.dirs (KIP-1066) may have been changed while the broker
+          // was down, and the broker does not know the current value until it has caught up on the metadata.
           cordonedLogDirs: this.#state === BROKER_STATE.STARTING ? null : [...this.#options.cordonedLogDirs()],
         },
         { timeoutMs: config['broker.session.timeout.ms'] / 2 },
@@ -295,9 +295,9 @@ export class BrokerLifecycle {
         this.#onUnfenced?.()
       }
     }
-    // A shutdown may have begun while this heartbeat was in flight. If so, tell the controller with another heartbeat
-    // right away. Do not use a timer for that: the broker's timers do not keep the process alive, so it could exit
-    // first.
+    // A shutdown may have begun while this heartbeat was in flight. If so, tell the controller by sending another
+    // heartbeat right away. Do not use a timer: the broker's timers do not keep the process alive, so the process could
+    // exit before the timer fires.
     if (this.#state === BROKER_STATE.PENDING_CONTROLLED_SHUTDOWN && !wantedShutDown) void this.#report()
     else this.#timer = this.#options.system.timers.after(this.#nextIntervalMs(tookMs), () => void this.#report())
   }

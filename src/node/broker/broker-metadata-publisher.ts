@@ -5,15 +5,15 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import { type LocalChanges, NO_CHANGES } from '../../metadata/topics-delta.ts'
 
 /**
- * A large metadata change is applied this many partitions at a time. Creating 16 logs blocks the event loop for about
+ * A large metadata change is applied in steps of this many partitions. Creating 16 logs blocks the event loop for about
  * 10 ms.
  */
 const SLICE_PARTITIONS = 16
 /** After applying metadata for this long, the broker yields to the event loop, so that requests are served. */
 const TURN_MS = 10
 /**
- * The broker normally pauses while applying metadata, to serve requests. With more than this many metadata images
- * queued, it skips the pauses in order to catch up.
+ * While applying metadata, the broker normally pauses from time to time to serve requests. If more than this many
+ * metadata images are queued, the broker skips those pauses in order to catch up.
  */
 const MAX_WAITING = 1000
 
@@ -28,8 +28,8 @@ export interface BrokerMetadataPublisherOptions {
    */
   applyToReplicas(changes: LocalChanges, configs: ReadonlySet<string>, image: MetadataImage): void
   /**
-   * Deleting a replica starts with renaming its directory. Returns a promise for the pending renames, or undefined if
-   * there are none. The creation of new replicas waits for this promise.
+   * Returns a promise for the pending directory renames, or undefined if there are none. A rename is the first step in
+   * deleting a replica. The broker waits for this promise before it creates new replicas.
    */
   renaming?(): Promise<unknown> | undefined
   /** Called when all changes of a metadata delta have been applied. */
@@ -83,9 +83,9 @@ export class BrokerMetadataPublisher {
   }
 
   /**
-   * Stops applying metadata. Call it before the logs are closed. Most pending changes can wait until the next start,
-   * but deletions are carried out now. After a restart, the broker would not know that the topic was deleted, and would
-   * keep its logs as stray logs.
+   * Stops applying metadata. Call this method before the logs are closed. Most pending changes can wait until the next
+   * start, but deletions are carried out now. Otherwise the restarted broker would not know that a topic had been
+   * deleted, and would keep the topic's logs as stray logs.
    */
   close(): void {
     this.#isClosed = true

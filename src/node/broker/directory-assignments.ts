@@ -53,8 +53,8 @@ export class DirectoryAssignments {
   }
 
   /**
-   * Tells the controller when a replica is not in the log directory that the metadata says it is in. Only the replicas
-   * in this metadata update are checked. The replica manager must apply the update first.
+   * Notifies the controller if a replica's actual log directory differs from the one listed in the metadata. Only the
+   * replicas in this metadata update are checked. The replica manager must apply the update first.
    */
   apply({ deletes, leaders, followers }: LocalChanges): void {
     const { nodeId, directoryOf } = this.#options
@@ -94,7 +94,7 @@ export class DirectoryAssignments {
 
   /**
    * Dequeues the directory assignments that the metadata image already contains. Normally an assignment is dequeued
-   * when a metadata update confirms it, but these change nothing, so no update will come.
+   * when a metadata update confirms it, but no update will come for an assignment that changes nothing.
    */
   #dropIfInImage(sent: readonly [string, Assignment][]): void {
     const { nodeId, image } = this.#options

@@ -26,7 +26,7 @@ interface Waiting {
 }
 
 interface Queue {
-  /** The transactions that wait to be sent in the next AddPartitionsToTxn request. */
+  /** The transactions that are queued for the next AddPartitionsToTxn request. */
   readonly waiting: Waiting[]
   inFlight: number
 }
@@ -92,8 +92,8 @@ export class TransactionCoordinators implements TransactionPartitions {
       const response = await this.#options.client.sendAlone(brokerId, API_KEY.ADD_PARTITIONS_TO_TXN, body, TIMEOUT_MS)
       for (const { request, resolve } of batch) resolve(codesFor(request, response))
     } catch (error) {
-      // A coordinator running Apache Kafka older than 3.5 does not accept AddPartitionsToTxn from brokers. It cannot
-      // verify the transaction, so let the write through unverified.
+      // A coordinator running Apache Kafka older than 3.5 does not accept AddPartitionsToTxn from brokers. Such a
+      // coordinator cannot verify the transaction, so let the write through unverified.
       const isOld = error instanceof ProtocolError && error.code === ErrorCode.UNSUPPORTED_VERSION
       for (const { request, resolve, reject } of batch) {
         if (isOld) resolve(sameFor(request, ErrorCode.NONE))

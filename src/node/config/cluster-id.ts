@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto'
 import type { BrokerConfig } from './config.ts'
 
 /**
- * Derives a default cluster id by hashing the configured controller addresses, so that separately started nodes agree
- * on it. Without such addresses it returns undefined, and the node picks a random id.
+ * Derives a default cluster id by hashing the configured controller addresses, so that separately started nodes get the
+ * same id. If no such addresses are configured, the result is undefined, and the node picks a random id.
  */
 export function clusterIdByConfig(config: BrokerConfig): string | undefined {
   const voters = config['controller.quorum.voters']

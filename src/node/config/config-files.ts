@@ -10,8 +10,8 @@ import { ConfigError } from './config-sources.ts'
 const MAX_REFERRED_BYTES = 8 * 1024 * 1024
 
 /**
- * Matches one variable assignment in an `.env` file. A quoted value may span lines. A `#` after a value starts a
- * comment only if a space or tab precedes it.
+ * Matches one variable assignment in an `.env` file. A quoted value may span lines. After a value, `#` starts a comment
+ * only if a space or tab precedes the `#`.
  */
 const VARIABLE =
   /^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=[ \t]*(?:"((?:\\[\s\S]|[^"\\])*)"|'([^']*)'|(.*?))(?:[ \t]+#.*|[ \t]*)$/gm
@@ -32,14 +32,14 @@ export const readNodeConfig = (path: string): Record<'file' | 'environment', Rec
   )
 
 /**
- * Reads a file whose path is given in a setting. If it throws, the message is only the reason, such as "it is a
- * directory". The caller adds the context.
+ * Reads a file whose path is given in a setting. If the file cannot be read, the thrown error gives only the reason,
+ * such as "it is a directory". The caller must add the context.
  */
 export function readReferredFile(path: string): string {
   const stat = statSync(path, { throwIfNoEntry: false })
   if (stat === undefined) throw new Error('there is no such file')
-  // Say so if the path is a directory. This is a common mistake with Docker: mounting a file that does not exist on the
-  // host creates an empty directory instead.
+  // Tell the user if the path is a directory. That is a common mistake with Docker, which creates an empty directory
+  // when asked to mount a file that does not exist on the host.
   if (!stat.isFile()) throw new Error(stat.isDirectory() ? 'it is a directory' : 'it is not a regular file')
   if (stat.size > MAX_REFERRED_BYTES) throw new Error(`it has more than ${MAX_REFERRED_BYTES} bytes`)
   return decodeTextFile(readFileSync(path), 'latin1')

@@ -183,8 +183,8 @@ function resolveReferences(settings: Map<string, string>, environment: ConfigSou
   for (const [name, value] of provided) {
     const table: ConfigTable = { ...acceptedKeys(), ...brokerConfig }
     const own = LISTENER_PREFIXES.map((prefix) => name.replace(prefix, '')).find((key) => Object.hasOwn(table, key))
-    // A value from a config provider may be a secret, and the usual validation error would print it. So reject an
-    // invalid value here, without quoting it.
+    // A value from a config provider may be a secret, which the usual validation error would reveal. So reject an
+    // invalid value here, with a message that leaves the value out.
     if (own !== undefined && !parseValue(table, own, value).ok)
       throw new ConfigError(`${name}: the value that the config provider gives is not valid for this key.`)
     settings.set(name, value)

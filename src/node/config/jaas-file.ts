@@ -2,7 +2,10 @@ import { type JaasFile, parseJaasFile } from '../../security/jaas.ts'
 import { readReferredFile } from './config-files.ts'
 
 const JAAS_PROPERTY = 'java.security.auth.login.config'
-/** An option `-Dname=value` of the JVM. Compose files often leave quotation marks around it or around its value. */
+/**
+ * Matches a JVM option of the form `-Dname=value`. The whole option or just the value may be in quotation marks, as
+ * often happens in Compose files.
+ */
 const SYSTEM_PROPERTY = /(?:^|\s)["']?-D([^\s=]+)=(?:"([^"]*)"|'([^']*)'|(\S*?)["']?(?=\s|$))/g
 
 /**

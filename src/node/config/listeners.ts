@@ -1,7 +1,7 @@
 import { type ListenerSpec, parseListeners } from '../../net/listener.ts'
 import { type BrokerConfig, ConfigError } from './config.ts'
 
-/** Listeners of a node by their purpose. */
+/** A node's listeners, grouped by purpose. */
 export interface NodeListeners {
   /** Listeners for clients and other brokers. */
   readonly clients: readonly ListenerSpec[]
@@ -72,7 +72,10 @@ function problemOf(
   return undefined
 }
 
-/** Validates the configuration of a broker-only node. Returns an error message, or undefined if it is valid. */
+/**
+ * Validates the configuration of a broker-only node. Returns an error message, or undefined if the configuration is
+ * valid.
+ */
 function problemWithoutController(
   config: BrokerConfig,
   controllers: readonly ListenerSpec[],

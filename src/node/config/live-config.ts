@@ -20,7 +20,7 @@ const OVERRIDABLE: Readonly<Record<number, { readonly kind: string; readonly tab
 
 /**
  * Holds the current configuration of this node. When a dynamic broker config changes (KIP-226), the `values` object is
- * updated in place. Code that reads a key from it on every use therefore always gets the current value.
+ * updated in place, so reading a key from `values` always gives the current value.
  */
 export class LiveConfig {
   readonly values: BrokerConfig

@@ -17,8 +17,8 @@ const PORT_STEP = 100
 
 export interface MachineNodes {
   /**
-   * The node that the user has configured, which runs in the main process. `start --processes` derives the
-   * configurations of this machine's other nodes from it.
+   * The node that the user has configured. This node runs in the main process, and `start --processes` uses its
+   * configuration as the basis for the other nodes on this machine.
    */
   readonly first: NodeSetup
   /** The start options of the other nodes on this machine. They are brokers without the controller role. */

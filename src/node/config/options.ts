@@ -16,17 +16,17 @@ import { parseTopicSpec, type TopicToCreate } from './config-sources.ts'
 export interface StartOptions {
   /** Port of the client listener; 0 for a free port that the operating system chooses. */
   port?: number
-  /** Address that the client listener binds. */
+  /** The address to which the client listener binds. */
   host?: string
   /**
-   * The directory for the node's data. If neither this option nor log.dirs is set, the node uses a temporary directory
-   * that is removed when it stops.
+   * The directory for the node's data. If neither this option nor log.dirs is set, the node uses a temporary directory,
+   * which is removed when the node stops.
    */
   dataDir?: string
   nodeId?: number
   topics?: readonly TopicToCreate[]
   schemas?: readonly StartSchema[] | undefined
-  /** The copy of topics and group offsets, written by `odradek dump`, that the node loads at startup. */
+  /** The topics and group offsets to load at startup, as saved by `odradek dump`. */
   dump?: Dump | undefined
   flags?: Readonly<Record<string, string>>
   environment?: Readonly<Record<string, string | undefined>>
@@ -57,8 +57,8 @@ export interface NodeSetup {
   readonly dump?: Dump | undefined
   readonly clusterId: string | undefined
   /**
-   * The cluster id to give a brand-new node when the user has not specified `clusterId`. If this is unset too, the id
-   * is random.
+   * The cluster id to give a brand-new node when the user has not specified `clusterId`. If neither field is set, the
+   * id is random.
    */
   readonly freshClusterId?: string | undefined
   readonly dataDirs: readonly string[]
@@ -159,16 +159,16 @@ export function setUpCluster(options: StartOptions) {
 }
 
 /**
- * Returns the value of the `listeners` setting that --port and --host stand for. `localhost` binds both 127.0.0.1 and
- * ::1.
+ * Converts --port and --host into a value for the `listeners` setting. With the host `localhost`, the broker listens on
+ * both 127.0.0.1 and ::1.
  */
 function listenerFlag({ host = 'localhost', port = DEFAULT_PORT }: StartOptions): string {
   return `${FLAG_LISTENER}://${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
 /**
- * Prevents a command-line option from silently turning off security. Throws a ConfigError if it would replace a TLS or
- * SASL listener with a PLAINTEXT one.
+ * Prevents a command-line option from silently turning off security. Throws a ConfigError if the option would replace a
+ * TLS or SASL listener with a PLAINTEXT one.
  */
 function checkReplacedListeners(option: string, { values }: ResolvedConfig): void {
   const map = values['listener.security.protocol.map']
@@ -188,7 +188,9 @@ function topicsOfEnvironment(environment: Readonly<Record<string, string | undef
     .map(parseTopicSpec)
 }
 
-/** Reads KAFKA_LOG4J_ROOT_LOGLEVEL, a variable of the apache/kafka image. */
+/**
+ * Reads the log level from KAFKA_LOG4J_ROOT_LOGLEVEL, the environment variable that the apache/kafka Docker image uses.
+ */
 function levelOfEnvironment(environment: Readonly<Record<string, string | undefined>>): LogLevel | undefined {
   const level = environment.KAFKA_LOG4J_ROOT_LOGLEVEL?.toLowerCase()
   return LOG_LEVELS.find((known) => known === level)

@@ -1,5 +1,5 @@
-// Config providers (KIP-297) read config values from files or environment variables. They are not allowed in dynamic
-// configs: clients set those, and could use a provider to read the node's files and environment.
+// Config providers (KIP-297) read config values from files or environment variables. Providers are not allowed in
+// dynamic configs, because a client could then set a config that reads the node's files or environment.
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, isAbsolute, join, relative, sep } from 'node:path'
 import { parseJavaProperties } from '../../../protocol/checkpoint/java-properties.ts'
@@ -61,11 +61,11 @@ const PROVIDERS: Readonly<Record<string, Provider>> = {
 }
 
 /**
- * Resolves config provider references, such as `${file:/path:key}`, and returns the new values of the settings that had
- * any.
+ * Resolves config provider references, such as `${file:/path:key}`, and returns the new value of each setting that
+ * contained a reference.
  * @param environment overrides for this process's environment variables
- * @throws ConfigError if a reference cannot be resolved. Apache Kafka leaves it unresolved instead, so the placeholder
- *   itself can end up as a password.
+ * @throws ConfigError if a reference cannot be resolved. Apache Kafka leaves such a reference in place instead, so the
+ *   placeholder text can end up being used as a password.
  */
 export function providedValues(settings: Settings, environment: Environment = {}): Map<string, string> {
   const names = providerNames(settings)
@@ -124,8 +124,8 @@ function providerOf(settings: Settings, name: string): Provider {
 }
 
 /**
- * Reads and parses a file for a config provider, and throws if the file is outside `allowedPaths`. That is a
- * comma-separated list of files and directories (KIP-993); undefined allows every file.
+ * Reads and parses a file for a config provider. Throws if the file is outside `allowedPaths`, a comma-separated list
+ * of files and directories (KIP-993). If `allowedPaths` is undefined, every file is allowed.
  */
 function readAllowed<T>(path: string, allowedPaths: string | undefined, parse: (text: string) => T): T {
   try {

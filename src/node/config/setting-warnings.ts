@@ -16,7 +16,10 @@ const MAX_TYPO_EDITS = 2
 /** Prefixes of keys that Apache Kafka passes to plug-ins. */
 const PLUGIN_PREFIXES = ['config.providers.', 'rlmm.config.', 'rsm.config.']
 
-/** Prefix of a listener's key: listener.name.<listener>.<key>, or listener.name.<listener>.<mechanism>.<key>. */
+/**
+ * Matches the prefix of a per-listener config key: `listener.name.<listener>.` or
+ * `listener.name.<listener>.<mechanism>.`.
+ */
 const OF_LISTENER = /^listener\.name\.[^.]+\.([^.]+\.)?/
 
 const LISTENER_PREFIX = /^listener\.name\.[^.]+\./
@@ -97,8 +100,8 @@ function unknownKey(
   const mayBeRight = isForPlugin || variable !== undefined
   const meant = intendedKey({ ...table, ...acceptedKeys() }, name, mayBeRight ? MAX_TYPO_EDITS : undefined)
   if (meant !== undefined) return `${warning}: did you mean ${meant}?`
-  // An unknown KAFKA_* environment variable may be meant for a client or another program. So warn only if it begins
-  // with KAFKA_CFG_, the prefix for broker settings.
+  // An unknown KAFKA_* environment variable may be meant for a client or another program. So warn only if the
+  // variable's name begins with KAFKA_CFG_, the prefix for broker settings.
   const isForOthers = variable !== undefined && !variable.startsWith('KAFKA_CFG_')
   return isForPlugin || isForOthers || OF_LISTENER.test(name) ? undefined : warning
 }

@@ -8,8 +8,8 @@ import type { BrokerConfig } from './config.ts'
 import { isBroker, type NodeListeners } from './listeners.ts'
 
 /**
- * Warns if this node's principal is missing from super.users. Until a starting node has loaded the ACLs, it admits only
- * super users. Nodes that are not on the list therefore reject each other and never finish starting.
+ * Warns if this node's principal is missing from super.users. During startup, a node admits only super users until it
+ * has loaded the ACLs. Nodes that are not super users therefore reject each other and never finish starting.
  */
 export function warnUnlessSuper(
   config: BrokerConfig,

@@ -5,9 +5,9 @@ import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
 
 const CONNECT_MS = 2000
 /**
- * The initial delay before the controller reconnects to a broker. It is short so that a crash, which shows up as a
- * refused connection, is detected quickly. This can take two attempts, because a dying process may still accept the
- * first.
+ * The initial delay before the controller reconnects to a broker. A crash shows up as a refused connection, so a short
+ * delay lets the controller detect the crash quickly. Detection can take two attempts, because a dying process may
+ * still accept the first connection.
  */
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 30_000
@@ -15,7 +15,7 @@ const LAST_RETRY_MS = 30_000
 const STABLE_MS = 1000
 /**
  * How long this controller keeps trying to fence a broker that refuses connections. Only the active controller can
- * fence, so this allows time to win an election first.
+ * fence brokers, so this controller may need time to win an election first.
  */
 const REFUSAL_COUNTS_MS = 2000
 
@@ -90,7 +90,7 @@ class WatchedBroker {
    * machine.
    */
   #wasReached = false
-  /** The monotonic time since which the broker has been refusing connections. */
+  /** When the broker began to refuse connections, on the monotonic clock. */
   #refusedSinceMs: number | undefined
   #isClosed = false
 
@@ -128,8 +128,9 @@ class WatchedBroker {
 
   #refused(askedMs: number): void {
     this.#refusedSinceMs ??= askedMs
-    // A refused connection suggests a crash, so the controller tries to fence the broker. If that has not worked after
-    // a while, give up. The broker is probably alive, and this controller just cannot connect to it.
+    // A refused connection suggests a crash, so the controller tries to fence the broker. If the broker is still
+    // unfenced after a while, the controller gives up: the broker is then probably alive, and merely unreachable from
+    // this controller.
     if (askedMs - this.#refusedSinceMs > REFUSAL_COUNTS_MS) this.#wasReached = false
     else this.#options.onRefused(this.broker, askedMs)
   }

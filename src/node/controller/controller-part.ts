@@ -46,7 +46,9 @@ export class ControllerPart {
     if (resources.controllerListeners.length > 0) keepRegistered(resources, client)
   }
 
-  /** Allows this node to become the active controller from now on. It must be called before the quorum starts. */
+  /**
+   * Allows this node to become the active controller from now on. This method must be called before the quorum starts.
+   */
   start(): void {
     const { quorum } = this.#resources
     quorum.onClaim((epoch) => void this.role.claim(epoch).then(() => this.#watch.retry()))
@@ -111,8 +113,8 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
 }
 
 /**
- * Starts detecting crashed brokers by connecting to their addresses. It begins once this node's metadata is up to date,
- * because an outdated address may now belong to another process.
+ * Detects crashed brokers by connecting to their addresses. The detection begins only when this node's metadata is up
+ * to date, because an outdated address may now belong to another process.
  */
 function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role: ControllerRole): BrokerWatch {
   const { values } = setup.config
@@ -123,7 +125,8 @@ function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role:
     // inter.broker.listener.name.
     listener: listeners.interBroker || values['inter.broker.listener.name']?.toUpperCase(),
     onRefused: (broker, askedMs) => {
-      // If this node has lost its leadership meanwhile, the next active controller checks the broker again.
+      // If this node is no longer the active controller, it can leave the broker alone, because the next active
+      // controller will check the broker again.
       if (role.isActive) void role.controller.fenceEndedBroker(broker, askedMs)
     },
   })

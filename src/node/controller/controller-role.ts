@@ -9,7 +9,8 @@ export interface ControllerRoleOptions {
   /** Makes `controller` the active controller. It then appends the first metadata records of its term. */
   activate(controller: Controller): Promise<void>
   /**
-   * Starts the task that rebalances replicas across brokers. It runs until this node stops being the active controller.
+   * Starts the task that rebalances replicas across brokers. The task runs until this node stops being the active
+   * controller.
    */
   startRebalancing(controller: Controller): { stop(): void }
   /** Called if a controller's activation fails for a reason other than lost leadership. The node must then stop. */
@@ -43,8 +44,8 @@ export class ControllerRole {
   }
 
   /**
-   * Creates and activates a Controller for this epoch. It must be called when this node leads the quorum and has
-   * applied all metadata records of earlier epochs.
+   * Creates and activates a Controller for this epoch. Call this method once this node leads the quorum and has applied
+   * all metadata records of earlier epochs.
    */
   async claim(epoch: number): Promise<void> {
     const controller = this.#options.make()

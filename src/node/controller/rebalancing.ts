@@ -12,8 +12,8 @@ export interface RebalancingOptions extends ReplicaSizesOptions {
 }
 
 /**
- * Starts the task that rebalances replicas across brokers, if `odradek.rebalance.enable` is set. The caller stops it
- * when this node is no longer the active controller.
+ * Starts the task that rebalances replicas across brokers, if `odradek.rebalance.enable` is set. The caller stops the
+ * task when this node is no longer the active controller.
  */
 export function rebalancing(controller: Controller, options: RebalancingOptions): { stop(): void } {
   const { config, system, logger } = options

@@ -11,8 +11,8 @@ import type { NodeComponents } from '../node-components.ts'
 import type { NodeTls } from '../tls.ts'
 
 /**
- * Returns the HTTP listener settings for an extra node on this machine, which cannot listen on the same addresses as
- * the first node. `config` is the first node's configuration, and `move` picks a replacement for each of its addresses.
+ * Returns the HTTP listener settings for an extra node on this machine. The extra node cannot listen on the first
+ * node's addresses, so `move` picks a replacement for each address. `config` is the first node's configuration.
  */
 export function movedAdminListeners(config: BrokerConfig, move: (first: HostPort) => string): Record<string, string> {
   const moved = (
@@ -37,8 +37,8 @@ export function problemOfControls(config: BrokerConfig): string | undefined {
 }
 
 /**
- * Returns a warning if the HTTP test endpoints would let any local program bypass the ACLs. That is the case when they
- * are enabled without a token.
+ * Returns a warning if the HTTP test endpoints are enabled without a token and would therefore let any local program
+ * bypass the ACLs.
  */
 export function warningOfControls(config: BrokerConfig): string | undefined {
   const isOpen = config['odradek.controls.enable'] && !config['odradek.controls.token']

@@ -32,7 +32,7 @@ export function controllerMetrics({ isActive, claims, counters, image, committed
       'Partitions that their first replica does not lead.',
       counts.preferredReplicaImbalance,
     ),
-    // Always 0: a record that cannot be replayed stops the node.
+    // This gauge is always 0, because the node stops if it cannot replay a metadata record.
     gauge(`${CONTROLLER}_metadataerrorcount`, 'Metadata records that could not be applied.', 0),
     gauge(`${CONTROLLER}_lastappliedrecordoffset`, 'Last metadata offset in the image.', image.offset),
     gauge(`${CONTROLLER}_lastcommittedrecordoffset`, 'Last committed metadata offset.', committedOffset),

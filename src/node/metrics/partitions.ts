@@ -4,8 +4,8 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { isUnderReplicated } from '../../replica/replica-metrics.ts'
 
 /**
- * Returns metrics with one time series for each partition replica on this broker. There can be very many of them, so
- * `odradek.metrics.partitions` is off by default.
+ * Returns metrics with one time series for each partition replica on this broker. The number of series can be very
+ * large, so the config that enables these metrics, `odradek.metrics.partitions`, is off by default.
  */
 export function partitionMetrics(brokerId: number, replicas: ReplicaManager): Metric[] {
   const here = [...replicas.partitions()].filter(({ state }) => state !== 'offline' && state !== 'deleted')

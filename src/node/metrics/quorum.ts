@@ -13,7 +13,7 @@ export interface QuorumTimes {
   readonly elections: RecentValues
 }
 
-/** Returns the metrics of this node in the metadata quorum, with the names that dashboards for KRaft use. */
+/** Returns this node's metrics for the metadata quorum, under the names that KRaft dashboards expect. */
 export function quorumMetrics(quorum: MetadataQuorum, { commits, elections }: QuorumTimes, nowMs: number): Metric[] {
   const { loader, leader, epoch, highWatermark, nextOffset, log, state } = quorum
   const { offset } = loader.image

@@ -14,8 +14,8 @@ export interface RenderedMetrics {
 const SAMPLES_PER_STEP = 2000
 
 /**
- * The registry for the metrics of the Node.js process. All nodes in the process share this registry. It is created on
- * the first request for metrics.
+ * The registry for the metrics of the Node.js process. All nodes in the process share this registry, which is created
+ * when metrics are first requested.
  */
 let ofProcess: Registry | undefined
 

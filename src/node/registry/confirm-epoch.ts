@@ -1,15 +1,15 @@
 import type { PartitionImage } from '../../metadata/image.ts'
 
 /**
- * A follower's answer to the question "Do you know a newer leader epoch for this partition than this node does?". The
- * value is 'unknown' if there was no usable answer.
+ * A follower's answer when this node asks whether the follower has seen a newer leader epoch for a partition. The value
+ * is 'unknown' if there was no usable answer.
  */
 export type EpochAnswer = 'newer' | 'notNewer' | 'unknown'
 
 /**
  * Guards against stale reads from a leader that has been replaced without knowing it. Asks the followers whether they
- * have seen a newer leader epoch. Resolves once so many say no that no other leader can have committed a write. Rejects
- * if any says yes, or if too few answer.
+ * have seen a newer leader epoch. Resolves once enough followers have said no to prove that no other leader has
+ * committed a write. Rejects if any follower says yes, or if too few answer.
  */
 export function confirmEpoch(
   { leader, replicas, isr, elr }: Pick<PartitionImage, 'leader' | 'replicas' | 'isr' | 'elr'>,

@@ -43,7 +43,10 @@ export interface NodeRegistry {
    * version is already used by a different schema.
    */
   readonly importVersions: Registry['importVersions']
-  /** Begins to read the `_schemas` topic in the background, so that the first request does not have to wait for it. */
+  /**
+   * Starts reading the `_schemas` topic in the background, so that the first request does not have to wait for the
+   * topic to be read.
+   */
   load(): void
   /**
    * Tells the registry that a test is about to delete the `_schemas` topic on purpose. The registry then treats the

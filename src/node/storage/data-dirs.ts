@@ -42,8 +42,8 @@ export function refuseSingleNode(dir: string): void {
 }
 
 /**
- * Returns the names in a directory, or an empty list if it cannot be read. Read errors are ignored here, because the
- * node handles them later, when it opens the directory.
+ * Returns the names in a directory, or an empty list if the directory cannot be read. Read errors are ignored here,
+ * because the node handles them later, when it opens the directory.
  */
 function namesIn(dir: string): string[] {
   try {
@@ -54,9 +54,9 @@ function namesIn(dir: string): string[] {
 }
 
 /**
- * Waits for stale locks on the data directories to expire, so that the caller can lock them. If a lock was taken on
- * another machine, this node cannot check whether its process is alive. Such a lock expires once its file has gone
- * unchanged for some seconds.
+ * Waits for stale locks to expire, so that the caller can lock the data directories. If a lock was taken on another
+ * machine, this node cannot check whether the lock's holder is still running. Such a lock expires once the lock file
+ * has not changed for several seconds.
  * @throws LogDirError if a directory holds the data of a whole local cluster (`node-1`, `node-2`, ...)
  */
 export async function awaitDataDirs(dirs: readonly string[], logger: Logger): Promise<void> {

@@ -12,10 +12,7 @@ const LOOK_AGAIN_MS = 50
  * another user, such as root, cannot be killed.
  */
 const KILLED_WITHIN_MS = 5000
-/**
- * The report of `odradek chaos` includes the most recent output of the user's command. This many characters are kept
- * for it.
- */
+/** The report of `odradek chaos` includes the most recent output of the user's command, up to this many characters. */
 const KEPT_OUTPUT = 10_000
 
 /** Describes how the user's command ended, when it exited without being killed by `odradek chaos`. */
@@ -51,7 +48,8 @@ export class Application implements KillableApplication {
   /** Starts the command. @throws ChaosError if it cannot be started */
   async start(): Promise<void> {
     const [program = '', ...words] = this.#command
-    // cross-spawn also finds and starts batch files on Windows, such as npm.cmd and mvn.cmd.
+    // This `spawn` comes from the package cross-spawn. Unlike Node's own `spawn`, it can find and start Windows batch
+    // files such as npm.cmd and mvn.cmd.
     const child = spawn(program, words, {
       env: { ...process.env, ...this.#variables },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -96,9 +94,7 @@ export class Application implements KillableApplication {
     await this.#end('SIGKILL', KILLED_WITHIN_MS)
   }
 
-  /**
-   * Kills the command and its child processes, without waiting for them to end. It is called when this process exits.
-   */
+  /** Kills the command and its child processes, without waiting for them to end. Called when this process exits. */
   readonly killNow = (): void => this.#tree?.signal('SIGKILL')
 
   async #end(signal: 'SIGTERM' | 'SIGKILL', withinMs: number): Promise<boolean> {

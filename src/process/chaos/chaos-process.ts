@@ -1,5 +1,5 @@
-// Implements `odradek chaos`. For each random seed, it starts a new cluster in this process and runs the user's command
-// against it as a child process.
+// Implements `odradek chaos`. For each random seed, a new cluster is started in this process, and a child process runs
+// the user's command against that cluster.
 import { removeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
 import type { ChaosOptions, ChaosReport } from '../../chaos/controls.ts'
 import { ChaosError } from '../../chaos/disrupted-cluster.ts'
@@ -82,8 +82,8 @@ class Trial {
   #exit: Exit | undefined
   #isJudged = false
   /**
-   * Silences the chaos run after Ctrl+C. The run awaits this promise, which is normally already resolved. Ctrl+C
-   * replaces it with one that never settles.
+   * Keeps the chaos run from printing anything after Ctrl+C. The run awaits this promise, which is normally already
+   * resolved. On Ctrl+C, the promise is replaced with one that never settles.
    */
   #unlessInterrupted: Promise<void> = Promise.resolve()
 

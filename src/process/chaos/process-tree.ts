@@ -8,7 +8,10 @@ interface LivingProcess {
   readonly group: number
 }
 
-/** A child process together with all processes that it has started, such as the shell and the script of `npm run`. */
+/**
+ * A child process together with all processes that it has started. For example, the tree of `npm run` includes a shell
+ * and the script that the shell runs.
+ */
 export interface ProcessTree {
   readonly isAlive: boolean
   /**
@@ -37,8 +40,8 @@ const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
 })
 
 /**
- * Tracks a child process and all its descendants on Unix. It remembers their process groups, because once a process's
- * parent has exited, the group is the only way to find it.
+ * Tracks a child process and all its descendants on Unix. Remembers their process groups, because a process whose
+ * parent has exited can be found only through its group.
  */
 function unixTree(pid: number): ProcessTree {
   let groups = new Set([pid])
@@ -68,7 +71,7 @@ function unixTree(pid: number): ProcessTree {
   }
 }
 
-/** Lists the processes of this machine, without those that have exited and wait for their parent (zombies). */
+/** Lists the processes on this machine, except for zombies (processes that have exited but have not been reaped). */
 function livingProcesses(): LivingProcess[] {
   const lines =
     process.platform === 'linux'

@@ -1,4 +1,5 @@
-// The defaults that apply only in the Docker image. They rank below all flags, variables and files.
+// The defaults that apply only in the Docker image. Any command-line flag, environment variable or config file
+// overrides these defaults.
 import { isWildcard } from '../../net/listener.ts'
 import { type BrokerConfig, readPropertiesFile, resolveConfig } from '../../node/config/config.ts'
 import { mergeSources } from '../../node/config/config-sources.ts'
@@ -74,7 +75,7 @@ function withDataDir<T extends StartOptions>(options: T, { volume, files, isStar
   const dirs = entriesOf(dataDir)
   refuseZooKeeperData(dirs, files)
   // Testcontainers for Go formats the data directory with one cluster id, sets CLUSTER_ID to another, and then runs the
-  // image's start script. So when started by that script, let the id on disk win over CLUSTER_ID.
+  // Docker image's start script. So if that script started the broker, the id on disk overrides CLUSTER_ID.
   const hasOwnId = isStartedByScript && dirs.some((dir) => hasData(dir, files))
   return {
     ...withFallbacks(options, given === undefined ? { 'log.dirs': dataDir } : {}),

@@ -1,5 +1,5 @@
-// This file reads the environment variables through which the Docker image tells the program that it runs in a
-// container.
+// The Docker image sets environment variables so that Odradek knows it is running in a container. This file reads those
+// variables.
 
 /** Returns the path of the Docker image's data volume, or undefined if the program does not run in that image. */
 export const imageVolume = (): string | undefined => process.env.ODRADEK_CONTAINER_DATA || undefined

@@ -6,11 +6,11 @@ export interface ContainerFiles {
   exists(path: string): boolean
   isWritable(path: string): boolean
   isMountPoint(path: string): boolean
-  /** Returns the names in a directory; none if it cannot be read. */
+  /** Returns the names of a directory's entries, or an empty list if the directory cannot be read. */
   list(dir: string): string[]
   /**
-   * Returns the text of a file. On failure it throws an Error whose message gives only the reason, so that the caller
-   * can put "cannot be read: " in front of it.
+   * Returns the text of a file. On failure, throws an Error whose message gives only the reason, so that the caller can
+   * add the prefix "cannot be read: ".
    */
   read(path: string): string
 }

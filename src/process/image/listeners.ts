@@ -26,8 +26,9 @@ export function derivedListeners(setting: Setting): DerivedListeners {
     const listeners = entries.map((entry) => entry.replace(/:\/\/.*:/, '://:')).join()
     return { settings: { ...settings, listeners } }
   }
-  // The broker cannot tell whether clients reach the advertised port directly, or Docker forwards it to another port in
-  // the container. So listen on all likely ports: the advertised one, 9092 and KAFKA_PORT.
+  // Clients may reach the advertised port directly, or Docker may forward that port to a different one in the
+  // container. The broker cannot tell which, so it listens on all likely ports: the advertised port, 9092 and
+  // KAFKA_PORT.
   const advertisedPort = Number(/:(\d+)$/.exec(entries[0] ?? '')?.[1] ?? 0)
   if (advertisedPort === 0) return { settings: { ...settings, listeners: `PLAINTEXT://:${port}` } }
   const extraPorts = [...new Set([advertisedPort, Number(port)])].filter((one) => one !== DEFAULT_PORT && one !== 0)

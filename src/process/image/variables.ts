@@ -1,4 +1,5 @@
-// Handles the environment variables of other Kafka Docker images that do not map directly to a config key.
+// Other Kafka Docker images have some environment variables that do not map directly to a config key. This file handles
+// those variables.
 import { isLoopback } from '../../base/loopback.ts'
 import { keyOfVariable } from '../../node/config/config-sources.ts'
 

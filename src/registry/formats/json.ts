@@ -37,7 +37,7 @@ export const shortened = (text: string, length = 60): string =>
   text.length > length ? `${text.slice(0, length)}...` : text
 
 /**
- * Returns a short description of a JSON value for an error message. It takes constant time, however large the value is.
+ * Returns a short description of a JSON value for an error message. Runs in constant time, however large the value is.
  */
 export function shown(json: Json | undefined): string {
   if (json === undefined) return 'nothing'

@@ -29,8 +29,8 @@ export const MAX_JSON_LENGTH = 32 * 1024 * 1024
 export const MAX_INCOMPATIBILITIES = 20
 
 /**
- * The maximum recursion depth while comparing schemas or processing a value. It is higher than the nesting limit for
- * schema text, because each reference to a named type and each `$ref` adds levels.
+ * The maximum recursion depth while comparing schemas or processing a value. This limit is higher than the nesting
+ * limit for schema text, because each reference to a named type and each `$ref` adds levels.
  */
 const MAX_RECURSION = 3 * MAX_DEPTH
 
@@ -46,8 +46,8 @@ export class Budget {
 
   /**
    * @param steps how many units of work the task may do
-   * @param error creates the error to throw if the task does too much work or recurses too deeply. It receives a phrase
-   *   for the error message, such as "takes more than 1000 steps".
+   * @param error creates the error to throw if the task does too much work or recurses too deeply. The callback
+   *   receives a phrase for the error message, such as "takes more than 1000 steps".
    */
   constructor(steps: number, error: (excess: string) => Error) {
     this.#limit = steps

@@ -39,7 +39,7 @@ export function compareNumbers(one: JsonNumber | string, other: JsonNumber | str
   return a < b ? -1 : a > b ? 1 : 0
 }
 
-/** Converts a bigint to a number if that is exact, and keeps it a bigint beyond 2^53. */
+/** Converts a bigint to a number if no precision is lost. A value beyond 2^53 stays a bigint. */
 export const narrowed = (whole: bigint): number | bigint =>
   Number.isSafeInteger(Number(whole)) ? Number(whole) : whole
 
@@ -83,8 +83,8 @@ export function canonical(number: JsonNumber): JsonNumber {
 }
 
 /**
- * Converts a parsed JSON number to a plain JavaScript value without losing precision. If it does not fit a double, the
- * result is a bigint or a string.
+ * Converts a parsed JSON number to a plain JavaScript value without losing precision. A number that does not fit in a
+ * double becomes a bigint or a string.
  */
 export function forJavaScript(number: JsonNumber): number | bigint | string {
   if (!(number instanceof SpelledNumber)) return number

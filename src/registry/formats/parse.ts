@@ -34,7 +34,7 @@ export interface SchemaTexts {
 export const parseSchema = (source: SchemaSource, find: FindReference = () => undefined): Schema =>
   parseTexts(textsOf(source, find))
 
-/** Parses a schema whose references have already been collected. Throws a SchemaError if it is invalid. */
+/** Parses a schema whose references have already been collected. Throws a SchemaError if the schema is invalid. */
 export function parseTexts({ type, text, dependencies }: SchemaTexts): Schema {
   try {
     return new FORMATS[type](text, dependencies)

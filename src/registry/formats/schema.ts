@@ -30,8 +30,9 @@ export type IndexCounting = (typeof INDEX_COUNTINGS)[number]
 
 export interface PayloadOptions {
   /**
-   * A Protobuf payload identifies its message type by index. This says whether the serializer's numbering includes the
-   * hidden types that Protobuf generates for `map` fields. Undefined if that is not known.
+   * A Protobuf payload identifies its message type by index. This field says whether the serializer's numbering
+   * includes the hidden types that Protobuf generates for `map` fields. Undefined if the serializer's behavior is not
+   * known.
    */
   readonly counting?: IndexCounting | undefined
 }
@@ -63,8 +64,8 @@ export interface Schema {
    */
   readonly hasShiftedIndexes?: boolean
   /**
-   * Returns the normalized schema text. Unlike `text`, it uses fully qualified names and does not depend on the order
-   * of properties, imports and options.
+   * Returns the normalized schema text. Unlike the `text` property, the normalized form uses fully qualified names and
+   * does not depend on the order of properties, imports and options.
    */
   normalText(): string
   /**
@@ -73,8 +74,8 @@ export interface Schema {
    */
   looseText(): string
   /**
-   * The registry can parse some schemas that the official compiler, such as protoc, rejects. Returns why the compiler
-   * would reject this schema, or undefined if it would accept it.
+   * The registry can parse some schemas that the official compiler, such as protoc, rejects. Returns the reason why the
+   * compiler would reject this schema, or undefined if the schema would compile.
    */
   objection?(): string | undefined
   /**
@@ -116,12 +117,12 @@ export interface Schema {
 export interface Incompatibility {
   /** The kind of incompatibility, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
   readonly code: string
-  /** The place in the schema, such as `Order.customer.name`. */
+  /** The location of the incompatibility in the schema, such as `Order.customer.name`. */
   readonly path: string
   readonly reason: string
 }
 
-/** A schema that another schema refers to, directly or not. */
+/** A schema that another schema refers to, directly or indirectly. */
 export interface Dependency {
   readonly name: string
   readonly text: string
@@ -151,7 +152,8 @@ export const describeIncompatibility = ({ code, path, reason }: Incompatibility)
   `${path}: ${reason} (${code})`
 
 /**
- * Runs `parse` for a referenced schema. If it throws a schema error, the name of the reference is added to the message.
+ * Runs `parse` for a referenced schema. If `parse` throws a schema error, the name of the reference is added to the
+ * error message.
  */
 export function inReference<T>({ name }: { readonly name: string }, parse: () => T): T {
   try {

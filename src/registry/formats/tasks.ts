@@ -1,8 +1,8 @@
 import { Budget, MAX_COMPARISON_STEPS, MAX_DECLARATIONS, MAX_INCOMPATIBILITIES, MAX_VALUE_STEPS } from './limits.ts'
 import { type Incompatibility, type Schema, SchemaTooLargeError, ValueError } from './schema.ts'
 
-// This file defines the limits on work for the three tasks of each schema format: parsing a schema, comparing two
-// schemas, and decoding or encoding a value.
+// This file limits how much work may be spent on parsing a schema, comparing two schemas, and decoding or encoding a
+// value. The limits apply to every schema format.
 
 export const tooManyDeclarations = (): Error =>
   new SchemaTooLargeError(`the schema and its references have more than ${MAX_DECLARATIONS} declarations`)
@@ -30,8 +30,8 @@ export const sampleBudget = (): Budget =>
 class TooComplex extends Error {}
 
 /**
- * Runs a compatibility check between two schemas. They count as incompatible if their formats differ, or if the check
- * exceeds its limit on work.
+ * Runs a compatibility check between two schemas. The schemas count as incompatible if their formats differ, or if the
+ * check exceeds its work budget.
  */
 export function compare<S extends Schema>(
   reader: S,

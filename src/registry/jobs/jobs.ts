@@ -20,8 +20,8 @@ export interface Printed {
 }
 
 /**
- * The parsed schema from the last compatibility check. It is cached because a level such as BACKWARD_TRANSITIVE checks
- * the same new schema against many older versions.
+ * Caches the parsed schema from the last compatibility check. The cache helps because, at a compatibility level such as
+ * BACKWARD_TRANSITIVE, the same new schema is checked against many older versions.
  */
 let lastCompared: { readonly texts: SchemaTexts; readonly schema: Schema } | undefined
 
@@ -29,8 +29,8 @@ const JOBS = {
   print({ schema, normalize }: { schema: SchemaTexts; normalize: boolean }): Printed {
     const parsed = parseTexts(schema)
     const text = normalize ? parsed.normalText() : parsed.text
-    // The registry stores the reformatted schema, and must be able to parse it later. Indentation and fully qualified
-    // names can make it longer than the original, so check the size again.
+    // Check the size again, because the registry stores the reformatted schema and must be able to parse it later.
+    // Indentation and fully qualified names can make the reformatted text longer than the original.
     checkSize({ ...schema, text }, ' when printed')
     return {
       text,
@@ -69,7 +69,10 @@ export interface Job {
   readonly input: JobInput<JobName>
 }
 
-/** The result of a job, or its SchemaError as plain data: an error loses its class on the way between threads. */
+/**
+ * The result of a job, or the job's SchemaError. The error is stored as plain data, because an error object loses its
+ * class when it is sent to another thread.
+ */
 export type Outcome = { readonly result: unknown } | { readonly invalid: string; readonly isTooLarge: boolean }
 
 export function outcomeOf({ name, input }: Job): Outcome {

@@ -38,8 +38,8 @@ function textOf(bytes: Buffer): string {
 }
 
 /**
- * Decodes and encodes record keys and values in the wire format of Confluent's serializers. On failure its methods
- * reject with a ValueError.
+ * Decodes and encodes record keys and values in the wire format of Confluent's serializers. On failure, the methods of
+ * this class reject with a ValueError.
  */
 export class RecordCodec {
   readonly #lookup: SchemaLookup
@@ -75,8 +75,8 @@ export class RecordCodec {
   }
 
   /**
-   * Returns a synchronous function that decodes payloads of one schema. It is meant for callers that decode many
-   * records.
+   * Returns a synchronous function that decodes payloads of one schema. This method is meant for callers that decode
+   * many records.
    */
   async decoderOf(name: SchemaName): Promise<(payload: Buffer) => Json> {
     const source = await this.#source(name)
@@ -110,9 +110,9 @@ export class RecordCodec {
   }
 
   /**
-   * Encodes keys and values with schemas from the registry. Each is encoded with the latest schema of the subject that
-   * the record specifies for it, or left unchanged if there is no subject. An error message begins with the bad
-   * record's position in the input.
+   * Encodes keys and values with schemas from the registry. If a record names a subject for its key or value, that
+   * subject's latest schema is used. Otherwise the key or value is left unchanged. If a record cannot be encoded, the
+   * error message begins with the record's position in the input.
    */
   async encodeRecords(records: readonly PlacedRecord[]): Promise<PlacedRecord[]> {
     const latest = new Map<string, RegisteredSchema>()
@@ -125,8 +125,8 @@ export class RecordCodec {
         try {
           if (!latest.has(subject)) latest.set(subject, await this.#latest(subject))
           const bytes = await this.#encode(latest.get(subject)!, textOf(record[part]), message)
-          // The encoded bytes start with the schema id, so drop any schema id header. A consumer that sees such a
-          // header expects no id in the bytes, and would misread them.
+          // The encoded bytes start with the schema id, so drop any schema id header. A consumer that saw such a header
+          // would assume that the bytes contain no id, and would misread them.
           record = { ...record, [part]: bytes, headers: record.headers.filter(({ key }) => key !== schemaHeader(part)) }
         } catch (cause) {
           if (!(cause instanceof ValueError)) throw cause

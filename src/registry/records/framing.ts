@@ -17,8 +17,7 @@ export const schemaHeader = (part: RecordPart): string => `__${part}_schema_id`
 export const describeName = (name: SchemaName): string => ('id' in name ? `id ${name.id}` : `GUID ${name.guid}`)
 
 /**
- * Splits a key or value into its schema id and its payload. Returns undefined if it has no schema id.
- *
+ * Splits a key or value into its schema id and its payload. Returns undefined if there is no schema id.
  * @throws ValueError if the schema id is truncated
  */
 export function unframe(

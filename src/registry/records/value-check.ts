@@ -39,8 +39,8 @@ export class ValueCheck {
   }
 
   /**
-   * Validates the batches, and returns for each one either its error or undefined. It yields to the event loop between
-   * records, so that other clients are served.
+   * Validates the batches, and returns one result per batch: an error or undefined. Validation yields to the event loop
+   * between records, so that other clients are served.
    */
   async refusals(entries: readonly { topic: string; records: Buffer }[]): Promise<(BatchRefusal | undefined)[]> {
     const slices = new Slices(this.#system)

@@ -53,8 +53,8 @@ function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Ve
 async function formatted(state: RegistryState, version: Version, { query, jobs, descriptors }: Call): Promise<Version> {
   if (version.schemaType !== 'PROTOBUF' || query.get('format')?.toLowerCase() !== 'serialized') return version
   const schema = descriptors.get(version) ?? (await jobs.run('serialize', { schema: textsIn(state, version) }))
-  // The size of this cache entry includes its key, `version`. The cache keeps that object alive even after the registry
-  // has deleted the schema version.
+  // Count the key, `version`, in the size of this cache entry, because the cache keeps the key in memory even after the
+  // registry has deleted the schema version.
   descriptors.set(version, schema, schema.length + memoryOfVersion(version.stored))
   return { ...version, schema }
 }
@@ -121,9 +121,9 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
   })
-  // Save how this client numbers Protobuf message types, which is needed to decode its records (see index-counting.ts).
-  // A lookup may be the registry's only chance, since some clients never register a schema. The response does not wait
-  // for the write.
+  // Save how this client numbers Protobuf message types, because that numbering is needed to decode the client's
+  // records (see index-counting.ts). Some clients never register a schema, so a lookup may be the only chance to learn
+  // the numbering. The response does not wait for the write.
   if (note(state).records.length > 0) call.store.write(note).catch(() => {})
   return versionJson(await formatted(state, found, call))
 }
@@ -160,8 +160,8 @@ const SUBJECT = '/subjects/{subject}'
 const VERSION = `${SUBJECT}/versions/{version}`
 
 /**
- * Returns the routes under /config and /mode. `suffix` is the part of the path that names a subject. It is empty for
- * the routes of the global settings.
+ * Returns the routes under /config and /mode.
+ * @param suffix the part of the path that names a subject, or an empty string for the routes of the global settings
  */
 function settingsEndpoints(suffix: string): Endpoint[] {
   const scope = (state: RegistryState, { path: { subject = ':.:' } }: Call) =>

@@ -25,7 +25,7 @@ export interface RestOptions {
   readonly jobs: JobRunner
   readonly config: RegistryConfig
   readonly logger: Logger
-  /** Rejects HTTP requests that the node is not ready to serve. It runs after authentication. */
+  /** Rejects HTTP requests that the node is not ready to serve. This check runs after authentication. */
   readonly guard: Guard
 }
 

@@ -37,7 +37,9 @@ export class FetchSessionCache {
   readonly #maxPartitions: number
   #nextShard = 0
 
-  /** Creates the cache. `slots` is the most sessions that it holds (`max.incremental.fetch.session.cache.slots`). */
+  /**
+   * Creates the cache. `slots` is the maximum number of cached sessions (`max.incremental.fetch.session.cache.slots`).
+   */
   constructor(options: { clock: Clock; random: Random; slots: number; maxPartitions?: number }) {
     this.#clock = options.clock
     this.#maxPartitions = options.maxPartitions ?? MAX_CACHED_PARTITIONS
@@ -107,8 +109,8 @@ export class FetchSessionCache {
   }
 
   /**
-   * Returns whether `added` more partitions fit into the cache. If the cache is too full, it first drops idle sessions
-   * to make room.
+   * Returns whether the cache has room for `added` more partitions. If the cache is too full, this method first drops
+   * idle sessions to make room.
    */
   #hasRoom(added: number): boolean {
     if (this.#weight + added <= this.#maxPartitions) return true

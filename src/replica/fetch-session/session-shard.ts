@@ -59,17 +59,17 @@ export class SessionShard {
   }
 
   /**
-   * Tries to evict a fetch session to make room for a new one, and returns whether it did. It prefers a session that
-   * has been idle for too long. Failing that, it evicts an active session that is less valuable than the new one:
-   * followers rank above consumers, and large sessions above small ones.
+   * Tries to evict a fetch session to make room for a new one, and returns true on success. The first choice is a
+   * session that has been idle for too long. The second choice is an active session that is less valuable than the new
+   * one: followers rank above consumers, and large sessions above small ones.
    */
   #evict(privileged: boolean, size: number, nowMs: number): boolean {
     let idlest: Session | undefined
     let cheapest: Session | undefined
     for (const session of this.sessions.values()) {
       if (idlest === undefined || session.usedMs < idlest.usedMs) idlest = session
-      // New sessions are protected from eviction. There is one exception: a follower may evict a consumer's session,
-      // however new it is.
+      // New sessions are protected from eviction, with one exception: a follower may evict a consumer's session of any
+      // age.
       const settled = session.usedMs - session.createdMs > SESSION_IDLE_MS
       if (!settled && !(privileged && !session.privileged)) continue
       if (cheapest === undefined || compareWorth(session, cheapest) < 0) cheapest = session

@@ -26,8 +26,8 @@ export interface SessionRequest {
   partitions: readonly SessionPartition[]
   forgotten: readonly { topic: string; topicId: string; partition: number }[]
   /**
-   * Returns the name for a topic id, or '' if the id is unknown. The session uses it to retry ids that could not be
-   * resolved earlier.
+   * Returns the name for a topic id, or '' if the id is unknown. The session calls this function to try again to
+   * resolve ids that were unknown earlier.
    */
   nameOf?: ((topicId: string) => string) | undefined
 }
@@ -100,8 +100,8 @@ export interface CachedPartition extends SessionPartition {
 }
 
 /**
- * The state of an incremental fetch session. The client and the broker both keep it, so that requests and responses
- * need to carry only changes.
+ * The state of an incremental fetch session. The client and the broker both keep this state, so that requests and
+ * responses need to carry only changes.
  */
 export interface Session {
   readonly id: number
@@ -155,7 +155,7 @@ export function cached(partition: SessionPartition, highWatermark: number, logSt
   }
 }
 
-/** Updates the session's partitions from an incremental Fetch request, which can add, change and remove them. */
+/** Applies an incremental Fetch request to the session. The request can add, change and remove partitions. */
 export function update(session: Session, request: SessionRequest): void {
   for (const asked of request.partitions) {
     const key = keyOf(asked)

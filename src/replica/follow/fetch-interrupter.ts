@@ -1,14 +1,14 @@
 import type { Timer, Timers } from '../../base/time.ts'
 
 /**
- * To start replicating a new partition, a follower aborts its pending Fetch and sends a new one. It first gives the
- * pending Fetch this long to finish, which is usually enough if the leader has records to send.
+ * To start replicating a new partition, a follower aborts its pending Fetch and sends a new one. Before aborting, the
+ * follower waits this long for the response, which is usually enough if the leader has records to send.
  */
 const ANSWER_MS = 50
 
 /**
- * Aborts a follower's long-polling Fetch request when a new partition must be fetched from the same leader. Otherwise
- * writes to that partition with acks=all would wait for up to replica.fetch.wait.max.ms.
+ * Aborts a follower's long-polling Fetch request when a new partition must be fetched from the same leader. Otherwise,
+ * an acks=all write to the new partition would be delayed by up to replica.fetch.wait.max.ms.
  */
 export class FetchInterrupter {
   readonly #timers: Timers

@@ -59,7 +59,10 @@ export class FetchSessionClient {
     }
   }
 
-  /** Updates the session from a response. Returns NONE if the response's partitions may be used. */
+  /**
+   * Updates the session from a Fetch response, and returns the response's error code. The caller may use the partition
+   * data in the response only if that code is NONE.
+   */
   accept({ errorCode, sessionId }: { errorCode: number; sessionId: number }): ErrorCode {
     if (errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND) this.#restart(NO_SESSION)
     else if (errorCode !== ErrorCode.NONE) this.#restart(this.#id)

@@ -4,8 +4,8 @@ import type { Partition } from '../partition.ts'
 import { Fetcher, type FetcherContext } from './fetcher.ts'
 
 /**
- * Manages the fetchers with which this broker replicates from leaders. It creates them on demand, up to
- * `num.replica.fetchers` for each leader.
+ * Manages the fetchers that replicate partitions from their leaders to this broker. Fetchers are created on demand, up
+ * to `num.replica.fetchers` for each leader.
  */
 export class FetcherManager {
   readonly #context: FetcherContext
@@ -122,8 +122,8 @@ const canFetch = ({ state, leader, log }: Partition): boolean =>
   state === 'follower' && leader !== NO_LEADER && log.holeOffset === undefined
 
 /**
- * Returns the index of the fetcher that replicates a partition, among the fetchers for its leader. The hash uses Java's
- * int32 arithmetic, so that the result is the same as in Apache Kafka.
+ * Chooses which of the fetchers for a leader replicates this partition, and returns that fetcher's index. The hash uses
+ * Java's int32 arithmetic, so that the result is the same as in Apache Kafka.
  */
 export function fetcherIndex(topic: string, partition: number, fetchers: number): number {
   const hash = (Math.imul(31, javaHash(topic)) + partition) | 0

@@ -35,7 +35,7 @@ export interface FetcherContext {
   /** Called when a follower's high watermark or log start offset moved, or its log was truncated. */
   changed(partition: Partition): void
   readonly onDivergence?: DivergenceListener | undefined
-  /** Called when replication of a partition failed; it resumes with the next leader epoch. */
+  /** Called when the replication of a partition has failed. Replication resumes in the next leader epoch. */
   failed(partition: Partition): void
 }
 
@@ -56,8 +56,8 @@ export class Fetcher {
   readonly leaderId: number
   readonly #context: FetcherContext
   /**
-   * The fetch state of each partition, in the order in which Fetch requests list them. A partition that has received
-   * records moves to the end, so that the response's size limit starves no partition.
+   * The fetch state of each partition, in the order in which Fetch requests list the partitions. A partition that has
+   * received records moves to the end, so that no partition is starved by the response's size limit.
    */
   readonly #states = new Map<string, FetchState>()
   readonly #session = new FetchSessionClient()
@@ -116,9 +116,9 @@ export class Fetcher {
   }
 
   /**
-   * Pauses fetching a partition until its pending appends are written to the log file. Right after a leader change,
-   * records from the old leader may still be waiting to be written or synced. Fetching from the next offset would
-   * wrongly tell the new leader that they are already stored.
+   * Stops fetching a partition until its pending appends are written to the log file. Right after a leader change,
+   * records from the old leader may still be waiting to be written or synced. A fetch from the next offset would
+   * wrongly tell the new leader that those records are already stored.
    */
   #writeBeforeFetch(state: FetchState): void {
     state.readyAtMs = Number.POSITIVE_INFINITY
@@ -179,8 +179,8 @@ export class Fetcher {
     if (wanted.size === this.#states.size) return waitMs
     const backoffMs = Math.max(this.#context.config['replica.fetch.backoff.ms'], FIRST_BACKOFF_MS)
     for (const [key, { readyAtMs }] of this.#states) {
-      // Work out when a partition that was left out of this fetch can be tried again. If it is backing off, that is at
-      // `readyAtMs`. Otherwise the replication quota is throttling it, so check again after `backoffMs`.
+      // A partition that was left out of this fetch is either backing off or throttled by the replication quota. Try it
+      // again at `readyAtMs` if it is backing off, and after `backoffMs` if it is throttled.
       if (!wanted.has(key)) waitMs = Math.min(waitMs, readyAtMs > nowMs ? Math.ceil(readyAtMs - nowMs) : backoffMs)
     }
     return waitMs
@@ -302,7 +302,7 @@ export class Fetcher {
   }
 
   /**
-   * Yields the partitions of a Fetch response. It skips a partition if its fetch offset or leader epoch has changed
+   * Yields the partitions of a Fetch response, skipping any partition whose fetch offset or leader epoch has changed
    * since the request was sent.
    */
   *#answersIn(response: FetchResponse): Generator<Answered, void, undefined> {
@@ -352,9 +352,9 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // Guess whether the leader is making this follower refetch the whole log. It does that if the follower may have
-    // missed tombstones or lost its oldest segments (ADR 14). The follower can only guess, because the Fetch response
-    // looks the same as for a diverged log.
+    // Guess whether the leader is making this follower refetch the whole log. A leader forces a refetch if the follower
+    // may have missed tombstones or lost its oldest segments (ADR 14). The follower can only guess, because the Fetch
+    // response looks the same as for a diverged log.
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
     // If the truncation removes records, report that this follower's log has diverged from the leader's. Skip the
     // report when the leader is just making the follower fetch the whole log again.
@@ -451,9 +451,9 @@ const SESSION_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_FETCH_SESSION_EPOCH,
 ])
 /**
- * The errors that a new leader returns until it learns of its election. The follower retries them with a short
- * exponential backoff, because acks=all writes are waiting for it to fetch. Apache Kafka always waits the full
- * replica.fetch.backoff.ms.
+ * The errors that a new leader returns until it learns of its election. After such an error, the follower retries with
+ * a short exponential backoff, because writes with acks=all cannot complete until the follower fetches. Apache Kafka,
+ * by contrast, always waits the full replica.fetch.backoff.ms.
  */
 const LEADER_NOT_READY: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_LEADER_EPOCH,

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 
-/** The state of a follower's log that truncation depends on. */
+/** The information about a follower's log that is needed to decide where to truncate the log. */
 export interface FollowerLog {
   readonly logStartOffset: Offset
   readonly logEndOffset: Offset
@@ -28,8 +28,8 @@ const NONE: Truncation = { kind: 'none' }
 
 /**
  * Returns how a follower must truncate its log before its first fetch from a leader. A log with leader epochs is not
- * truncated yet, since the Fetch response reveals where it diverges (KIP-101). A log without epochs is truncated to its
- * high watermark, since only the records below it are known to match the leader's.
+ * truncated yet, since the Fetch response will reveal where the logs diverge (KIP-101). A log without epochs is
+ * truncated to its high watermark, since only the records below that offset are known to match the leader's.
  */
 export function truncationAtStart(log: FollowerLog): Truncation {
   if (log.latestEpoch >= 0 || log.highWatermark >= log.logEndOffset) return NONE

@@ -18,8 +18,8 @@ export class WriteBarrier implements WriteWaiter {
   }
 
   /**
-   * Resolves when all added writes have finished or failed. Call it once, in the same turn of the event loop as the
-   * last `add`.
+   * Resolves when all added writes have finished or failed. Call this method only once, in the same turn of the event
+   * loop as the last call to `add`.
    */
   wait(): Promise<void> {
     if (this.#open === 0) return Promise.resolve()

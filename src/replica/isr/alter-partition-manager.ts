@@ -39,7 +39,10 @@ export class AlterPartitionManager {
   readonly #brokerId: number
   readonly #timers: Timers
   readonly #logger: Logger
-  /** Pending changes by partition; bounded by the number of partitions that this broker leads. */
+  /**
+   * Maps each partition to its pending ISR change. There is at most one entry for each partition that this broker
+   * leads.
+   */
   readonly #items = new Map<string, AlterPartitionItem>()
   #inFlight = false
   #retry: Timer | undefined

@@ -54,7 +54,9 @@ export class IsrUpdates {
     /** The value of `replica.lag.time.max.ms`. The leader checks for lagging ISR members twice in that time. */
     maxLagMs: number
     partitions: () => Iterable<Partition>
-    /** Called when the controller accepted a change, which may move the high watermark. */
+    /**
+     * Called after the controller has accepted an ISR change, because the new ISR may let the high watermark advance.
+     */
     changed: (partition: Partition) => void
   }) {
     this.#brokerId = options.brokerId
@@ -68,7 +70,7 @@ export class IsrUpdates {
     this.#scheduleCheck()
   }
 
-  /** Called when a follower fetches: proposes to add it to the ISR if it qualifies. */
+  /** Called when a follower fetches. If the follower qualifies for the ISR, this method proposes adding it. */
   maybeExpand(partition: Partition, brokerId: number): void {
     const proposal = partition.leaderState?.proposeExpansion(brokerId)
     if (proposal !== undefined) this.#submit(partition, proposal)

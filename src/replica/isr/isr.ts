@@ -17,7 +17,7 @@ export interface IsrDecision {
   readonly partitionEpoch: PartitionEpoch
 }
 
-/** Returns the ISR members to remove because they lag; never the leader. */
+/** Returns the ISR members that lag too far behind and should be removed. The leader is never included. */
 export function laggingMembers(
   isr: readonly number[],
   leaderId: number,

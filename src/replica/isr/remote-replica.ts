@@ -30,8 +30,8 @@ export class RemoteReplica {
   /** The most recent time at which the follower was fully caught up with the leader. */
   lastCaughtUpMs: number
   /**
-   * How far the leader had removed tombstones when this follower began copying into an empty log. The follower does not
-   * need those tombstones, because it never had the records that they delete.
+   * Set when this follower begins copying into an empty log. Holds the offset up to which the leader had removed
+   * tombstones at that time. The follower does not need those tombstones, because it never had the deleted records.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY

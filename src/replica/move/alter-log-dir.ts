@@ -8,8 +8,8 @@ import type { WantedDirectory } from '../types.ts'
 import type { ReplicaMoves } from './replica-moves.ts'
 
 /**
- * Starts moving a replica to another log directory. If the replica is not on this broker yet, it will later be created
- * in that directory. `find` returns the replica or an error code.
+ * Starts moving a replica to another log directory. A replica that is not on this broker yet will later be created in
+ * that directory. The `find` callback looks up the replica, and returns either the replica or an error code.
  */
 export function alterReplicaLogDir(
   { topic, partition: index, dir }: WantedDirectory,

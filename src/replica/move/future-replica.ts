@@ -19,7 +19,7 @@ const COPY_BYTES = 1024 * 1024
  * log in the same way that a follower replicates its leader.
  */
 export class FutureReplica implements FutureCopy, FetchTarget {
-  /** How many times an open file has prevented this future replica from replacing the current log. */
+  /** How many times this future replica has failed to replace the current log because a file was still open. */
   busyAttempts = 0
   readonly partition: Partition
   readonly log: Log
@@ -34,8 +34,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   #stage: 'copying' | 'assigned' | 'ended' = 'copying'
   #state: FetchState<FutureReplica> | undefined
   /**
-   * The offset to which this copy must be truncated, or Infinity if no truncation is pending. It is set when the source
-   * log is truncated during the move. After several truncations it holds the lowest offset.
+   * The offset to which this copy must be truncated, or Infinity if no truncation is pending. This field is set when
+   * the source log is truncated during the move. After several truncations, the field holds the lowest offset.
    */
   #truncatedTo: number
   #hasChanged = true
@@ -48,9 +48,9 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     // The log in the target directory may have a hole, for example because a segment file was removed. If so, copy
     // everything again from the start of the hole.
     this.#truncatedTo = log.holeOffset ?? Number.POSITIVE_INFINITY
-    // A compacted log is always copied from the beginning, even if an interrupted move has left a partial copy.
-    // Compaction may since have removed tombstones and transaction markers from the source. Without them, the partial
-    // copy would keep deleted or aborted records forever.
+    // A compacted log is always copied from the beginning, even if an interrupted move has left a partial copy. In the
+    // meantime, compaction may have removed tombstones and transaction markers from the source log. The partial copy
+    // would never receive those tombstones and markers, and so would keep deleted or aborted records forever.
     if (isCompacted(log.config)) this.#truncatedTo = 0
   }
 
@@ -135,8 +135,9 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.#hasChanged = false
     const state = this.#truncateToMatch()
     const source = this.partition.log
-    // Do not copy past a hole (lost records) in the source log until it has been repaired. Copying on would hide the
-    // loss, because the new log cannot tell a hole from a normal compaction gap.
+    // If the source log has a hole (a range of lost records), stop copying there until the hole has been repaired.
+    // Copying past the hole would hide the loss, because in the new log the hole would look like a normal compaction
+    // gap.
     const { holeOffset = Number.POSITIVE_INFINITY } = source
     if (state.fetchOffset >= Math.min(source.writtenEndOffset, holeOffset)) {
       this.#followOffsets()

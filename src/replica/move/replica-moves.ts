@@ -41,8 +41,8 @@ export interface ReplicaMovesOptions {
    */
   advanced(partition: Partition): void
   /**
-   * Returns the object that reports log directories to the controller, or undefined if the controller does not track
-   * them.
+   * Returns the object that tells the controller which log directory holds each replica, or undefined if the controller
+   * does not track log directories.
    */
   reports(): DirectoryReports | undefined
 }
@@ -75,7 +75,7 @@ export class ReplicaMoves {
     return this.#moves.get(partition)
   }
 
-  /** Starts or resumes a move into the log `future`. */
+  /** Starts or resumes moving a replica to another log directory. `future` is the log in the target directory. */
   begin(partition: Partition, future: Log): void {
     if (this.#moves.has(partition)) return
     const { logs } = this.#options
@@ -89,7 +89,7 @@ export class ReplicaMoves {
     this.#startNext()
   }
 
-  /** Cancels a move and deletes the copy. */
+  /** Cancels a replica's move to another log directory, and deletes the unfinished copy. */
   cancel(partition: Partition): void {
     const move = this.#moves.get(partition)
     if (move !== undefined) this.#end(move)
@@ -121,8 +121,8 @@ export class ReplicaMoves {
   }
 
   /**
-   * Cancels a replica's move to another log directory. If the controller was already told of the new directory, tells
-   * it that the replica is back in the old one. This is done even if the old directory has failed.
+   * Cancels a replica's move to another log directory. If the new directory was already reported to the controller,
+   * this method reports that the replica is back in the old directory, even if that directory has failed.
    */
   #end(move: FutureReplica): void {
     const { partition, isAssigned } = move
@@ -171,8 +171,8 @@ export class ReplicaMoves {
       await this.#pause(config['replica.fetch.backoff.ms'])
       return
     }
-    // Appends are buffered in memory, and can be copied to the new log directory only once they are written. So write
-    // them now. Otherwise, under constant traffic, the copy would always stay one step behind.
+    // Write the buffered appends to the log file now, because only written records can be copied to the new log
+    // directory. Without this flush, the copy would never catch up under constant traffic.
     if (this.#isAgreed(move)) writer.flush()
     const { logStartOffset } = move
     const bytes = await move.copy()
@@ -240,8 +240,8 @@ export class ReplicaMoves {
   }
 
   /**
-   * Ends a move that has failed, without affecting other moves. The move is tried again when the partition's metadata
-   * changes, or when a client requests it again.
+   * Ends a move that has failed, without affecting other moves. The failed move is retried when the partition's
+   * metadata changes, or when a client requests the move again.
    */
   #failed(move: FutureReplica, error: unknown): void {
     if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error

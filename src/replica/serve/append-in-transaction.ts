@@ -65,8 +65,8 @@ function operationOf(apiVersion: number): TransactionOperation {
 
 /**
  * Asks the transaction coordinator to add the partitions to the transaction, or to verify that they were added. The
- * coordinator refuses to add them while the producer's previous transaction is still ending. That takes only
- * milliseconds, so the broker retries instead of making the client resend its records.
+ * coordinator refuses to add partitions while the producer's previous transaction is still ending. A transaction takes
+ * only milliseconds to end, so the broker retries instead of making the client resend its records.
  */
 async function verify(manager: ReplicaManager, write: TransactionalWrite): Promise<readonly VerifiedPartition[]> {
   const { config, clock, timers, verifier } = manager

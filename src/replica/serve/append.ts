@@ -16,7 +16,7 @@ import { checkRecords, isUnreadable } from './produce-check.ts'
 
 /** First Produce version whose errors name the current leader (KIP-951). */
 const LEADER_SINCE = 10
-/** Value of `acks` that waits for all in-sync replicas. */
+/** The `acks` value with which a producer asks the broker to wait for all in-sync replicas. */
 const ACKS_ALL = -1
 
 /**
@@ -74,8 +74,8 @@ interface Appended {
 }
 
 /**
- * Carries out one Produce request: it appends the records, waits until they are written and, for acks=-1, replicated,
- * and then resolves with the results.
+ * Carries out one Produce request: appends the records, waits until they are written, and resolves with the results.
+ * With acks=-1, the operation also waits until the records are replicated.
  */
 export class ProduceOperation implements WriteWaiter {
   readonly #manager: ReplicaManager
@@ -124,8 +124,8 @@ export class ProduceOperation implements WriteWaiter {
   }
 
   /**
-   * Queues an append. It runs once the earlier appends to the partition are done and its own records have been
-   * validated.
+   * Queues an append, which runs once its records have been validated and all earlier appends to the partition have
+   * finished.
    */
   #appendLater(partition: Partition, entry: ProduceEntry, position: number, first?: UnfinishedCheck): void {
     this.#unwritten += 1
@@ -168,8 +168,8 @@ export class ProduceOperation implements WriteWaiter {
     if (acks !== ACKS_ALL && acks !== 0 && acks !== 1) return resultOf(entry, ErrorCode.INVALID_REQUIRED_ACKS)
     const partition = this.#manager.find(entry)
     if (typeof partition === 'number') return this.#fail(entry, partition)
-    // If the request has a topic id, it must match the partition's. A request without one refers to whichever topic now
-    // has that name.
+    // If the request has a topic id, that id must match the partition's topic id. A request without an id refers to
+    // whichever topic currently has the requested name.
     if (entry.topicId !== ZERO_UUID && entry.topicId !== partition.topicId) {
       return this.#fail(entry, ErrorCode.UNKNOWN_TOPIC_ID, partition)
     }

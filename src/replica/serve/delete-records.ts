@@ -7,7 +7,7 @@ import type { ReplicaManager } from '../replica-manager.ts'
 import type { DeleteRecordsEntry, DeleteRecordsResult } from '../types.ts'
 import { PartitionWait } from './partition-wait.ts'
 
-/** Requested offset that stands for the high watermark. */
+/** The special offset with which a request asks to delete all records below the high watermark. */
 const UP_TO_HIGH_WATERMARK = -1
 
 /**
@@ -21,7 +21,7 @@ interface Deletion {
 }
 
 /**
- * Deletes records by raising log start offsets (KIP-107). Resolves when all live replicas have raised theirs.
+ * Deletes records by raising log start offsets (KIP-107). Resolves when all live replicas have applied the new offsets.
  * Partitions that are still waiting after `timeoutMs` get REQUEST_TIMED_OUT. The caller is responsible for rejecting
  * internal topics.
  */

@@ -7,8 +7,8 @@ import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../type
 const MAGIC_1_SINCE = 2
 
 /**
- * Converts a partition's records to the old message format that clients below Fetch v4 need. `budget` holds the number
- * of bytes that may still be converted for this request. Once it is used up, the result has no records.
+ * Converts a partition's records to the old message format that Fetch versions below 4 require. `budget` holds the
+ * number of bytes that may still be converted for this request. Once the budget is used up, the result has no records.
  */
 export function downConvertResult(
   result: FetchPartitionResult,
@@ -21,8 +21,9 @@ export function downConvertResult(
   try {
     const converted = downConvert(buffersOf(result.records), magic, { firstOffset: asked.fetchOffset, budget })
     if (converted.length > 0) return { ...result, records: [converted] }
-    // Nothing was converted, perhaps because the first batch did not fit in the fetch size. An old client detects that
-    // problem by receiving a truncated message. So send a fake one, with the same size as the data that was read.
+    // Nothing was converted, perhaps because the first batch did not fit in the fetch size. An old client notices that
+    // its fetch size is too small only when it receives a truncated message. So send a fake truncated message of the
+    // same size as the data that was read.
     const fillToBytes = bytesOf(result.records)
     return { ...result, records: [downConvert([], magic, { fillToBytes })] }
   } catch (error) {

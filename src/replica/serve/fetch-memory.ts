@@ -3,7 +3,10 @@
  * with smaller responses.
  */
 export const MAX_FETCHED_BYTES = 128 * 1024 * 1024
-/** A consumer's response may use this fraction of the free memory, so that slow consumers never take all of it. */
+/**
+ * A Fetch response to a consumer may use only this fraction of the free memory, so that slow consumers never exhaust
+ * the memory.
+ */
 const SHARE_OF_FREE = 1 / 8
 /**
  * Even when memory is short, a consumer's Fetch response may be this large. A lower limit would gain little, since any
@@ -17,17 +20,18 @@ export const MIN_CONSUMER_BYTES = 256 * 1024
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
- * The lowest size limit for a Fetch v0-2 response when the broker is short of memory. A lower limit could cut a message
- * in half, and these old clients would then fail with an error that blames their own fetch size.
+ * Even when the broker is short of memory, it does not reduce the size limit of a Fetch v0-2 response below this value.
+ * A lower limit could cut a message in half, and clients that use these old versions would then fail with an error that
+ * blames their own fetch size.
  */
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 
 /**
- * Keeps slow clients from filling the broker's memory with unsent Fetch responses. It limits their total size,
- * including records that are sent straight from a file.
+ * Limits the total size of unsent Fetch responses, so that slow clients cannot fill the broker's memory. Records that
+ * are sent straight from a file also count toward the limit.
  *
- * Each consumer connection may take only a fraction of the free memory, so that it cannot crowd out the others. A
- * response may therefore be smaller than the client asked for, which the protocol allows.
+ * Each consumer connection may take only a fraction of the free memory, so that one consumer cannot crowd out the
+ * others. A response may therefore be smaller than the client asked for, which the protocol allows.
  */
 export class FetchMemory {
   readonly #limit: number

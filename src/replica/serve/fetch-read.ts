@@ -60,7 +60,8 @@ export interface ReadOutcome {
   isUrgent: boolean
   /**
    * Remembers how many bytes were read from disk for each partition, so that a waiting fetch can check min_bytes
-   * without reading them again. `upTo` is how far the client was allowed to read, such as the high watermark.
+   * without repeating the read. `upTo` is the offset up to which the client was allowed to read, such as the high
+   * watermark.
    */
   fromDisk: Map<FetchPartition, { bytes: number; upTo: Offset }> | undefined
 }
@@ -189,7 +190,7 @@ class ReadPass {
     )
   }
 
-  /** Reads one partition. Returns undefined if the fetch session has nothing new to send for it. */
+  /** Reads one partition. Returns undefined if the fetch session has nothing new to send for the partition. */
   #read(asked: FetchPartition): FetchPartitionResult | Promise<FetchPartitionResult> | undefined {
     const request = this.#request
     const partition = this.#manager.find(asked)
@@ -252,7 +253,7 @@ class ReadPass {
     return this.#isFormerIncarnation() ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE
   }
 
-  /** Returns the replica in the consumer's rack to read from (KIP-392), or NO_PREFERENCE. */
+  /** Returns the replica in the consumer's own rack that the consumer should read from (KIP-392), or NO_PREFERENCE. */
   #preferred(partition: Partition, { fetchOffset }: FetchPartition): number {
     const { config, image } = this.#manager
     const { apiVersion, rackId = '' } = this.#request

@@ -66,8 +66,8 @@ function answerOrPark(
 }
 
 /**
- * A Fetch request that is waiting for more records. It counts the bytes that arrive, and reads the partitions again
- * when there are enough.
+ * A Fetch request that is waiting for more records. This class counts the bytes that arrive, and reads the partitions
+ * again once enough bytes are available.
  */
 class ParkedFetch implements DelayedOperation<Partition> {
   readonly #manager: ReplicaManager
@@ -76,7 +76,8 @@ class ParkedFetch implements DelayedOperation<Partition> {
   readonly #partitions: readonly Partition[]
   readonly #resolve: (results: FetchPartitionResult[] | Promise<FetchPartitionResult[]>) => void
   /**
-   * How many bytes each partition contributes to min_bytes so far. The array has the order of the request's partitions.
+   * How many bytes each partition has contributed to min_bytes so far. The entries are in the same order as the
+   * partitions in the request.
    */
   readonly #counted: number[]
   /** For each partition of the request, the offset up to which its records have been counted towards min_bytes. */

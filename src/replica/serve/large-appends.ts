@@ -23,8 +23,8 @@ export class RequestWork {
   /** The bytes that validation has processed so far. Compressed records count with their decompressed size. */
   bytes = 0
   /**
-   * Validating a request's batches may continue in later turns of the event loop. This callback reports the time spent
-   * in each of them.
+   * The validation of a request's batches may continue in later turns of the event loop. This callback receives the
+   * time spent on validation in each of those turns.
    */
   onLaterWork: ((durationMs: number) => void) | undefined
 }
@@ -56,7 +56,7 @@ export class LargeAppends {
   readonly #appends = new OrderedTasks<Partition>()
   readonly #queues = new OrderedTasks<RequestWork | 'waiting' | 'large'>()
   /**
-   * The number of bytes validated in this turn of the event loop, and the time that this took. The field is undefined
+   * How many bytes have been validated in this turn of the event loop, and how long the validation took. Undefined
    * until the turn's first validation.
    */
   #turn: { bytes: number; ms: number } | undefined

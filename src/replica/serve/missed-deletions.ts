@@ -8,9 +8,9 @@ import type { Partition } from '../partition.ts'
 import type { FetchPartition } from '../types.ts'
 
 /**
- * A follower that starts from an empty log has no stale values, so it does not need the tombstones that compaction has
- * already removed. This function detects such a follower, and remembers how far tombstone removal had got. Call it
- * before reading records for the follower.
+ * Detects a follower that starts from an empty log, and remembers how far compaction has removed tombstones at that
+ * moment. Such a follower has no stale values, so it does not need the tombstones that are already gone. Call this
+ * function before reading records for the follower.
  */
 export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: number, asked: FetchPartition): void {
   if (asked.fetchOffset > Math.max(0, asked.logStartOffset)) return
@@ -19,7 +19,7 @@ export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: nu
 }
 
 /**
- * Returns whether a follower may miss tombstones or transaction markers, because compaction removed them before it
+ * Returns whether a follower may miss tombstones or transaction markers that compaction removed before the follower
  * could fetch them.
  */
 export function mayMissDeletions(
@@ -40,9 +40,9 @@ export function missesDeletions({ fetchOffset }: FetchPartition, records: readon
 }
 
 /**
- * Returns whether a follower outside the ISR has lost its oldest segments. The leader assumes so if the follower's log
- * starts at a higher offset than its own. The check is skipped for topics with the `delete` cleanup policy, where
- * retention could explain the difference.
+ * Returns whether a follower outside the ISR has lost its oldest segments. Such a loss is assumed if the follower's log
+ * starts at a higher offset than the leader's log. The check is skipped for topics with the `delete` cleanup policy,
+ * where retention could explain the difference.
  */
 export function lacksLogStart(
   { leaderState, log, elr }: Partition,

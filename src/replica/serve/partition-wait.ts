@@ -15,8 +15,9 @@ export class PartitionWait<Entry extends PendingEntry> implements DelayedOperati
   readonly #resolve: () => void
 
   /**
-   * Creates a wait for the given partitions of a request. `isDone` returns whether a partition is finished, and also
-   * fills in its result. `resolve` is called once, when all partitions are finished or the wait has timed out.
+   * Creates an object that waits for the given partitions of a request to finish. `isDone` returns whether a partition
+   * is finished, and also fills in that partition's result. `resolve` is called once, when all partitions are finished
+   * or the wait has timed out.
    */
   constructor(entries: readonly Entry[], isDone: (entry: Entry) => boolean, resolve: () => void) {
     this.#entries = entries
@@ -24,7 +25,10 @@ export class PartitionWait<Entry extends PendingEntry> implements DelayedOperati
     this.#resolve = resolve
   }
 
-  /** Completes the request at once if all its partitions have a final result. Otherwise parks it in the purgatory. */
+  /**
+   * Completes the request at once if all its partitions have a final result. Otherwise the request waits in the
+   * purgatory.
+   */
   start(purgatory: Purgatory<Partition>, timeoutMs: number): void {
     this.#entries = this.#entries.filter((entry) => !this.#isDone(entry))
     if (this.#entries.length === 0) this.#resolve()

@@ -4,8 +4,8 @@ import type { Clock } from '../../base/time.ts'
 import type { Partition } from '../partition.ts'
 
 /**
- * The broker allows one producer state (one producer in one partition) per this many bytes of heap. A state takes up to
- * 600 bytes, so the states can fill about 60% of the heap.
+ * The heap size divided by this value gives the number of producer states that the broker allows. A state describes one
+ * producer in one partition and takes up to 600 bytes, so the states can fill about 60% of the heap.
  */
 export const HEAP_BYTES_PER_PRODUCER = 1024
 /** The broker recounts its producers only once per this many appends, because counting has to visit every partition. */
@@ -27,15 +27,17 @@ export interface ProducerBudgetOptions {
 }
 
 /**
- * Limits the producer state of all partitions of a broker. A client may use a new producer id for each batch, and each
- * id stays in memory for producer.id.expiration.ms. Apache Kafka has no limit, and runs out of heap (KIP-936).
+ * Limits how much producer state a broker keeps across all its partitions. A client may use a new producer id for each
+ * batch, and each id stays in memory for producer.id.expiration.ms. Apache Kafka has no such limit, so it can run out
+ * of heap (KIP-936).
  */
 export class ProducerBudget {
   readonly #options: ProducerBudgetOptions
   #appends = 0
   #countedMs = 0
   /**
-   * The error message for new producers while the limit on producers is reached. It is undefined while there is room.
+   * The error message with which new producers are refused, or undefined while the number of producers is below the
+   * limit.
    */
   #refusal: string | undefined
 
@@ -44,8 +46,8 @@ export class ProducerBudget {
   }
 
   /**
-   * Enforces the limit on the number of producers. Once the limit is reached, this returns an error message for any
-   * batch whose producer is new to the partition. Undefined means that the batch is allowed.
+   * Enforces the limit on the number of producers. Returns an error message if the limit has been reached and the
+   * batch's producer is new to the partition. Returns undefined if the batch is allowed.
    */
   refusalOf(partition: Partition, records: Buffer): string | undefined {
     const isDue = this.#refusal !== undefined && this.#options.clock.monotonicMs() - this.#countedMs >= RECOUNT_MS

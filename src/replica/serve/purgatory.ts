@@ -2,13 +2,13 @@ import { assert } from '../../base/assert.ts'
 import type { Timer, Timers } from '../../base/time.ts'
 
 /**
- * An operation that waits until one of the keys that it watches, such as a partition, has changed, or until it times
- * out. It completes exactly once.
+ * An operation that watches a set of keys, such as partitions, and waits until one of the keys changes or a timeout
+ * expires. The operation completes exactly once.
  */
 export interface DelayedOperation<Key> {
   /**
-   * Tries to complete the operation after a change to `changed`, which is one of the keys that it watches. Returns true
-   * if the operation has completed.
+   * Tries to complete the operation, and returns true if it has completed. Called when one of the operation's watched
+   * keys changes, with that key as `changed`.
    */
   tryComplete(changed: Key): boolean
   /** Called on timeout or shutdown: completes the operation with its current state. */
@@ -52,7 +52,7 @@ export class Purgatory<Key> {
     return this.#parked.size
   }
 
-  /** The number of keys that waiting operations watch. */
+  /** The number of keys that are being watched by waiting operations. */
   get watchedKeys(): number {
     return this.#watchers.size
   }
@@ -63,8 +63,8 @@ export class Purgatory<Key> {
   }
 
   /**
-   * Parks an operation until it completes or times out. It is tried again whenever one of `keys` changes. Do not await
-   * between trying the operation and parking it, or a change could be missed.
+   * Parks an operation until it completes or times out. The operation is tried again whenever one of `keys` changes.
+   * There must be no `await` between the caller's own attempt and this call, or a change could be missed.
    */
   park(operation: DelayedOperation<Key>, keys: readonly Key[], timeoutMs: number): void {
     assert(keys.length > 0, 'a parked operation needs at least one key')
@@ -90,7 +90,7 @@ export class Purgatory<Key> {
     const watchers = this.#watchers.get(key)
     if (watchers === undefined) return 0
     let completed = 0
-    // The list is copied, because completing one operation may park another on the same key.
+    // The list is copied, because completing one operation may add another operation that waits on the same key.
     for (const parked of [...watchers]) {
       if (parked.done || !parked.operation.tryComplete(key)) continue
       this.#release(parked)

@@ -17,7 +17,10 @@ export interface Demand {
    * range.
    */
   readonly batchSize: number
-  /** Whether `maxRecords` is exact (KIP-1206). Otherwise the member also gets the rest of the last batch. */
+  /**
+   * If true, `maxRecords` is a hard limit (KIP-1206). If false, the member also gets the rest of the batch in which the
+   * limit is reached.
+   */
   readonly isStrict: boolean
 }
 
@@ -45,7 +48,8 @@ export function acquire(
   { maxLocks, deliveryLimit }: Pick<ShareSettings, 'maxLocks' | 'deliveryLimit'>,
   lockedUntilMs: number,
 ): AcquiredRange[] {
-  // Any offsets between the fetch offset and the first batch were removed by compaction, so they are archived.
+  // Any offsets between the fetch offset and the first batch were removed by compaction. Mark those offsets as
+  // archived, since there is nothing to deliver.
   archive(records, { firstOffset: fetchOffset, lastOffset: batches[0]!.firstOffset - 1 })
   for (const batch of batches) if (batch.isAborted && batch.firstOffset <= records.endOffset) archive(records, batch)
   records.advance()
@@ -78,8 +82,8 @@ class Acquisition {
   readonly #lockedUntilMs: number
   #count = 0
   /**
-   * Records that were first delivered together are also redelivered together. To keep them together, this remembers the
-   * original delivery of the records acquired last.
+   * The offset range in which the most recently acquired records were first delivered. The range is remembered so that
+   * records that were first delivered together are also redelivered together.
    */
   #delivery: OffsetRange | undefined
 
@@ -102,8 +106,8 @@ class Acquisition {
     const records = this.#records
     const available = records.isolate(range).filter(isAvailable)
     for (const run of available) {
-      // Records that were first delivered together are also redelivered together. This may exceed `maxCount`, unless
-      // the consumer asked for a strict record limit (KIP-1206).
+      // Records that were first delivered together are also redelivered together, even if the total then exceeds
+      // `maxCount`. The exception is a consumer that has asked for a strict record limit (KIP-1206).
       const isSameDelivery = run.delivery === this.#delivery && !this.#demand.isStrict
       if (this.#count >= maxCount && !isSameDelivery) return
       if (this.#isSuspect(run)) {
@@ -131,9 +135,9 @@ class Acquisition {
   }
 
   /**
-   * Acquires records whose delivery has failed repeatedly. To isolate the record that causes the failures, they are
-   * delivered apart from other records, in groups that halve after each failure. On its last attempt, a record is
-   * delivered alone.
+   * Acquires records whose delivery has failed repeatedly. To isolate the record that causes the failures, the broker
+   * delivers the suspect records apart from all others, in groups that halve in size after each failure. On its last
+   * attempt, a record is delivered alone.
    */
   #takeSuspects(first: Run, available: readonly Run[], maxCount: number): void {
     const isLastAttempt = (run: Run) => this.#deliveryLimit > 2 && run.deliveryCount >= this.#deliveryLimit - 1
@@ -170,7 +174,7 @@ class Acquisition {
     deliver(lastOffset)
   }
 
-  /** Locks the first `count` offsets of a range for the fetching member, or the whole range if it is shorter. */
+  /** Locks up to `count` offsets from the start of a range, on behalf of the fetching member. */
   #lock(run: Run, count: number): void {
     if (count < sizeOf(run)) this.#records.isolate({ ...run, lastOffset: run.firstOffset + count - 1 })
     this.#records.setState(run, DELIVERY_STATE.ACQUIRED)

@@ -9,7 +9,9 @@ import { sizeOf } from './in-flight.ts'
 import { LogBatches } from './log-batches.ts'
 import type { ShareContext } from './ports.ts'
 
-/** The largest batch that is written to a dead-letter topic, even if the topic allows larger batches. */
+/**
+ * The size limit for a batch written to a dead-letter topic. The limit applies even if the topic allows larger batches.
+ */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024
 /**
  * To copy a record's key and value to a dead-letter topic, the broker decompresses the batch that holds the record. If
@@ -141,8 +143,8 @@ class Originals {
 }
 
 /**
- * Returns the key and value of each record in a batch, by offset. They are copied, because the batch's memory is
- * reused.
+ * Returns a map from each offset in a batch to the record's key and value. The keys and values are copies, because the
+ * batch's memory is reused.
  */
 function contentsOf(batch: BatchView): Map<number, Content> {
   if (batch.magic !== 2 || batch.isControl) return new Map()

@@ -99,8 +99,8 @@ export class InFlightRecords {
   }
 
   setState(run: Run, deliveryState: number, pending?: number): void {
-    // The counts per delivery state include only records from the start offset onwards. The start offset may have moved
-    // past `run` during a write to the share coordinator.
+    // Records below the start offset are not counted in any delivery state. So `run` counts as empty if the start
+    // offset has moved past it, which can happen during a write to the share coordinator.
     const size = run.lastOffset < this.#startOffset ? 0 : sizeOf(run)
     this.#count(stateOf(run), -size)
     Object.assign(run, { deliveryState, pending })
@@ -108,8 +108,8 @@ export class InFlightRecords {
   }
 
   /**
-   * Returns the lowest offset that a share consumer can acquire, or undefined if there is none. When `maxLocks` records
-   * are in flight, they can still be redelivered, but no new records are handed out.
+   * Returns the lowest offset that a share consumer can acquire, or undefined if there is none. Once `maxLocks` records
+   * are in flight, no new records are handed out, but the records in flight can still be redelivered.
    */
   nextOffset(maxLocks: number): number | undefined {
     const available = this.countOf(AVAILABLE) > 0 ? this.#runs.find(isAvailable) : undefined

@@ -31,9 +31,8 @@ export class LogBatches {
   }
 
   /**
-   * Reads the next batches, up to `maxBytes`. It always reads at least one batch if there is one, and returns false if
-   * there is none.
-   *
+   * Reads the next batches, up to `maxBytes`. The first batch is read even if it exceeds that limit. Returns false if
+   * there was nothing to read.
    * @throws ProtocolError if the partition cannot be read
    */
   async read(maxBytes: number, isReadCommitted: boolean): Promise<boolean> {

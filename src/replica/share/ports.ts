@@ -15,8 +15,8 @@ export interface ShareSettings {
   readonly mayRenew: boolean
   readonly isReadCommitted: boolean
   /**
-   * Where the group starts in a partition that it has not read before. A number is a duration in milliseconds: 60,000
-   * starts with the records of the last minute.
+   * Where the group starts in a partition that it has not read before. A number says how many milliseconds to go back:
+   * with 60,000, the group starts with the records of the last minute.
    */
   readonly start: 'earliest' | 'latest' | number
   /** The name of the group's dead-letter topic, or '' if it has none. */
@@ -41,9 +41,12 @@ export interface DeadLetterTopics {
   produce(topic: string, sourcePartition: number, batch: Buffer): Promise<void>
 }
 
-/** Counters for the metrics of share groups. They hold totals since this node started. */
+/** Counters for the share group metrics. Each counter holds the total since this node started. */
 interface ShareCounters {
-  /** The number of acknowledged offsets, indexed by ACKNOWLEDGE_TYPE. */
+  /**
+   * Counts the acknowledged offsets separately for each type of acknowledgement. The array index is a value of
+   * ACKNOWLEDGE_TYPE.
+   */
   readonly acknowledged: number[]
   expiredLocks: number
   deadLetters: number

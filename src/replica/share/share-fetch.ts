@@ -42,8 +42,8 @@ export interface SharedRecords {
 const nothing = (failure?: Failure): SharedRecords => ({ failure, records: [], acquiredRecords: [] })
 
 /**
- * Serves one ShareFetch request. It reads and acquires records from the request's partitions in order, and waits if
- * there are none.
+ * Serves one ShareFetch request. Reads and acquires records from the request's partitions in order, and waits if no
+ * records are available.
  */
 export class ShareFetch {
   readonly #context: ShareContext
@@ -98,8 +98,8 @@ export class ShareFetch {
   }
 
   /**
-   * Returns whether a partition has failed since this fetch began. Only such failures end the fetch early. If older
-   * failures did too, the client would retry in a tight loop.
+   * Returns whether a partition failed after this fetch began. Only such new failures make the fetch return early.
+   * Returning early for older failures too would make the client retry in a tight loop.
    */
   readonly #isNewFailure = (result: SharedRecords, place: number): boolean =>
     result.failure !== undefined && this.#shares[place] instanceof SharePartition
@@ -134,8 +134,8 @@ export class ShareFetch {
   }
 
   /**
-   * Several fetches may be waiting for one partition, but only one should read its new records. This claims the
-   * partition for this fetch. Returns false if another fetch has claimed it, or if there is nothing new to read.
+   * Claims the partition for this fetch. Several fetches may be waiting for the same partition, but only one fetch
+   * should read the new records. Returns false if the partition is already claimed, or if there is nothing new to read.
    */
   #startReading(share: SharePartition): boolean {
     const readable = share.reader === undefined ? this.#readable(share) : undefined
@@ -163,8 +163,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // The read asked for just enough bytes to reach min_bytes. If it stopped before the last readable record, the
-      // partition has enough data.
+      // The read asked for just enough bytes to reach min_bytes. So if the read stopped before the last readable
+      // record, the partition has enough data.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false
@@ -211,8 +211,8 @@ export class ShareFetch {
       return { failure: undefined, records, acquiredRecords }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error
-      // OFFSET_OUT_OF_RANGE is not reported to the client. It means that the log start offset advanced during the read,
-      // and the next read begins at the new offset.
+      // OFFSET_OUT_OF_RANGE is not reported to the client. The error only means that the log start offset advanced
+      // during the read. The next read begins at the new offset.
       return nothing(error.code === ErrorCode.OFFSET_OUT_OF_RANGE ? undefined : failure(error.code))
     } finally {
       read.release()

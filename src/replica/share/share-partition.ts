@@ -37,10 +37,9 @@ export interface SharePartitionOwner {
 }
 
 /**
- * Tracks the delivery of one partition's records to one share group (KIP-932). An instance lives on the partition's
- * leader, for one leader epoch.
- * It locks records while members process them, and reports the outcomes to the share coordinator. The locks are only in
- * memory, so a new leader redelivers all unfinished records.
+ * Tracks the delivery of one partition's records to one share group (KIP-932). Locks records while members process
+ * them, and reports the outcomes to the share coordinator. An instance lives on the partition's leader, for one leader
+ * epoch. The locks are only in memory, so a new leader redelivers all unfinished records.
  */
 export class SharePartition {
   readonly key: ShareKey
@@ -119,8 +118,8 @@ export class SharePartition {
     if (typeof startOffset !== 'number') return this.end(startOffset)
     if (this.ended) return
     const records = new InFlightRecords(startOffset, stored.stateBatches)
-    // With share.auto.offset.reset `latest` or `by_duration`, the start offset depends on when it is computed. Store it
-    // at once, or the next leader would compute a later offset and skip records.
+    // With share.auto.offset.reset `latest` or `by_duration`, the start offset depends on the time at which it is
+    // computed. Store the offset immediately. Otherwise the next leader would compute a later offset and skip records.
     const problem = stored.startOffset < 0 && start !== 'earliest' ? await this.#write(records, []) : undefined
     if (problem) return this.#endLoading(problem)
     this.#records = records
@@ -144,10 +143,9 @@ export class SharePartition {
   }
 
   /**
-   * Checks with the share coordinator whether the group's offsets have been reset, and if so stops serving this share
-   * partition. Deliveries pause during the check.
-   * A reset requires an empty group, but a former member's share session can keep the outdated state in memory even
-   * then.
+   * Asks the share coordinator whether the group's offsets have been reset, and if so stops serving this share
+   * partition. Deliveries pause during the check. Only an empty group can be reset. The check is still needed, because
+   * a former member's share session can keep the outdated state in memory.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return
@@ -192,7 +190,7 @@ export class SharePartition {
     return ranges
   }
 
-  /** Unlocks records that a member has acquired but that were not sent to it. They do not count as delivered. */
+  /** Unlocks records that were acquired for a member but never sent. These records do not count as delivered. */
   unacquire(memberId: string, ranges: readonly AcquiredRange[]): void {
     for (const run of ranges.flatMap((range) => this.#records?.isolate(range) ?? [])) {
       if (run.deliveryState !== ACQUIRED || run.owner !== memberId) continue
@@ -230,9 +228,9 @@ export class SharePartition {
   }
 
   /**
-   * Returns whether the delivery state can grow by `added` offset ranges. Each share partition and each broker may
-   * track only a limited number of ranges. To make room, this merges adjacent ranges of acknowledged or archived
-   * records.
+   * Tries to make room for `added` more offset ranges in the delivery state, and returns whether they fit. Each share
+   * partition and each broker may track only a limited number of ranges. Room is made by merging adjacent ranges of
+   * acknowledged or archived records.
    */
   #makeRoom(records: InFlightRecords, added: number): boolean {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
@@ -253,8 +251,8 @@ export class SharePartition {
   }
 
   /**
-   * Writes the new delivery states of these offset ranges to the share coordinator, and then applies them. If the write
-   * fails, the records stay locked as before.
+   * Writes the new delivery states of these offset ranges to the share coordinator, and then applies the new states in
+   * memory. If the write fails, the records stay locked as before.
    */
   async #commit(records: InFlightRecords, runs: readonly Run[]): Promise<Failure | undefined> {
     if (runs.length === 0) return undefined
@@ -308,8 +306,8 @@ export class SharePartition {
   }
 
   /**
-   * Schedules a check for expired record locks at `dueMs` at the latest. All locks of the share partition use the same
-   * timer.
+   * Makes sure that a check for expired record locks runs no later than `dueMs`. All locks of the share partition use
+   * the same timer.
    */
   #watchLock(dueMs: number): void {
     if (this.#ended || (this.#lockTimer && this.#lockTimer.dueMs <= dueMs)) return

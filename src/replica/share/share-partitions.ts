@@ -41,8 +41,8 @@ export class SharePartitions {
   }
 
   /**
-   * Acquires records for a member, and waits for records if necessary. Returns a result for each partition, in the
-   * order of the partitions.
+   * Acquires records for a share group member, waiting if necessary. Returns one result for each entry of `partitions`,
+   * in the same order.
    */
   fetch(
     session: ShareSession,
@@ -128,9 +128,9 @@ export class SharePartitions {
   }
 
   /**
-   * Unloads an idle share partition once its group has no share sessions left. An administrator may then reset the
-   * group's offsets, which would make the state in memory stale. The next fetch reloads the state from the share
-   * coordinator.
+   * Unloads an idle share partition once its group has no share sessions left. The state in memory could otherwise
+   * become stale, because an administrator may now reset the group's offsets. The next fetch reloads the state from the
+   * share coordinator.
    */
   #maybeDrop(share: SharePartition): void {
     if (share.isIdle && !this.sessions.hasGroup(share.key.groupId)) this.#drop(share)

@@ -83,8 +83,8 @@ export class ShareSessions {
   }
 
   /**
-   * Returns the existing share session that a request continues or closes, or an error code. It is not used for
-   * requests that open a session.
+   * Returns the existing share session that a request continues or closes, or an error code. This method is not used
+   * for requests that open a session.
    */
   resume(groupId: string, memberId: string, epoch: number): ShareSession | ErrorCode {
     const session = this.#groups.get(groupId)?.get(memberId)

@@ -7,7 +7,10 @@ import type { ShareSettings } from './ports.ts'
 
 const AS_CONSUMER = { replicaId: -1, isolationLevel: 0, apiVersion: 5 }
 
-/** Returns the offset at which a share group begins to read a partition for which no start offset is stored. */
+/**
+ * Returns the offset at which a share group begins to read a partition if the group has no stored start offset for that
+ * partition.
+ */
 export async function firstOffsetOf(
   replicas: ReplicaManager,
   partition: Partition,
@@ -15,8 +18,8 @@ export async function firstOffsetOf(
 ): Promise<number | Failure> {
   const named = { earliest: SPECIAL_TIMESTAMP.EARLIEST, latest: SPECIAL_TIMESTAMP.LATEST }
   const timestamp = typeof start === 'number' ? Math.max(0, Math.round(replicas.clock.wallMs() - start)) : named[start]
-  // A group can be configured to start at a time, such as one hour ago. If no record is that recent, it starts at the
-  // high watermark.
+  // A group can be configured to start from a point in time, such as one hour ago. If no record is that recent, the
+  // group starts at the high watermark.
   const { highWatermark } = partition
   const entry = { topic: partition.topic, partition: partition.index, currentLeaderEpoch: -1, timestamp }
   const { errorCode, offset } = (await replicas.listOffsets(AS_CONSUMER, [entry]))[0]!

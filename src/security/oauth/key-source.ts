@@ -27,8 +27,8 @@ const UNKNOWN_KEY_INTERVAL_MS = 5000
 const FILE_REFRESH_MS = 1000
 
 /**
- * Loads and caches the JSON Web Key Set with which OAuth tokens are verified. It loads on demand, with one load at a
- * time. If a load fails, the old keys stay in use.
+ * Loads and caches the JSON Web Key Set with which OAuth tokens are verified. The keys are loaded on demand, and only
+ * one load runs at a time. If a load fails, the old keys stay in use.
  */
 export class KeySource<Keys> {
   readonly #settings: KeySourceSettings

@@ -1,5 +1,5 @@
-// This file handles OAuth tokens without a signature (KIP-255). They are for development only, since any client can
-// claim any name with them.
+// This file handles unsigned OAuth tokens (KIP-255). Such tokens are for development only, because they let any client
+// claim any user name.
 import type { Clock } from '../../base/time.ts'
 import { type Claims, partOf, userIn } from './claims.ts'
 import { InsufficientScope } from './exchange.ts'

@@ -1,5 +1,5 @@
-// This file builds the error messages for refused certificates. OpenSSL decides whether to refuse one, but its own
-// messages say neither which certificate is at fault nor how to fix it.
+// This file builds the error messages for refused certificates. OpenSSL decides whether to refuse a certificate, but
+// OpenSSL's messages say neither which certificate is at fault nor how to fix the problem.
 import { X509Certificate } from 'node:crypto'
 import type { PeerCheck } from '../../base/network.ts'
 import { fieldsOf, oidOf, TAG } from './der.ts'
@@ -35,7 +35,8 @@ export function weaknessIn(chain: Certificates, reason?: string): string | undef
   const isAbout = (weakness: RegExp) => reason === undefined || weakness.test(reason)
   for (const certificate of chain) {
     const name = certificateName(certificate)
-    // Self-signed certificates are skipped. Their signature proves nothing, so OpenSSL does not check its strength.
+    // Skip self-signed certificates. Their signatures prove nothing, so OpenSSL does not check how strong those
+    // signatures are.
     const hash = isAbout(/(md|algorithm) too weak/) && !isIssuedBy(certificate, certificate) && weakHashOf(certificate)
     if (hash) return `${name} is signed with ${hash}; have it signed with SHA-256, ${FOR_TESTS}`
     const bits = publicKeyOf(certificate)?.asymmetricKeyDetails?.modulusLength ?? MIN_KEY_BITS
@@ -98,9 +99,8 @@ export function peerCheck(trusted: Certificates = [], role: keyof typeof USAGE):
 /**
  * Checks that every issuer in the peer's chain is a CA, and returns an error message if not. A peer whose own
  * certificate is in the trust store needs no check.
- *
- * OpenSSL is too lenient here. It lets a trusted certificate act as a CA even without basicConstraints, as long as it
- * has the keyCertSign usage. Its owner could then issue certificates for any principal.
+ * OpenSSL's own check is too lenient: any trusted certificate with the keyCertSign usage may act as a CA, even without
+ * basicConstraints. The owner of such a certificate could then issue certificates for any principal.
  */
 function problemOfIssuers(chain: Certificates, trusted: Certificates): string | undefined {
   if (isAmong(trusted, chain[0]!)) return undefined

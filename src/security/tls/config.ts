@@ -2,8 +2,8 @@ import { boolean, type ConfigOf, configTable, enumeration, list, password, strin
 
 const PER_BROKER = { update: 'per-broker' } as const
 /**
- * The update rules for key store and trust store configs. As in Apache Kafka, they can be changed at runtime with the
- * prefix `listener.name.<listener>.`. Without the prefix, a change needs a restart.
+ * The update rules for key store and trust store configs. As in Apache Kafka, these configs can be changed at runtime
+ * if they have the prefix `listener.name.<listener>.`. Without the prefix, a change needs a restart.
  */
 const OF_STORE = { update: 'per-broker', needsRestart: true } as const
 

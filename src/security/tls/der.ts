@@ -29,7 +29,7 @@ export interface DerValue {
   readonly encoded: Buffer
 }
 
-/** Bit of a tag that marks a value which consists of other values. */
+/** This bit is set in an ASN.1 tag if the value consists of other values. */
 const CONSTRUCTED = 0x20
 /**
  * In the BER encoding of ASN.1, this length byte means that the value has no stated length and ends with two zero
@@ -89,8 +89,8 @@ function present(value: DerValue | undefined): DerValue {
 export const fieldsOf = (value: DerValue | undefined): DerValue[] => readValues(present(value).content)
 
 /**
- * Returns the bytes of an ASN.1 octet string. If the string is encoded in several pieces, they are joined. Throws a
- * RangeError if it is malformed.
+ * Returns the bytes of an ASN.1 octet string. If the string is encoded in several pieces, the pieces are joined. Throws
+ * a RangeError if the string is malformed.
  */
 export function octetsOf(value: DerValue | undefined, depth = 0): Buffer {
   const { tag, content } = present(value)
@@ -100,8 +100,8 @@ export function octetsOf(value: DerValue | undefined, depth = 0): Buffer {
 }
 
 /**
- * Decodes an ASN.1 integer, which must be non-negative. Throws a RangeError if it is missing, empty or longer than six
- * bytes.
+ * Decodes an ASN.1 integer, which must be non-negative. Throws a RangeError if the value is missing, empty or longer
+ * than six bytes.
  */
 export function integerOf(value: DerValue | undefined): number {
   const { content } = present(value)

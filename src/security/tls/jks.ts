@@ -49,7 +49,7 @@ function parse(bytes: Buffer): { entries: Entry[]; content: Buffer; checksum: Bu
   const text = () => take(take(2).readUInt16BE()).toString()
   const [, version, count] = [int(), int(), int()]
   const certificate = () => {
-    // JKS version 2 stores the type of each certificate. It is always X.509, so it is skipped.
+    // JKS version 2 stores the type of each certificate. The type is always X.509, so skip that field.
     if (version === 2) text()
     const length = int()
     // An empty certificate is refused, because a damaged file full of zero bytes would otherwise be read as millions of

@@ -106,8 +106,8 @@ export function decrypt(algorithm: DerValue | undefined, data: Buffer, password:
       const value = readValue(plain)
       if (value.tag === TAG.SEQUENCE && value.encoded.length === plain.length) return value
     } catch {
-      // The error is ignored, since it only indicates a wrong password: decryption then yields bad padding or invalid
-      // ASN.1.
+      // Ignore the error, which only means that the password is wrong. Decrypting with a wrong password yields bad
+      // padding or invalid ASN.1.
     }
   }
   return undefined
@@ -234,7 +234,8 @@ function iterationsIn(value: DerValue | undefined): number {
 }
 
 /**
- * Refuses to derive a key of more than 64 bytes. No supported algorithm needs more, and the time grows with the length.
+ * Refuses to derive a key of more than 64 bytes. No supported algorithm needs more, and longer keys take more time to
+ * derive.
  */
 function checkedLength(keyBytes: number): number {
   if (keyBytes > 64) throw new RangeError('a derived key is too long')

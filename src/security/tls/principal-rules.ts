@@ -8,8 +8,8 @@ export type PrincipalRules = (subject: string) => string | undefined
 const RULE = /\s*(?:DEFAULT|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:,\s*|$)/y
 
 /**
- * Parses ssl.principal.mapping.rules (KIP-371). A certificate is mapped to a principal by the first rule that matches
- * its whole subject.
+ * Parses ssl.principal.mapping.rules (KIP-371). The first rule that matches a certificate's whole subject determines
+ * the principal.
  */
 export function parsePrincipalRules(text: string): PrincipalRules {
   const rules: PrincipalRules[] = []
@@ -54,8 +54,8 @@ function expand(replacement: string, { groups, named }: JavaMatch): string {
   return replacement.replace(/\\(.)|\$\{(\w+)\}|\$(\d+)/g, (token, sign, name, digits) => {
     if (sign !== undefined) return sign
     if (name !== undefined) return named(name) ?? ''
-    // As in Java, take as many digits as still name an existing group. With only three groups, `$12` means group 1
-    // followed by a literal "2".
+    // As in Java, use the longest prefix of the digits that is the number of an existing capture group. With only three
+    // groups, `$12` means group 1 followed by a literal "2".
     for (let count = digits.length; count > 0; count--) {
       const group = Number(digits.slice(0, count))
       if (group < groups.length) return (groups[group] ?? '') + digits.slice(count)

@@ -35,7 +35,7 @@ const MAX_CHAIN_LENGTH = 16
 export const keyName = (alias: string | undefined): string =>
   alias === undefined ? 'the private key' : `the key ${JSON.stringify(alias)}`
 
-/** Parses a certificate in DER. If it is invalid, the error message refers to it as `name`. */
+/** Parses a DER-encoded certificate. `name` identifies the certificate in the error message if parsing fails. */
 export function parseCertificate(der: Buffer, name: string): X509Certificate {
   try {
     return new X509Certificate(der)
@@ -63,7 +63,7 @@ export function identityIn(certificates: readonly X509Certificate[], key: KeyObj
   return {
     name,
     key,
-    // A store usually lists a certificate's issuers right after it, so look there first.
+    // In a store, a certificate is usually followed by its issuers, so search the later certificates first.
     chain: chainFrom(certificates[at]!, [...certificates.slice(at + 1), ...certificates.slice(0, at)]),
   }
 }

@@ -7,7 +7,10 @@ import type { Identity, StoreAccess, StoreContent } from './store-content.ts'
 import { readStore } from './store-formats.ts'
 import { TlsConfigError } from './tls-config-error.ts'
 
-/** The size limit of a store. A bundle of all public CAs has only 0.3 MB. */
+/**
+ * The size limit of a key store or trust store. The limit is generous: even a bundle of all public CA certificates
+ * takes only 0.3 MB.
+ */
 const MAX_STORE_BYTES = 8 * 1024 * 1024
 /**
  * The maximum number of store files whose content is cached. The cache helps because listeners often use the same
@@ -18,15 +21,15 @@ const STORE_TYPES = ['JKS', 'PKCS12', 'PEM']
 /** Matches the key types that serve only for key exchange, and so cannot sign a TLS handshake. */
 const CANNOT_SIGN = /^(x25519|x448|dh|ml-kem.*)$/
 /**
- * Detects that a path setting mistakenly holds a store's content (PEM, raw bytes or Base64) instead of its path. Error
- * messages must not quote such a value, because it may contain a private key.
+ * Matches the content of a key store or trust store (PEM, raw bytes or Base64). A user may mistakenly put that content
+ * into a setting that expects a path. Error messages must not quote such a value, because it may contain a private key.
  */
 const STORE_CONTENT = /-----BEGIN |\0|^(MI|\/u3\+7Q)[A-Za-z\d+/]{100}/
 
 export interface Stores {
   /**
-   * The key store's signing keys, each with its certificates. TLS uses the first. The list is empty if there is no key
-   * store.
+   * The key store's signing keys, each with its certificates. TLS uses the first key. The list is empty if there is no
+   * key store.
    */
   readonly identities: readonly Identity[]
   /** The certificates of the trust store, or undefined if there is no trust store. */
@@ -34,8 +37,8 @@ export interface Stores {
 }
 
 /**
- * Reads the key store and trust store that a configuration names. It refuses the same combinations of settings as
- * Apache Kafka.
+ * Reads the key store and trust store that are named in a configuration, and rejects the same combinations of settings
+ * as Apache Kafka does.
  */
 export class StoreReader {
   readonly #disk: Pick<Disk, 'stat' | 'readFile'>
@@ -53,8 +56,8 @@ export class StoreReader {
   }
 
   /**
-   * Returns a string that changes whenever a key store or trust store file changes. It follows symbolic links, because
-   * Kubernetes updates mounted secrets by replacing a link.
+   * Returns a string that changes whenever a key store or trust store file changes. Symbolic links are followed,
+   * because Kubernetes updates mounted secrets by replacing a link.
    */
   stamp(config: TlsConfig): string {
     const stampOf = (path: string | null) => {

@@ -18,7 +18,10 @@ const MODULE = fileURLToPath(new URL('../../../src/base/system/lock.js', import.
 const hasNamespaces = linux && spawnSync('unshare', ['--uts', '--pid', '--fork', '--mount-proc', 'true']).status === 0
 const hasPython = spawnSync('python3', ['-c', 'import fcntl']).status === 0
 
-/** Runs a program that prints a line once it has the lock, and holds the lock until it is killed. */
+/**
+ * Starts a program that takes the lock, and waits for the program to confirm this by printing a line. The program holds
+ * the lock until killed.
+ */
 async function holder(t: Test, command: string, ...args: string[]): Promise<ChildProcess> {
   const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))

@@ -16,8 +16,8 @@ t.test(
     t.equal(stepAfter([-1, true], [-2, true], [-3, true]), Number.POSITIVE_INFINITY, 'consumers of old records')
     t.equal(stepAfter([-1, true], [-2, false]), MIN_STEP_BYTES, 'a producer after a consumer')
     t.equal(stepAfter([-2, false], [-1, true]), MIN_STEP_BYTES, 'a consumer after a producer')
-    // The mocked clock has left a future timestamp in the module under test. Overwrite it with 0, so that later tests
-    // are not affected.
+    // The mocked clock has left a future timestamp in the module under test. Overwrite that timestamp with 0, so that
+    // later tests are not affected.
     nowMs = 0
     noteReceived(-2, false)
   },

@@ -1,4 +1,4 @@
-// The worker threads that thread.test.ts starts run this program.
+// This program runs in the worker threads started by thread.test.ts.
 import { threadId, workerData } from 'node:worker_threads'
 import { answerCalls } from '../../../src/base/system/thread.ts'
 

@@ -160,7 +160,7 @@ t.test('replicas of a partition are in different racks if there are enough racks
   )
 })
 
-/** Returns a balanced cluster whose replicas the controller has placed. */
+/** Returns a balanced cluster. The replicas are first placed with the controller's algorithm, and then rebalanced. */
 function balanced(brokers: readonly PlanBroker[], count: number, factor: number, seed: number): PlanView {
   const { cluster } = clusterOf(...brokers.map(({ id, rack }) => ({ id, rack })))
   const placed = placeReplicas(cluster, count, factor, new SeededRandom(seed))

@@ -6,7 +6,10 @@ import type { Harness } from './harness.ts'
 
 export type Heartbeat = Partial<typeof StreamsGroupHeartbeatRequest.Input>
 
-/** Sends StreamsGroupHeartbeat for the group g. With epoch 0 the member joins with the given topology. */
+/**
+ * Sends StreamsGroupHeartbeat for the group with the id 'g'. If `memberEpoch` is 0, the member joins the group with the
+ * given topology.
+ */
 export async function beat(
   g: Harness,
   memberId: string,

@@ -19,8 +19,8 @@ const PARTITIONS = 3
 const TRANSACTION_COORDINATOR = 1
 
 /**
- * A client for the transaction coordinator of a running single-broker Apache Kafka. It is used to record the responses
- * that the tests expect from our coordinator.
+ * A client for the transaction coordinator of a running single-broker Apache Kafka cluster. This client is used to
+ * record Apache Kafka's responses, which the tests then expect from Odradek's coordinator.
  */
 export class ApacheKafka implements TranscriptTarget {
   readonly requests: TranscriptTarget['requests'] = {

@@ -13,7 +13,10 @@ const RETRIABLE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.NOT_COORDINATOR,
 ])
 
-/** A producer that follows the protocol: it sends one request at a time, and repeats it after a retriable error. */
+/**
+ * A producer that follows the protocol: it sends one request at a time, and resends the request after a retriable
+ * error.
+ */
 export class Client {
   readonly transactions: ClientTransaction[] = []
   readonly #world: World
@@ -35,8 +38,8 @@ export class Client {
   }
 
   /**
-   * Makes the client write, commit or abort. If the client first needs a producer id or has an EndTxn to retry, it does
-   * that instead. Does nothing while a request is in flight.
+   * Makes the client write, commit or abort. If the client must first obtain a producer id or retry an EndTxn, the
+   * client takes that step instead. Does nothing while a request is in flight.
    */
   async act(what: 'write' | 'commit' | 'abort', partition: number): Promise<void> {
     if (this.#isBusy) return

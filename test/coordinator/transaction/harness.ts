@@ -26,8 +26,8 @@ export interface HarnessOptions {
   producerIds?: ProducerIds
   transactionVersion?: number
   /**
-   * The leader epoch of `__transaction_state-0`, the only partition of that topic that these tests use. Undefined means
-   * that the coordinator is not its leader.
+   * The leader epoch of `__transaction_state-0`, or undefined if the coordinator does not lead that partition. These
+   * tests use no other partition of the topic.
    */
   leaderEpoch?: number | undefined
 }
@@ -195,7 +195,7 @@ export class Harness {
   }
 
   /**
-   * Writes a record straight to the transaction log, bypassing the coordinator. It takes effect the next time a
+   * Writes a record straight to the transaction log, bypassing the coordinator. The record takes effect the next time a
    * coordinator loads the log.
    */
   append(record: TransactionRecord): void {

@@ -110,11 +110,11 @@ async function commitInDoubt(
   const { log, partitions } = world
   log.isHeld = true
   // A buggy coordinator might send commit markers before its decision is replicated, and then lose the decision in a
-  // failover. To expose that bug, keep one partition from getting its marker: the transaction would end up half
-  // committed.
+  // failover. Keep one partition from getting its marker, so that such a bug would show up as a half-committed
+  // transaction.
   partitions[partition]!.isReachable = false
-  // The test needs the coordinator's high watermark to advance, but stop short of the PrepareCommit record. So have
-  // another producer put a record into the log ahead of it.
+  // The test needs the coordinator's high watermark to advance without reaching the PrepareCommit record. So have
+  // another producer put a record into the log before the PrepareCommit record is written.
   void clients[(who + 1) % CLIENTS]!.act('write', (partition + 1) % partitions.length)
   await world.time.settle()
   void clients[who]!.act('commit', partition)
@@ -139,8 +139,8 @@ const statesOf = (world: World) => IDS.map((id) => world.coordinator.describe(id
  */
 async function checkFencing(world: World, state: TransactionDescription): Promise<void> {
   const { transactionalId, producerId } = state
-  // Check that old epochs are fenced. Skip the one just below the current epoch, since a producer may still use it to
-  // retry the request that bumped the epoch.
+  // Check that old epochs are fenced. Skip the previous epoch, which a producer may still use to retry the request that
+  // bumped the epoch.
   for (let producerEpoch = 0; producerEpoch < state.producerEpoch - 1; producerEpoch++) {
     const request = { transactionalId, producerId, producerEpoch, clientVersion: world.serverVersion }
     const partitions = [{ topic: 'orders', partition: 0 }]

@@ -5,8 +5,8 @@ import { type Producer, partitionsOf } from './harness.ts'
 type Awaitable<F> = F extends (...parameters: infer P) => infer R ? (...parameters: P) => R | Promise<R> : never
 
 /**
- * The transaction coordinator to which a test script's requests are sent. It is either our own coordinator or that of a
- * running Apache Kafka.
+ * The transaction coordinator that receives a test script's requests: either Odradek's coordinator or that of a running
+ * Apache Kafka broker.
  */
 export interface TranscriptTarget {
   readonly requests: {
@@ -123,7 +123,7 @@ export class TranscriptPlayer {
     return `${this.#producerIds.indexOf(producerId) + 1}:${producerEpoch}`
   }
 
-  /** Waits while the markers of a transaction are written. */
+  /** Waits until the coordinator has finished writing the transaction's markers. */
   async #settle(): Promise<void> {
     for (;;) {
       const found = await this.#target.requests.describe(this.#transactionalId)

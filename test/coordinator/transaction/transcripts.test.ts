@@ -5,10 +5,10 @@ import { Harness } from './harness.ts'
 import { TranscriptPlayer, type TranscriptTarget } from './transcript-player.ts'
 
 /**
- * These tests compare the coordinator's responses with transcripts: scripts of requests, with the responses that Apache
- * Kafka 4.4.0 gave. `TranscriptPlayer` describes their format. To record them again, start Apache Kafka on 127.0.0.1
- * with transaction.abort.timed.out.transaction.cleanup.interval.ms=100, and set the environment variable APACHE_KAFKA
- * to its port.
+ * These tests compare the coordinator's responses with transcripts. A transcript is a script of requests, with the
+ * responses that Apache Kafka 4.4.0 gave. See `TranscriptPlayer` for the format. To record the transcripts again, start
+ * Apache Kafka on 127.0.0.1 with transaction.abort.timed.out.transaction.cleanup.interval.ms=100, and set the
+ * environment variable APACHE_KAFKA to that broker's port.
  */
 const folder = new URL('../../../../test/coordinator/transaction/transcripts/', import.meta.url)
 const port = process.env.APACHE_KAFKA

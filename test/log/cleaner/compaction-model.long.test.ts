@@ -20,7 +20,7 @@ interface Write {
   timeMs: number
 }
 
-/** All records that a read_committed reader may see, by key and in order. */
+/** Maps each key to the records that a read_committed reader may see for that key, in order. */
 type Model = Map<string, Write[]>
 
 type Step =
@@ -149,8 +149,8 @@ class Workload {
   }
 
   /**
-   * Reads the log as a read_committed consumer, and checks the result. It must hold only committed records, including
-   * the latest record of every key. Expired tombstones may be gone.
+   * Reads the log as a read_committed consumer. Checks that the consumer sees only committed records, and that it sees
+   * the latest record of every key. Expired tombstones may be missing.
    */
   check(): void {
     const { log, time } = this.w

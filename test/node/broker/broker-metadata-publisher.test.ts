@@ -12,8 +12,8 @@ const SELF = 1
 const PARTITION_MS = 1
 
 /**
- * Creates a BrokerMetadataPublisher with a manual clock, and records the metadata changes that it applies to the
- * broker.
+ * Creates a BrokerMetadataPublisher with a manual clock, and keeps a list of the metadata changes that the publisher
+ * applies to the broker.
  */
 function createPublisher() {
   const soon: (() => void)[] = []

@@ -11,9 +11,9 @@ const ENDPOINTS = [
 ]
 
 /**
- * Returns the port that the controller connects to when it asks a broker for replica sizes, or 0 if it does not
- * connect. To get that number back to the test, the fake broker answers with the port number in place of a partition
- * size.
+ * Makes the controller ask a fake broker for replica sizes, and returns the size that the controller receives. The fake
+ * broker reports the port number as the size, so the result shows which port the controller connected to. The result is
+ * 0 if the controller did not connect.
  */
 async function sizeSeenBy(listener: string, configured: string | null): Promise<number> {
   const cluster = clusterOf(1)

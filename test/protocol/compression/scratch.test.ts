@@ -21,7 +21,7 @@ const data = fc
     Buffer.concat(parts.flatMap(([bytes, period, run]) => [bytes, Buffer.alloc(run, bytes.subarray(0, period + 1))])),
   )
 
-/** Generates damage for a block, as pairs of a position and a new byte. */
+/** Generates edits that corrupt a block. Each edit is a position and the byte to write there. */
 const edits = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.nat(255), fc.constantFrom(0, 0x0f, 0xf0, 0xfc, 0xff))), {
   minLength: 1,
   maxLength: 3,

@@ -1,5 +1,5 @@
-// Each test input in this file was also given to the Java client 4.4.0. That client reads the inputs that we accept,
-// and fails on those that we reject.
+// Each test input in this file was also given to the Java client 4.4.0. That client can read the inputs that Odradek
+// accepts, and fails on those that Odradek rejects.
 import { createRequire } from 'node:module'
 import { gzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'

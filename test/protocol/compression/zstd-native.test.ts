@@ -16,7 +16,10 @@ const WORDS = Array.from({ length: 50 }, () => random.bytes(6).toString('hex'))
 const textOf = (bytes: number): Buffer =>
   Buffer.alloc(bytes, Array.from({ length: 5000 }, () => WORDS[random.below(WORDS.length)]).join(' '))
 
-/** Compresses `text` into several zstd frames, with and without the optional content size and checksum fields. */
+/**
+ * Compresses `text` four times, and returns the zstd frames. The frames differ in whether they have the optional
+ * content size and checksum fields.
+ */
 const framesOf = (text: Buffer, level: number): Buffer[] =>
   [0, 1, 2, 3].map((bits) =>
     zlib.zstdCompressSync(text, {

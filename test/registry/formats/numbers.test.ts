@@ -20,8 +20,8 @@ function readBack(schema: Schema, text: string): string | undefined {
 }
 
 /**
- * Parses a decimal number and returns it multiplied by 10^2000, as an exact integer. It does not use the arithmetic
- * that is being tested.
+ * Parses a decimal number and returns it multiplied by 10^2000, as an exact integer. This helper does not use the
+ * arithmetic code that is being tested.
  */
 function exact(text: string): bigint {
   const [, whole, fraction = '', exponent = '0'] = /(-?\d+)(?:\.(\d+))?(?:e([+-]?\d+))?/i.exec(text)!

@@ -21,8 +21,8 @@ export class CommittedLog {
   /** For each leader epoch, the offset up to which the leader of that epoch has committed records. */
   readonly #endOfEpoch = new Map<number, number>()
   /**
-   * For each log, the offset up to which it has been verified. A reopened log is a new object, so it is verified again
-   * from its start.
+   * Maps each log to the offset up to which that log has been verified. A reopened log is a new object, so it is
+   * verified again from the start.
    */
   readonly #agreed = new WeakMap<Log, number>()
   /**

@@ -5,7 +5,7 @@ import type { Log } from '../../../src/log/log.ts'
 import { AbortedTransactions } from '../transactions/aborted-transactions.ts'
 import { must } from '../violation.ts'
 
-/** How often a replica's contents are checked, measured in committed offsets. */
+/** A replica's contents are checked again after this many more offsets have been committed. */
 const COMPARE_EVERY = 25
 
 interface Write {
@@ -57,9 +57,9 @@ export class CompactedLog {
     const stableWithout = (ended: readonly number[]) =>
       Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
     const stable = stableWithout([])
-    // Collect the transaction markers above the high watermark. They should not affect the last stable offset yet, but
-    // they can if the replica has loaded a producer snapshot. Apache Kafka behaves the same way, so the check below
-    // allows it.
+    // Collect the transaction markers above the high watermark. These markers should not advance the last stable offset
+    // yet, but may do so if the replica has loaded a producer snapshot. The check below tolerates this, because Apache
+    // Kafka behaves the same way.
     const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
       // The replica's last stable offset may be higher than expected, because the replica may already have applied

@@ -9,7 +9,7 @@ import type { Checker } from '../world.ts'
 /** Metadata images are compared only at offsets that are a multiple of this number. */
 const SAMPLE = 4
 
-/** Checks that the metadata images of all nodes at the same offset are equal. */
+/** Checks that nodes at the same metadata offset have equal metadata images. */
 export class ImageChecker implements Checker {
   readonly #seen = new Map<SimNode, MetadataImage>()
   readonly #byOffset = new Map<number, { digest: number; host: string }>()

@@ -5,8 +5,8 @@ export class Leaders {
   readonly #byEpoch = new Map<string, number>()
 
   /**
-   * Records a host's report of who leads in an epoch. Checks that no earlier report names a different leader.
-   *
+   * Records which node a host reports as the leader of an epoch. Checks that no earlier report names a different leader
+   * for that epoch.
    * @param what the name of the quorum or partition that the report is about.
    * @param leader the node id of the reported leader.
    * @param reporter the host that makes the report.

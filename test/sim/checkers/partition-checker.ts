@@ -38,8 +38,8 @@ export class PartitionChecker implements Checker {
   /** The last epoch in which a node led a partition, keyed by node and partition. */
   readonly #led = new Map<string, number>()
   /**
-   * The leader epoch in which a node left a partition's ISR after a power loss. Each power loss of a node gets its own
-   * entry for each partition.
+   * The leader epoch in which a node left a partition's ISR after a power loss. There is one entry for each combination
+   * of node, power loss and partition.
    */
   readonly #left = new Map<string, number>()
 
@@ -84,8 +84,9 @@ export class PartitionChecker implements Checker {
     this.#world.trace.note(node.host, `leads ${topic}-${index} in epoch ${leaderEpoch}`, { isr, end: log.logEndOffset })
     this.#leaders.claim(`${topicId}-${index}`, leaderEpoch, node.id, node.host)
     const key = `${node.host} ${topicId}-${index}`
-    // Skip epochs that are not new for this node. While a restarted node replays metadata, it briefly leads in its old
-    // epochs again. It serves no clients then, so its log need not be checked.
+    // Skip epochs in which this node has been leader before, and any older epochs. While a restarted node replays
+    // metadata, it briefly becomes leader again in its old epochs. The node serves no clients during the replay, so its
+    // log need not be checked.
     if (leaderEpoch <= (this.#led.get(key) ?? -1)) return
     this.#led.set(key, leaderEpoch)
     const end = committed.endBefore(leaderEpoch)

@@ -15,8 +15,8 @@ export class PlacementChecker implements Checker {
   readonly #listed = new Map<SimNode, number>()
 
   constructor(world: World) {
-    // This callback runs inside the node's code whenever it renames a file or directory. It must not throw, because the
-    // node would catch the exception.
+    // A node calls this callback whenever the node renames a file or directory. The callback must not throw, because
+    // the node would catch the exception.
     world.onRename = (node, from, to) => {
       try {
         this.#checkRename(node, from, to)

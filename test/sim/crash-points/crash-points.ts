@@ -93,8 +93,9 @@ async function recover(
 const losePower = (disk: MemoryDisk, random: SeededRandom): void => disk.losePower((limit) => random.below(limit))
 
 /**
- * Crashes a second time, to test that the repairs made after the first crash are durable. It restarts the logs cleanly,
- * rolls and flushes them, and then simulates a power failure. Returns the reopened logs.
+ * Simulates a second crash, to test that the repairs made after the first crash are durable. Closes the logs cleanly
+ * and reopens them, rolls and flushes them, and then simulates a power failure. Returns the logs as recovered after
+ * that failure.
  */
 async function crashAgain(
   recovered: LogManager,

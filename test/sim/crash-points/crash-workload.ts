@@ -194,8 +194,8 @@ export class CrashWorkload {
   }
 
   /**
-   * Moves the replica to the other log directory in the same steps as the broker. It copies the log, flushes the copy,
-   * assigns the new directory in the metadata, and replaces the old log.
+   * Moves the replica to the other log directory, as the broker would: by copying the log, flushing the copy, assigning
+   * the new directory in the metadata, and replacing the old log.
    */
   async #move(partition: WrittenPartition): Promise<void> {
     const current = partition.log(this.#logs)

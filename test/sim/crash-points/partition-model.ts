@@ -77,8 +77,8 @@ function readAll(log: Log): Map<number, string> {
 const batchesOf = (log: Log): BatchView[] => [...log.batches()].flatMap((buffer) => [...batches(buffer)])
 
 /**
- * Checks that the transaction indexes list all aborted batches. Otherwise read_committed consumers would get those
- * batches.
+ * Checks that the transaction indexes cover all aborted batches. An aborted batch that is missing from the indexes
+ * would be delivered to read_committed consumers.
  */
 function checkAborted(log: Log): void {
   const aborted = log.segments.flatMap(({ txnIndex }) => txnIndex.entries())

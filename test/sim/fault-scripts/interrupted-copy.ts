@@ -28,8 +28,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const end = compactedReplicaOf(absent)!.log.logEndOffset
   absent.kill('written')
   yield () => (compactedReplicaOf(restarted)?.log.compactedTo ?? 0) > end + OFFSETS_MISSED
-  // Restart the node that will lead next, so that it forgets which tombstones compaction has removed. To be safe, it
-  // will then make the offline follower refetch the whole log on its return (ADR 14).
+  // Restart the node that will lead next, so that it forgets which tombstones were removed by compaction. When the
+  // offline follower returns, this node will then make the follower refetch the whole log as a precaution (ADR 14).
   restarted.kill('written')
   restarted.boot()
   yield () => restarted.state === 'starting'
@@ -48,8 +48,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   yield () => hasCrashed || isInSync(absent)
   if (!hasCrashed) return
   yield () => isInSync(leader)
-  // The follower has crashed with its log half deleted. Under the current leader, it would refetch the whole log, which
-  // would hide any recovery bug. So stop this leader and let the original one take over.
+  // The follower has crashed with its log half deleted. The current leader would make the follower refetch the whole
+  // log, which would hide any recovery bug. So stop the current leader and let the original leader take over.
   restarted.stop(STOP_LIMIT_MS)
   yield () => compactedReplicaOf(leader)?.isLeader === true
   absent.boot()

@@ -49,8 +49,8 @@ interface Roles {
 }
 
 /**
- * Picks a partition that has no replica on the active controller's node. The script disconnects replicas, and the
- * controller must stay reachable.
+ * Picks a partition that has no replica on the active controller's node, so that the controller stays reachable when
+ * the script disconnects the replicas.
  */
 function pickReplicas(context: ScriptContext): Roles | undefined {
   const { world, random, controller } = context

@@ -6,8 +6,8 @@ import type { SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
 
 /**
- * A condition that a fault script waits for. The script continues once this function returns true, and is aborted if it
- * has to wait too long.
+ * A condition that a fault script waits for. The script continues once this function returns true. If that takes too
+ * long, the script is aborted.
  */
 export type Condition = () => boolean
 

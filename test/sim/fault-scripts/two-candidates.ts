@@ -2,8 +2,8 @@ import type { SimNode } from '../sim-node.ts'
 import { type FaultScript, leads, quorumOf } from './script-context.ts'
 
 /**
- * How long the followers hear nothing from the leader. It exceeds the fetch timeout, after which a follower starts an
- * election.
+ * How long the followers hear nothing from the leader. The silence lasts longer than the fetch timeout, so the
+ * followers start an election.
  */
 const SILENCE_MS = 2500
 const ELECTION_MS = 1500

@@ -34,8 +34,8 @@ export class Deliveries {
     must(count <= DELIVERY_LIMIT, 'a record is delivered too often', () => `${name} exceeds ${DELIVERY_LIMIT}`)
     state.highestCount = Math.max(state.highestCount, count)
     const { committed } = state
-    // The remaining checks assume that the broker knew of the record's acknowledgement. That is certain only if it was
-    // confirmed before this ShareFetch was sent, and the broker was still the leader.
+    // The remaining checks assume that the broker knew of the record's acknowledgement. That is certain only if the
+    // acknowledgement was confirmed before this ShareFetch was sent, and the broker was still the leader.
     if (committed === undefined || askedMs === undefined || askedMs < committed.atMs) return
     const earlier = () => `${name} was acknowledged as ${JSON.stringify(committed)}`
     must(committed.type === ACKNOWLEDGEMENT.RELEASE, 'a finished record returns', earlier)
@@ -59,8 +59,8 @@ export class Deliveries {
   checkFinished(partition: number, offset: number): void {
     const { mayBeFinished, highestCount } = this.#stateOf({ partition, offset })
     must(
-      // The group may give up on a record after DELIVERY_LIMIT deliveries. The test misses some deliveries because
-      // responses get lost, so seeing half that many is enough.
+      // The group may give up on a record after DELIVERY_LIMIT deliveries. The test misses deliveries whose responses
+      // get lost, so it requires only half of DELIVERY_LIMIT.
       mayBeFinished || highestCount >= DELIVERY_LIMIT / 2,
       'a share group skips a record',
       () =>

@@ -12,7 +12,9 @@ export interface GroupOptions {
   /** The number of partitions or tasks that the group distributes among its members. */
   readonly items: number
   newClient(name: string): ClusterClient
-  /** Runs a member's work other than heartbeats, until the member's process is killed. */
+  /**
+   * Runs whatever a member does besides sending heartbeats. The work continues until the member's process is killed.
+   */
   work?(member: Member): Promise<void>
 }
 
@@ -57,7 +59,10 @@ export class SimulatedGroup {
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]
   }
 
-  /** Keeps one slot in the group filled. Whenever its member leaves or is killed, a new client process takes over. */
+  /**
+   * Keeps one slot in the group filled. Whenever the member in that slot leaves or is killed, a new client process
+   * takes over.
+   */
   async #occupy(place: number): Promise<void> {
     const { protocol, newClient, work } = this.#options
     const random = this.#world.random.fork()

@@ -8,8 +8,8 @@ import { GROUP_TOPICS, SESSION_MS } from './plan.ts'
 import type { Assignment, GroupProtocol, Items } from './protocols.ts'
 
 /**
- * How long a member assumes that its session is still valid. It is shorter than the session timeout, since clocks
- * drift.
+ * How long a member may assume that its session is still valid. This period is shorter than the session timeout, to
+ * allow for clock drift.
  */
 const LEASE_MS = 0.9 * SESSION_MS
 const NOTHING: Assignment = { active: [], standby: [] }

@@ -44,8 +44,8 @@ interface HeartbeatAnswer {
 export interface GroupProtocol {
   readonly groupId: string
   /**
-   * True if the group assigns each partition (or active task) to only one member at a time. Only these groups are
-   * simulated with static members.
+   * True if the group assigns each partition (or active task) to only one member at a time. The simulator uses static
+   * members only in such groups.
    */
   readonly isExclusive: boolean
   readonly topics: readonly string[]

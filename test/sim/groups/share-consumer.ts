@@ -60,8 +60,8 @@ export class ShareConsumer {
   }
 
   /**
-   * Fetches once from a broker that leads `partitions`, and handles the records that it returns. Returns false after an
-   * error.
+   * Fetches once from a broker that leads `partitions`, and handles the fetched records. Returns false if an error
+   * occurred.
    */
   async #poll(leader: Leader, partitions: readonly number[]): Promise<boolean> {
     const session = this.#sessions.get(leader.id) ?? { epoch: 0, partitions: [], pending: [] }

@@ -20,8 +20,8 @@ export class AbortedTransactions {
   }
 
   /**
-   * Returns whether a batch belongs to an aborted transaction. It must be called for each batch of the response, in
-   * order.
+   * Returns whether a batch belongs to an aborted transaction. This method must be called for each batch of the Fetch
+   * response, in order.
    */
   has(batch: BatchView): boolean {
     while (this.#upcoming.length > 0 && this.#upcoming[0]!.firstOffset <= batch.lastOffset)

@@ -35,7 +35,7 @@ type Result = ProduceResponse['responses'][number]['partitionResponses'][number]
 export interface BatchSenderOptions {
   /** The version of the Produce requests to send. */
   readonly version: number
-  /** Number of attempts after which a batch is given up. */
+  /** How many times the sender tries to send a batch before giving up. */
   readonly maxTries: number
   readonly nowMs: () => number
 }

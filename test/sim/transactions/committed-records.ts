@@ -19,7 +19,10 @@ export class CommittedRecords {
     this.#ledger = ledger
   }
 
-  /** Returns a callback to which one consumer passes each record that it reads, starting at offset 0. */
+  /**
+   * Returns a callback for one consumer. The consumer must start reading at offset 0, and pass every record to the
+   * callback.
+   */
   newConsumer(): (offset: number, value: string) => void {
     let next = 0
     return (offset, value) => {

@@ -45,8 +45,8 @@ export class CoordinatorChanges implements Checker {
   }
 
   /**
-   * Returns whether the node has yet to learn that a coordinator has moved. Until it does, it may wrongly believe that
-   * it is still the coordinator.
+   * Returns whether the node has not yet learned that a coordinator has moved. Such a node may wrongly believe that it
+   * is still the coordinator.
    */
   isOutdated({ host }: HostPort): boolean {
     const partitions = this.#topicOn(this.#world.nodes.find((node) => node.host === host)!)?.partitions

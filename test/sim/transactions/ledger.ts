@@ -18,7 +18,10 @@ export class ClientTransaction {
     this.name = name
   }
 
-  /** Notes that the client has asked to commit this transaction. It must be called before each commit request. */
+  /**
+   * Notes that the client wants to commit this transaction. This method must be called before each commit request is
+   * sent.
+   */
   requestCommit(): void {
     this.#isCommitRequested = true
   }

@@ -16,7 +16,7 @@ const NO_OFFSET = -1
 const NO_EPOCH = -1
 const NOTHING = { position: 0, epoch: NO_EPOCH }
 
-/** Committed offset of a group, with the leader epoch of the record before it. */
+/** A group's committed offset, and the leader epoch of the record just before that offset. */
 interface Committed {
   readonly position: number
   readonly epoch: number
@@ -44,9 +44,9 @@ export async function fetchOffset(
   const { errorCode, position, epoch } = await process.askCoordinator('group', groupId, async (address) => {
     const body = { groups, requireStable: true }
     const answer = await process.client.request(address, API_KEY.OFFSET_FETCH, body, { version: 9 })
-    // A replaced coordinator can return a stale offset, here as in Apache Kafka. A real consumer avoids that by joining
-    // the group first. This test client never joins, so it asks the simulator whether the coordinator has been
-    // replaced.
+    // As in Apache Kafka, a coordinator that has been replaced can return a stale offset. A real consumer avoids stale
+    // offsets by joining the group first. This test client never joins, so it asks the simulator whether the
+    // coordinator has been replaced.
     if (coordinators.isOutdated(address)) return { errorCode: ErrorCode.NOT_COORDINATOR, ...NOTHING }
     const group = answer.groups[0]!
     // The response has no topics if it reports an error for the whole group.

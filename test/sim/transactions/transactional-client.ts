@@ -9,7 +9,9 @@ import { must } from '../violation.ts'
 import { BatchSender, type PartitionWrite, type ProducerIdentity } from './batch-sender.ts'
 import type { ClientTransaction } from './ledger.ts'
 
-/** Versions of the requests that a client sends. They decide which rules its transactions follow (KIP-890). */
+/**
+ * The API versions that a client uses. These versions determine which rules the client's transactions follow (KIP-890).
+ */
 export interface ClientVersions {
   readonly initProducerId: number
   readonly produce: number
@@ -61,8 +63,8 @@ const TIMEOUT_TOLERANCE_MS = 5000
 const MAX_TRIES = 20
 
 /**
- * A simulated transactional producer that sends the same requests as a real client. It fails the simulation if it is
- * fenced without a reason. The valid reasons are a newer producer with its transactional id, and a transaction timeout.
+ * A simulated transactional producer that sends the same requests as a real client. The simulation fails if this
+ * producer is fenced, unless its transaction has timed out or a newer producer has the same transactional id.
  */
 export class TransactionalClient {
   readonly #process: ClientProcess
@@ -226,8 +228,9 @@ export class TransactionalClient {
   }
 
   /**
-   * Throws for an error code from the broker. Fencing is expected if the producer was replaced or its transaction timed
-   * out. If either may have happened, a fencing error becomes an AbortableError. Everything else fails the simulation.
+   * Turns an error code from the broker into an exception. A fencing error is expected if the producer may have been
+   * replaced or its transaction may have timed out, and is then thrown as an AbortableError. Any other error fails the
+   * simulation.
    */
   #fail(what: string, code: number): never {
     this.#check(this.#mayBeFenced() && FENCED.has(code), what, code)

@@ -53,8 +53,8 @@ export class TransactionalId {
   }
 
   /**
-   * Tells the simulated producers to begin no more transactions. About a third of them are killed instead, to test
-   * transactions that are left open.
+   * Tells the simulated producers not to begin any more transactions. Also kills about a third of the producers, to
+   * test transactions that are left open.
    */
   stop(): void {
     this.#isStopped = true

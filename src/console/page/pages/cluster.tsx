@@ -206,7 +206,10 @@ const Quorum = ({ leaderId, epoch, highWatermark, members }: NonNullable<Cluster
   </Section>
 )
 
-/** Shows the voters of the metadata quorum while it has no leader. DescribeQuorum gives no answer in that state. */
+/**
+ * Shows the voters of a metadata quorum that has no leader. This case needs its own view, because DescribeQuorum does
+ * not work without a leader.
+ */
 const LostQuorum = ({ voters, brokers, down }: State) => (
   <Section title="Metadata quorum">
     <p>

@@ -16,8 +16,8 @@ export function SkipRecord({ group, place }: { group: Group; place: string }) {
   const [topic = '', partition] = place.split(':')
   const { committed } = group.partitions.find((one) => one.topic === topic && String(one.partition) === partition) ?? {}
   const loaded = useLoad<NextRecords>(withQuery('group/next-records', { id, topic, partition }))
-  // The list may be stale, so ignore records below the committed offset. Skipping a record commits the offset after it,
-  // which for an old record could move the group backwards.
+  // The loaded list of records may be stale, so ignore records below the committed offset. Skipping a record commits
+  // the offset that follows it, so skipping such an old record could move the group backwards.
   const record = loaded.data?.records.find(({ offset }) => offset >= (committed ?? 0))
   const run = async () => {
     const { partition, offset } = record!

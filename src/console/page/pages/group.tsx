@@ -60,7 +60,7 @@ export function GroupPage() {
           const isCurrent = fresh(loaded) !== undefined
           const read = isCurrent ? sum(partitions.map(({ committed }) => committed ?? 0)) : null
           const facts = { State: <GroupStatus state={state} />, Type: type, Members: count(members.length) }
-          // The plots of a share group begin empty, because the brokers keep no history of its offsets.
+          // The plots of a share group start out empty, because the brokers keep no offset history for share groups.
           const pastOf: typeof past = (field) => (type === 'share' ? [] : past(field))
           const missing = !isCurrent
             ? 'The group does not answer.'

@@ -20,8 +20,8 @@ interface ActionProps {
   readonly isBlocked?: boolean
   readonly children: ComponentChildren
   /**
-   * Runs the action, and returns a sentence that says what was done. If it throws, the dialog stays open and shows the
-   * error.
+   * Runs the action, and returns a sentence that says what was done. If the action throws, the dialog stays open and
+   * shows the error.
    */
   run(values: Values): Promise<string>
 }

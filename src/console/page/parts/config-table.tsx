@@ -5,10 +5,7 @@ import { duration, size } from '../format.ts'
 import { Show, useFilter } from './layout.tsx'
 import { Table } from './table.tsx'
 
-/**
- * Shows the configuration of a topic or a broker as a table. `action` renders the button to show in the row of a
- * config.
- */
+/** Shows the configuration of a topic or a broker as a table. `action` renders the button for each row. */
 export function ConfigTable({ path, action }: { path: string; action?(config: Config): ComponentChildren }) {
   const loaded = useLoad<Config[]>(path)
   const [matches, filter] = useFilter('Filter keys')

@@ -10,8 +10,8 @@ interface DialogProps {
 }
 
 /**
- * Shows a native modal dialog. The browser keeps the keyboard focus inside it, closes it on Escape, and then restores
- * the previous focus.
+ * Shows a native modal dialog. The browser keeps the keyboard focus inside the dialog. On Escape, the browser closes
+ * the dialog and restores the previous focus.
  */
 export function Dialog({ title, style, children, onClose }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)

@@ -74,8 +74,8 @@ export const Checkbox = ({ label, name }: FieldProps) => (
 )
 
 /**
- * Parses text that has one `name=value` pair on each line. If a line has no equals sign, it throws an error that
- * identifies the line.
+ * Parses text that has one `name=value` pair on each line. If a line has no equals sign, this function throws an error
+ * that quotes the line.
  */
 export function pairsOf(text = ''): { key: string; value: string }[] {
   const lines = text.split(/\r?\n/).filter((line) => line.trim() !== '')

@@ -21,8 +21,8 @@ export function jsonProblem(text: string): string | undefined {
 }
 
 /**
- * Splits JSON text into tokens, and adds indentation. It avoids `JSON.parse`, which would round large numbers and drop
- * duplicate keys.
+ * Splits JSON text into tokens, and adds indentation. `JSON.parse` is not used, because it would round large numbers
+ * and drop duplicate keys.
  */
 export function indented(json: string): Token[] {
   let depth = 0

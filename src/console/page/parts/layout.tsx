@@ -11,7 +11,7 @@ interface Children {
 
 interface HeadingProps extends Children {
   readonly title: string
-  /** Link to the list that contains this page's item, such as Topics for a topic. */
+  /** A link to the parent page. For example, the page of a topic links to the Topics list. */
   readonly parent?: readonly [name: string, href: string]
 }
 
@@ -65,8 +65,8 @@ export const Unchecked = ({ unchecked }: { unchecked: readonly string[] }) =>
   unchecked.length > 0 ? <p class="notice idle">{unchecked.map(sentence).join(' ')}</p> : null
 
 /**
- * Capitalizes a message that starts with a plain word. One that starts with something like `localhost:9092` is left
- * alone.
+ * Capitalizes a message that starts with a plain word. A message that starts with something like `localhost:9092` is
+ * left unchanged.
  */
 const capitalized = (message: string): string => message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
 

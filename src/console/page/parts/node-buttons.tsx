@@ -10,8 +10,8 @@ interface ControlledNode {
 }
 
 /**
- * Shows buttons that kill and start nodes. They are available only if the cluster runs in the same process as the
- * console.
+ * Shows buttons that kill and start nodes. The buttons are available only if the cluster runs in the same process as
+ * the console.
  */
 export function NodeButtons() {
   const { hasNodeControls, isReadOnly } = useAbout()

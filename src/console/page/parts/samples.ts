@@ -22,7 +22,7 @@ export const perSecond = (totals: readonly Sample[]): Sample[] =>
     return { atMs, value: (Math.max(0, value - before.value) * 1000) / (atMs - before.atMs) }
   })
 
-/** Splits samples at the unknown values, so that a plot has a gap there. */
+/** Splits the samples into runs of known values, so that a plot shows a gap wherever a value is unknown. */
 export function knownRuns(samples: readonly Sample[]): Sample[][] {
   const runs: Sample[][] = [[]]
   for (const sample of samples)

@@ -10,8 +10,8 @@ import { Status } from './status.tsx'
 /** The longest delay before the page polls the cluster's state again. */
 export const MOST_STATE_MS = 2500
 /**
- * The shortest pause between two loads of the findings (the detected problems). Computing them is expensive for the
- * brokers.
+ * The page waits at least this long before it reloads the findings (the problems detected in the cluster). Findings are
+ * expensive for the brokers to compute.
  */
 const LEAST_FINDINGS_MS = 5000
 /** How far the broker's clock must be ahead of real time before the page points it out. */

@@ -14,8 +14,8 @@ const MAX_COLOURED_LENGTH = 32_000
 const MAX_SUBJECT_LINKS = 5
 
 /**
- * Shows a record's key or value in one line. If `mark` is given, the line shows that search match instead of the
- * beginning of the data.
+ * Shows a record's key or value on one line. If a search match is passed as `mark`, the line shows the match instead of
+ * the beginning of the data.
  */
 export function DataLine({ data, mark }: { data: Data | null; mark?: Mark | undefined }) {
   const content = useMemo(() => data && contentOf(data), [data])

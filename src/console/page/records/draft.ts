@@ -21,8 +21,8 @@ export interface DraftPart {
   readonly text: string
   readonly format: string
   /**
-   * The stored key or value of the record that the user is editing. It is kept so that an unedited key or value can be
-   * written back byte for byte.
+   * The stored key or value of the record that the user is editing. The original is kept so that an unedited key or
+   * value can be written back byte for byte.
    */
   readonly original?: Data | null
 }
@@ -111,8 +111,8 @@ export function recordOf(draft: Draft, initial: Draft, isTombstone: boolean): ob
     const isUnchanged = original !== undefined && text === initial[part].text && format === initial[part].format
     const hasSchemaOf = (name: string) => original?.decoded?.subjects.includes(name) === true
     if (part === 'value' && isTombstone) return { value: null }
-    // Resend an unedited key or value as its original bytes. If a schema subject is selected, those bytes must already
-    // use a schema of that subject.
+    // If a key or value was not edited, resend its original bytes. When a schema subject is selected, do so only if
+    // those bytes already use a schema of that subject.
     if (isUnchanged && (subject === undefined || hasSchemaOf(subject))) return bytesOf(part, original)
     if (part === 'key' && text === '') return {}
     if (format === 'base64') return { [part]: text.trim(), [`${part}Encoding`]: 'base64' }

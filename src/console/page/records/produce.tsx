@@ -148,8 +148,8 @@ interface PartFieldsProps extends DraftPart {
 }
 
 /**
- * Shows the input fields for a key or value: its text and its format. Choosing a schema registry subject as the format
- * fills in an example text, unless the user has already typed a text.
+ * Shows the input fields for the text and the format of a key or value. If the user chooses a schema registry subject
+ * as the format and has not typed anything yet, the text field is filled with an example.
  */
 function PartFields({ part, topic, subjects, ...first }: PartFieldsProps) {
   const [format, setFormat] = useState(first.format)

@@ -70,8 +70,8 @@ export function RecordDrawer({ places, ...props }: RecordProps & { places: reado
 }
 
 /**
- * Returns whether the pressed arrow key should scroll, because the focused element or the side panel overflows in that
- * direction.
+ * Returns whether the pressed arrow key should scroll. That is the case if the focused element or the side panel
+ * overflows in the direction of the arrow.
  */
 function scrolls({ key, target }: KeyboardEvent): boolean {
   const isVertical = key === 'ArrowUp' || key === 'ArrowDown'

@@ -111,9 +111,9 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
 }
 
 /**
- * Tracks which records the user has selected, and returns them with a table column of checkboxes. A record stays
- * selected even if newly written records push it out of the displayed list. The selection is cleared when the search
- * changes.
+ * Tracks which records the user has selected. Returns those records, and the table column that holds the selection
+ * checkboxes. A record stays selected even if newly written records push it out of the displayed list. The selection is
+ * cleared when the search changes.
  */
 function useSelection(records: readonly ShownRecord[], search: string) {
   const [selected, setSelected] = useState<ReadonlyMap<string, ShownRecord>>(new Map())

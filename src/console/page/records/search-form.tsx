@@ -12,7 +12,10 @@ interface SearchFormProps {
   onSearch(): void
 }
 
-/** The search form. It writes the criteria into the URL, from where the search reads them. */
+/**
+ * The search form. Submitting it stores the search criteria in the URL. The search then reads its criteria from the
+ * URL.
+ */
 export function SearchForm({ criteria, isLive, onSearch }: SearchFormProps) {
   const [from, setFrom] = useState(criteria.from)
   const at = from === criteria.from ? criteria.at : undefined

@@ -35,7 +35,7 @@ export interface Progress {
   readonly problems: readonly string[]
   readonly leftOut: readonly number[]
   readonly undecoded: Found['undecoded']
-  /** For each field named in the search filter: whether it has been seen in any record so far. */
+  /** Tells, for each field named in the search filter, whether any record seen so far had that field. */
   readonly fields: ReadonlyMap<string, boolean>
   readonly headerNames: readonly string[]
   readonly error: ApiError | undefined

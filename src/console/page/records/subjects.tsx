@@ -16,7 +16,10 @@ export function useSubjects({ once = true } = {}): Loaded<string[]> {
   return hasRegistry ? loaded : NO_REGISTRY
 }
 
-/** Returns links to the subjects of a topic's keys and values, or undefined if it has no subjects. */
+/**
+ * Returns links to the schema registry subjects for a topic's keys and values, or undefined if the topic has no
+ * subjects.
+ */
 export function useSubjectLinks(topic: string) {
   const { data = [] } = useSubjects()
   const parts = (['key', 'value'] as const).filter((part) => data.includes(subjectOf(topic, part)))

@@ -33,8 +33,9 @@ interface Origin {
 }
 
 /**
- * Suggests a target topic when the user wants to produce an existing record again. The suggestion is the record's own
- * topic or, for a dead-letter record, its original topic. Returns undefined while data is loading.
+ * Suggests a target topic when the user wants to produce an existing record again. For a dead-letter record, the
+ * suggestion is the topic that the record originally came from. For other records, it is their current topic. Returns
+ * undefined while data is loading.
  */
 export function useOrigin(topic: string, record: ShownRecord | undefined): Origin | undefined {
   const { data, error } = useLoad<TopicSummary[]>('topics', { once: true })

@@ -13,10 +13,7 @@ export interface Run {
   readonly isFolded: boolean
 }
 
-/**
- * Splits the lines of a diff into ranges of consecutive lines, and marks the ranges that are far from any change as
- * collapsed.
- */
+/** Splits a diff into ranges of consecutive lines. Ranges that are far from any change are marked as collapsed. */
 export function runsOf(lines: readonly { readonly isChanged: boolean }[]): Run[] {
   const changes = lines.flatMap(({ isChanged }, index) => (isChanged ? index : []))
   const runs: Run[] = []

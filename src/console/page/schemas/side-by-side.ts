@@ -30,7 +30,10 @@ export function sideBySide(left: readonly string[], right: readonly string[]): L
   return pairs
 }
 
-/** Finds the lines that both texts have in common, and returns each as a pair of its indexes in the two texts. */
+/**
+ * Finds the lines that both texts have in common. For each such line, returns its index in the first text and its index
+ * in the second.
+ */
 function commonLines(one: readonly string[], other: readonly string[]): (readonly [number, number])[] {
   const common: (readonly [number, number])[] = []
   let start = 0

@@ -107,7 +107,7 @@ export class FieldSearch {
   }
 }
 
-/** Returns a record's key or value as JSON, and caches the result. Throws a ValueError if it cannot be parsed. */
+/** Returns a record's key or value as JSON, and caches the result. Throws a ValueError if the data cannot be parsed. */
 function parsed(candidate: Candidate, source: 'key' | 'value'): Json {
   try {
     candidate.parsed[source] ??= jsonOf(candidate[source], true)

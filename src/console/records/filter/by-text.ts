@@ -1,4 +1,4 @@
-// Finds a text in the key, the value or the headers of a record.
+// Searches the key, the value and the headers of a record for a string.
 import { headersOf, type LazyRecord } from '../../../../protocol/records/lazy-record.ts'
 import { HttpError } from '../../../http/routes.ts'
 import { hex } from '../../binary.ts'
@@ -14,8 +14,9 @@ const MAX_TEXT_LENGTH = 200
 /** A long value is searched in chunks of this many bytes. */
 const WINDOW_BYTES = 256 * 1024
 /**
- * A long value is searched in chunks. They overlap by more than the longest possible match, so that no match is lost at
- * a boundary. The search ignores case, which lets one character of the search text match up to 12 bytes.
+ * A long value is searched in chunks. The chunks overlap by more than the longest possible match, so that no match is
+ * lost at a boundary. Because the search ignores case, one character of the search text can match up to 12 bytes, which
+ * is rounded up to 16 here.
  */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
 /** How many bytes to decode on each side of a match. This is plenty for the excerpt shown in the search results. */
@@ -64,8 +65,8 @@ export class TextSearch {
   }
 
   /**
-   * Looks for the search text in a key, value or header value. It searches both the raw bytes and what the console
-   * displays for them, such as decoded Avro.
+   * Looks for the search text in a key, value or header value. Searches both the raw bytes and the form that the
+   * console displays, such as decoded Avro.
    * @param isInBatch whether the text may occur in the raw bytes of the batch. If false, only the displayed form is
    *   searched.
    */

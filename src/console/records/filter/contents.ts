@@ -45,7 +45,10 @@ const invalid = (problem: string) => new ValueError(`it ${problem}`)
 
 export const isBinary = (bytes: Buffer): boolean => !isUtf8(bytes) || hasControls(bytes.toString('latin1'))
 
-/** The page shows binary data of 4 or 8 bytes as an integer. Returns that integer, or undefined for any other data. */
+/**
+ * Returns the integer that the web console displays for binary data of 4 or 8 bytes. Returns undefined for any other
+ * data.
+ */
 export const shownInteger = (bytes: Buffer): bigint | undefined =>
   (bytes.length === 4 || bytes.length === 8) && isBinary(bytes) ? integerOf(bytes) : undefined
 
@@ -82,7 +85,7 @@ export class Contents {
   readonly #codec: RecordCodec | undefined
   readonly #clock: Clock
   readonly #deadlineMs: number
-  /** The decoder of each schema id or GUID, or the reason why the schema cannot be used. */
+  /** Maps each schema id or GUID to its decoder, or to the reason why the schema cannot be used. */
   readonly #decoders = new Map<number | string, Decoder | string>()
   readonly #lookups = new Map<number | string, Promise<unknown>>()
 
@@ -139,9 +142,8 @@ const failed = (bytes: Buffer, part: RecordPart, problem: string): Content =>
   isPlainInteger(bytes, part) ? { bytes } : { bytes, problem }
 
 /**
- * A record may carry its schema id in a header. This decodes the record's headers (at most MAX_HEADERS) so that the
- * caller can look for it. If a quick scan of the raw bytes finds no such header, nothing is decoded and the list is
- * empty.
+ * Decodes up to MAX_HEADERS of a record's headers, so that the caller can look for a header that carries a schema id.
+ * If a quick scan of the raw bytes finds no such header, returns an empty list without decoding anything.
  */
 function schemaHeadersOf(record: LazyRecord): readonly RecordHeader[] {
   if (record.headerCount === 0 || !record.headerBytes.includes(SCHEMA_HEADER_END)) return NO_HEADERS

@@ -10,7 +10,7 @@ import { parseFilter } from './parse.ts'
 const UNREAD: Content = { bytes: null }
 
 export interface Criteria {
-  /** A record matches if its whole key equals this text, either as stored or as the page shows it. */
+  /** A record matches if its whole key, either as stored or as shown on the page, equals this text. */
   readonly key?: string | undefined
   /** A record matches if its key, its value or a header contains this text. The search ignores case. */
   readonly text?: string | undefined

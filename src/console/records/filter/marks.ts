@@ -2,18 +2,18 @@
 import type { Mark } from '../../answers.ts'
 
 /**
- * The number of characters that an excerpt shows before a match. It is small, so that the match is visible in a narrow
- * column.
+ * The number of characters that an excerpt shows before a match. The number is kept small so that the match is visible
+ * in a narrow column.
  */
 const BEFORE = 16
 const AFTER = 200
 const MAX_MARKED = 300
 
-/** A place in a record where a criterion has matched. */
+/** A place in a record that matches one of the search criteria. */
 export interface Hit extends Omit<Mark, 'pieces'> {
   /**
-   * Finds where the match is in the record's displayed text. It is a function so that the work is skipped for records
-   * that do not make it into the response.
+   * Finds where the match is in the record's displayed text. The position is computed on demand, to save the work for
+   * records that are left out of the response.
    */
   locate(): Place
 }
@@ -34,8 +34,8 @@ export function marksOf(hits: readonly Hit[]): Mark[] {
     const isSame = (other: Omit<Mark, 'pieces'>) => other.part === part && other.header === header
     if (marks.some(isSame)) continue
     const places = hits.filter(isSame).map((hit) => hit.locate())
-    // A value can match the search in several places, but the page shows only one excerpt of it. Show the excerpt that
-    // has the first match, and highlight only the matches in that excerpt.
+    // A value can match the search in several places, but the page shows only one excerpt per value. Show the excerpt
+    // that contains the first match, and highlight only the matches in that excerpt.
     marks.push({ part, header, pieces: piecesOf(places.filter(({ text }) => text === places[0]!.text)) })
   }
   return marks

@@ -220,8 +220,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Holds a JoinGroup until the rebalance completes. Any earlier JoinGroup from this member is failed, because the
-   * client is no longer waiting for it.
+   * Holds a JoinGroup until the rebalance completes. Any earlier JoinGroup from this member gets an error response,
+   * because the client has given up on that request.
    */
   park(member: ClassicMember, reply: Reply<JoinAnswer>): void {
     this.answerJoin(member, joinFailed(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS))
@@ -237,7 +237,7 @@ export class ClassicGroup implements Group {
     reply(answer)
   }
 
-  /** Answers the member's waiting SyncGroup request. Returns false if it had none. */
+  /** Answers the member's waiting SyncGroup request. Returns false if no such request was waiting. */
   answerSync(member: ClassicMember, answer: SyncAnswer): boolean {
     const reply = member.sync
     if (!reply) return false
@@ -295,8 +295,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Returns whether any member subscribes to a topic, and so needs its committed offsets. Consumers with unknown
-   * subscriptions are assumed to subscribe to everything.
+   * Returns whether any member subscribes to a topic, in which case the topic's committed offsets are still needed.
+   * Consumers with unknown subscriptions are assumed to subscribe to everything.
    */
   isSubscribedTo(topic: string): boolean {
     return this.subscriptions ? this.subscriptions.has(topic) : this.usesConsumerProtocol

@@ -79,8 +79,9 @@ function replace(env: GroupEnvironment, group: ClassicGroup, old: ClassicMember,
 
 /**
  * Returns a JoinGroup response that lets a static member rejoin without changing the assignment. A group leader would
- * normally compute a new assignment, so it is sent the skipAssignment flag. Older clients lack that flag, so they are
- * made to act as followers: the response gives them a new member id, but names their old id as the leader.
+ * normally compute a new assignment, so the response to a leader sets the skipAssignment flag. An older client does not
+ * support that flag and is made to act as a follower instead: the response gives the client a new member id, but names
+ * the client's old id as the leader.
  */
 function keepAssignment(
   group: ClassicGroup,

@@ -42,7 +42,8 @@ function leaveOne(env: GroupEnvironment, group: ClassicGroup, leaving: LeavingMe
 }
 
 /**
- * Returns the text that is logged as the reason for the rebalance. It names the members that were removed successfully.
+ * Returns the text that is logged as the reason for the rebalance. The text names the members that were removed
+ * successfully.
  */
 export function leftReason(leaving: readonly LeavingMember[], codes: readonly ErrorCode[]): string {
   const left = leaving

@@ -4,8 +4,8 @@ import type { ErrorCode } from '../../../../protocol/errors.ts'
 export type Reply<T> = (answer: T) => void
 
 /**
- * A protocol that a member offers in JoinGroup, such as an assignment strategy. Its metadata is passed on to the group
- * leader.
+ * A protocol that a member offers in JoinGroup, such as an assignment strategy. The protocol's metadata is passed on to
+ * the group leader.
  */
 export interface MemberProtocol {
   readonly name: string
@@ -52,11 +52,11 @@ export interface ClassicMember {
    */
   isNew: boolean
   /**
-   * The callback that answers the member's waiting JoinGroup, if it has one. Only ClassicGroup may set this field,
-   * because that class keeps a count of the waiting requests.
+   * The callback that answers the member's waiting JoinGroup request, if there is such a request. Only ClassicGroup may
+   * set this field, because that class keeps a count of the waiting requests.
    */
   join: Reply<JoinAnswer> | undefined
-  /** Answers the member's waiting SyncGroup, if it has one. */
+  /** The callback that answers the member's waiting SyncGroup request, or undefined if no such request is waiting. */
   sync: Reply<SyncAnswer> | undefined
 }
 

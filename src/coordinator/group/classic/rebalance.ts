@@ -6,8 +6,8 @@ import { type ClassicMember, NO_BYTES, type SyncAnswer, syncFailed } from './mem
 import { groupRecord } from './stored.ts'
 
 /**
- * Starts a rebalance if none is under way. Otherwise it completes the current rebalance, provided that all members have
- * joined.
+ * Starts a rebalance if none is under way. If a rebalance is under way and all members have joined, completes that
+ * rebalance instead.
  */
 export function rebalanceOrComplete(env: GroupEnvironment, group: ClassicGroup, reason: string): Decision {
   return group.isIn('Empty', 'CompletingRebalance', 'Stable')

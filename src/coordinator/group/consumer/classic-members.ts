@@ -24,10 +24,10 @@ import { maybeAssign } from './target.ts'
 
 /**
  * Lets clients that speak the classic protocol be members of a KIP-848 consumer group. The coordinator acts as the
- * group leader, and the member epoch is the generation id.
+ * group leader, and the member epoch serves as the generation id.
  * - JoinGroup moves the member one step towards its target assignment.
- * - SyncGroup returns its partitions.
- * - Heartbeat tells it to rejoin when it can take the next step.
+ * - SyncGroup returns the member's partitions.
+ * - Heartbeat tells the member to rejoin when the next step is possible.
  */
 
 const PROTOCOL_TYPE = 'consumer'
@@ -98,8 +98,8 @@ function checkJoin(change: GroupChange, command: JoinCommand, memberId: string):
   if (!admitsClassicMembers(change.env)) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL
   if (checkRoom(change.group, change.env.config['group.consumer.max.size'], identity))
     return ErrorCode.GROUP_MAX_SIZE_REACHED
-  // The joining member must support a protocol (an assignor) that all other classic members support. They will need it
-  // if this consumer group is converted back to a classic group.
+  // The joining member must support a protocol (an assignor) that all other classic members support. A common protocol
+  // is needed if this consumer group is later converted back to a classic group.
   const isCommon = command.protocols.some(
     ({ name }) => (index.classicProtocols.get(name) ?? 0) === index.classicMembers,
   )
@@ -138,8 +138,8 @@ function findSender(group: ConsumerGroup, { memberId, groupInstanceId, generatio
 }
 
 /**
- * Returns REBALANCE_IN_PROGRESS, which tells a classic member to rejoin. It also starts a timer that removes the member
- * unless it rejoins within its rebalance timeout.
+ * Returns REBALANCE_IN_PROGRESS, which tells a classic member to rejoin. Also starts a timer that removes the member if
+ * the member does not rejoin within its rebalance timeout.
  */
 function demandJoin(shard: GroupShard, groupId: string, member: Member): ErrorCode {
   if (!shard.env.timers.has(deadlines.timerName('join', groupId, member.memberId))) {

@@ -26,8 +26,8 @@ interface RegexSearch {
 }
 
 /**
- * A consumer group (KIP-848). Each partition has at most one owner at any time. A member owns a partition while the
- * partition is assigned to it, and also while it is giving the partition up.
+ * A consumer group (KIP-848). Each partition has at most one owner at any time. A member owns the partitions that are
+ * assigned to it, and also those that it is still giving up.
  */
 export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
   readonly type = 'consumer'
@@ -117,7 +117,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
 
   /**
    * Hashes the metadata of all subscribed topics. `lists` holds the topics that members have named explicitly.
-   * `resolved` holds the topics that match their regular expressions.
+   * `resolved` holds the topics that match the members' regular expressions.
    */
   hashOf(lists: readonly Iterable<string>[], resolved: Iterable<ResolvedRegex>): bigint {
     const matches = [...resolved].map(({ topics }) => topics)

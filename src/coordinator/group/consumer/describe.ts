@@ -16,8 +16,8 @@ export type DescribedGroup = (typeof ConsumerGroupDescribeResponse.Input)['group
 const MEMBER_TYPE = { CLASSIC: 0, CONSUMER: 1 } as const
 
 /**
- * Describes the committed state of a consumer group. Each member's assignment includes the partitions that it is still
- * giving up.
+ * Describes the committed state of a consumer group. Partitions that a member is still giving up are reported as part
+ * of that member's assignment.
  */
 export function describeConsumerGroup({ topics, assignors }: GroupEnvironment, group: ConsumerGroup): DescribedGroup {
   const named = (partitions: Partitions) => ({

@@ -42,8 +42,8 @@ export function downgrade(
   change.removeGroup()
   change.records.push(groupRecord(group))
   shard.addClassic(group)
-  // It is safe to ignore the result of `prepareRebalance`. A record has to be written only when the rebalance
-  // completes, and the members must rejoin first.
+  // It is safe to ignore the result of `prepareRebalance`. No record has to be written until the rebalance completes,
+  // which cannot happen before the members have rejoined.
   if (rebalanceReason !== undefined) prepareRebalance(env, group, rebalanceReason)
 }
 

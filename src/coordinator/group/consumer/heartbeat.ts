@@ -71,8 +71,8 @@ export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatComm
   renewSession(shard, groupId, member)
   if (member.current !== before.current) awaitRevocation(shard, groupId, member)
   if (shard.classic(groupId)) adoptClassicMembers(shard, change)
-  // A "full" heartbeat has all optional fields set. Clients send one after an error, when they may have missed a
-  // response. It is therefore always answered with the member's assignment.
+  // A "full" heartbeat has all optional fields set, and is always answered with the member's assignment. Clients send a
+  // full heartbeat after an error, when they may have missed an earlier response.
   const isFull = command.rebalanceTimeoutMs !== -1 && hasSubscription(command) && owned !== null
   const { epoch, assigned } = member.current
   const sendsAssignment = isFull || assigned !== before.current.assigned
@@ -101,7 +101,7 @@ export function leaveConsumerGroup(shard: GroupShard, command: HeartbeatCommand)
     return { ...removeMembers(shard, group, [member], `left: member ${memberId}`), response }
   const change = new GroupChange(shard.env, group)
   // This static member is leaving, and will rejoin at epoch 0. Reset the assignment epoch of its partitions to 0 as
-  // well. Otherwise its offset commits could be refused as older than the assignment.
+  // well. Otherwise the member's offset commits could be refused for having an older epoch than the assignment.
   const assigned = withEpoch(withoutEpochs(member.current.assigned), 0)
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_PARTITIONS })
   return { records: change.records, response }

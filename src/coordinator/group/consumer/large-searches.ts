@@ -16,8 +16,8 @@ export class LargeSearches {
   #sinceMs = 0
 
   /**
-   * Only one group at a time may match topics against large regular expressions. Returns whether this group may do so
-   * now. Its turn lasts until it calls `finish`, with a timeout in case it never does.
+   * Returns whether this group may now match topics against large regular expressions. Only one group may do so at a
+   * time. A group's turn ends when the group calls `finish`, or after a timeout.
    */
   mayRun(groupId: string, nowMs: number): boolean {
     const isOver = Math.abs(nowMs - this.#sinceMs) >= RUN_MS

@@ -27,8 +27,8 @@ export class MemberIndex {
   readonly instances = new Map<string, string>()
   classicMembers = 0
   /**
-   * The cached hash of the subscribed topics, with the revision of the topic metadata from which it was computed. It is
-   * reset to undefined when the subscriptions change.
+   * Caches the hash of the subscribed topics. `revision` says which revision of the topic metadata was hashed. The
+   * cache is reset to undefined when the subscriptions change.
    */
   hash: { readonly revision: number; readonly value: bigint } | undefined
   /** Counts the owners of each partition. A member that is still giving up a partition counts as an owner. */

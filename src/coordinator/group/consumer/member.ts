@@ -28,7 +28,10 @@ export interface MemberMetadata {
 
 export interface CurrentAssignment extends Progress {
   readonly assigned: OwnedPartitions
-  /** Partitions that the member was told to give up. It owns them until a heartbeat confirms that it has done so. */
+  /**
+   * Partitions that the member was told to give up. The member still owns them until it confirms in a heartbeat that it
+   * has released them.
+   */
   readonly revoking: OwnedPartitions
 }
 

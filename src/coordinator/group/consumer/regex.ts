@@ -8,12 +8,12 @@ import { GroupChange } from './change.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { LARGE_SEARCH_WAIT_MS } from './large-searches.ts'
 
-/** A search for matching topics pauses after this time, so that other clients are served. */
+/** How long a search for matching topics may run before it pauses to let the broker serve other clients. */
 const SLICE_MS = 2
 /**
- * Limits how often a group matches its regexes against all topics. After each search it pauses for this multiple of the
- * search time: a 5 ms search means a 500 ms pause. The pause is capped at 10 seconds, which is Apache Kafka's fixed
- * interval.
+ * Limits how often a group searches all topics for those that match its regexes. After each search, the group pauses
+ * for the search's duration multiplied by this factor: a 5 ms search means a 500 ms pause. The pause is capped at 10
+ * seconds, which is Apache Kafka's fixed interval.
  */
 const PAUSE_FACTOR = 100
 const MAX_PAUSE_MS = 10_000
@@ -43,8 +43,8 @@ function compile(regex: string): ((name: string) => boolean) | string {
 
 /**
  * Matches topic names against the group's regex subscriptions, if the last result needs a refresh. As in Apache Kafka,
- * it considers only the topics that the sender of this heartbeat may describe, even though the result is used for the
- * whole group.
+ * the search covers only the topics that the sender of this heartbeat may describe, even though the result is used for
+ * the whole group.
  */
 export function maybeSearchTopics(
   shard: GroupShard,
@@ -105,8 +105,9 @@ function* searchTopics(
     if (typeof test !== 'function') continue
     for (const name of directory.names()) {
       yield
-      // `hashOf` returns undefined for a topic that was deleted during this search. It also caches the topic's metadata
-      // hash, which the group needs next. That spreads the hashing over the search instead of doing it all at the end.
+      // `hashOf` returns undefined for a topic that was deleted during this search. The call also caches the topic's
+      // metadata hash, which the group needs after the search. The hashes are thus computed gradually instead of all at
+      // the end.
       if (test(name) && mayDescribe(name) && directory.hashOf(name) !== undefined) topics.add(name)
     }
   }
@@ -114,7 +115,8 @@ function* searchTopics(
 }
 
 /**
- * Updates which topics match the group's regex subscriptions. If the topics have changed, it starts a new group epoch.
+ * Stores the topics that match the group's regex subscriptions. Starts a new group epoch if the set of matching topics
+ * has changed.
  */
 function storeMatches(
   { env }: GroupShard,

@@ -20,8 +20,8 @@ export function renewSession(shard: GroupShard, groupId: string, member: Member)
 }
 
 /**
- * Starts the timer that removes a member unless it gives up its revoked partitions in time. A classic member gets no
- * such timer, because it has a deadline for rejoining instead.
+ * Starts the timer that removes a member if the member does not give up its revoked partitions in time. A member that
+ * uses the classic protocol has a deadline for rejoining instead, and gets no such timer.
  */
 export function awaitRevocation(shard: GroupShard, groupId: string, member: Member): void {
   const { current, metadata } = member

@@ -13,8 +13,8 @@ import { type Member, NEW_MEMBER, sortedNames } from './member.ts'
 import { mayConvert } from './migration-policy.ts'
 
 /**
- * Converts a classic group to a consumer group while the members keep their partitions. The generation of the classic
- * group becomes the group epoch of the consumer group.
+ * This file converts a classic group to a consumer group while the members keep their partitions. The generation of the
+ * classic group becomes the group epoch of the consumer group.
  */
 
 const MALFORMED = 'the embedded consumer protocol is malformed'

@@ -16,8 +16,8 @@ export class Meter {
   }
 
   /**
-   * Makes the bytes of this meter count towards `parent` instead of its previous parent. Passing undefined detaches the
-   * meter.
+   * Moves this meter under a new parent meter. This meter's bytes are subtracted from the previous parent and added to
+   * `parent`. Passing undefined detaches the meter.
    */
   attachTo(parent: Meter | undefined): void {
     this.#parent?.add(-this.#bytes)

@@ -5,8 +5,8 @@ import { bytesOfRecord } from './estimates.ts'
 type RecordOfGroup = Exclude<GroupRecord, OffsetRecord>
 
 /**
- * Estimates the memory used by the groups in one partition of `__consumer_offsets`, by adding up the latest record of
- * each key. Committed offsets are not included.
+ * Estimates the memory used by the groups in one partition of `__consumer_offsets`. The estimate is based on the latest
+ * record of each key, and leaves out committed offsets.
  */
 export class StoredBytes {
   readonly #byKey: TimelineMap<string, number>
@@ -34,8 +34,8 @@ export class StoredBytes {
     const latest = new Map(records.map((record) => [keyOf(record), record]))
     let bytes = 0
     for (const [key, record] of latest) {
-      // A member must be able to give up partitions even at the memory limit, so do not charge for updates to its
-      // current assignment. Its partitions were already charged as part of the target assignment.
+      // A member must be able to give up partitions even at the memory limit, so updates to its current assignment do
+      // not count against the limit. The member's partitions were already counted as part of the target assignment.
       if ('part' in record && record.part === 'member assignment') continue
       bytes += bytesOfRecord(record) - (this.#byKey.get(key) ?? 0)
     }

@@ -29,8 +29,8 @@ export class Overlay<V> {
 }
 
 /**
- * A pending change to a group. It collects the `__consumer_offsets` records that one operation will write. Reads
- * through this object already see the change, while the group itself stays untouched.
+ * A pending change to a group. This object collects the `__consumer_offsets` records that one operation will write. The
+ * group itself is not modified, but values read through this object already reflect the change.
  */
 export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T>> {
   readonly env: GroupEnvironment
@@ -41,8 +41,8 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
   #header: T['header']
 
   /**
-   * Starts a change to `group`. Pass in `records` anything that must be written first, such as the records that create
-   * the group.
+   * Starts a change to `group`. The `records` argument holds any records that must be written first, such as those that
+   * create the group.
    */
   constructor(env: GroupEnvironment, group: G, records: GroupRecord[] = []) {
     this.env = env
@@ -53,7 +53,7 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
     this.#header = group.header.get()
   }
 
-  /** Adds a record to this change. */
+  /** Adds a coordinator record to the pending update of the group. */
   protected abstract write(part: CommonPart<T>): void
 
   get header(): T['header'] {
@@ -73,9 +73,9 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
   }
 
   /**
-   * Returns the group's distinct subscriptions after this change, each as a list of topics. Returns undefined if they
-   * are the same as before, for example if a new member just repeats an existing subscription.
-   *
+   * Returns the group's distinct subscriptions after this change, each as a list of topics. Returns undefined if the
+   * set of subscriptions stays the same, for example if a new member subscribes to the same topics as an existing
+   * member.
    * @param lists the subscriptions before the change
    */
   protected changedTopicLists(

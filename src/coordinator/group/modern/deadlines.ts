@@ -5,12 +5,12 @@ import type { ModernChange } from './change.ts'
 import { type GroupTypes, MEMBER_STATE, type MemberOf } from './group-types.ts'
 import type { ModernGroup } from './modern-group.ts'
 
-/** The delay before the removal of a member is retried, if the records of the removal could not be written. */
+/** How long to wait before trying again to remove a member, if the removal could not be written to the log. */
 const RETRY_MS = 500
 
 /**
- * The deadlines that a member can miss, and the reason reported when it is removed for missing one. The JoinGroup and
- * SyncGroup deadlines apply only to classic members.
+ * A member that misses a deadline is removed from its group. This table maps each deadline to the reason that is
+ * reported for the removal. The JoinGroup and SyncGroup deadlines apply only to classic members.
  */
 const DEADLINES = {
   session: 'sent no heartbeat for',
@@ -35,25 +35,26 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   }
 
   timerName(deadline: Deadline, groupId: string, memberId: string): string {
-    // Group and member ids may contain slashes, so the timer's name includes the group id's length to be unambiguous.
+    // Group and member ids may contain slashes. Including the length of the group id keeps the timer's name
+    // unambiguous.
     return `${this.#kind.type} ${deadline}/${groupId.length}/${groupId}/${memberId}`
   }
 
   /**
-   * Starts or restarts the timer for one of a member's deadlines. If the member misses the deadline, it is removed from
-   * the group. Reaching a new member epoch satisfies every deadline except the session timeout.
+   * Starts or restarts the timer for one of a member's deadlines. A member that misses the deadline is removed from the
+   * group. Once the member reaches a new member epoch, every deadline except the session timeout counts as met.
    */
   set(shard: GroupShard, deadline: Deadline, groupId: string, member: MemberOf<T>, timeoutMs: number): void {
     const { memberId } = member
     const { epoch } = member.current
     const name = this.timerName(deadline, groupId, memberId)
-    // Returns a decision that does not remove the member. It is used if the member has met its deadline, or has already
-    // left, by the time the timer fires.
+    // Returns a decision that does not remove the member. This decision is used when the timer fires but the member has
+    // already met its deadline or left the group.
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
-        // The member seemed to have left or met its deadline. But the log write failed, which may have rolled back that
-        // state, so check again later.
+        // The member seemed to have left the group or met its deadline. But if the log write failed, the member's state
+        // may have been rolled back, so check again later.
         if (code !== ErrorCode.NONE && !shard.env.timers.has(name)) shard.env.timers.schedule(name, RETRY_MS, expire)
         return undefined
       },

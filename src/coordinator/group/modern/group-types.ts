@@ -32,8 +32,8 @@ export interface GroupEpoch {
 export interface TargetEpoch {
   readonly assignmentEpoch: number
   /**
-   * When the target assignment was computed, in wall-clock milliseconds. The next one is computed no sooner than one
-   * assignment interval later. 0 means that there is no need to wait.
+   * When the target assignment was computed, in wall-clock milliseconds. The coordinator waits at least one assignment
+   * interval before computing the next assignment. A value of 0 means that there is no need to wait.
    */
   readonly assignmentTimestamp: number
 }
@@ -61,7 +61,7 @@ export interface GroupTypes {
   readonly target: object
 }
 
-/** A member of a group. Its metadata and its current assignment are stored in one record each. */
+/** A member of a group. The member's metadata is stored in one record, and its current assignment in another. */
 export interface MemberOf<T extends GroupTypes> {
   readonly memberId: string
   readonly metadata: T['metadata']
@@ -79,8 +79,8 @@ export const isReconciled = ({ current }: MemberOf<GroupTypes>, targetEpoch: num
   current.state === MEMBER_STATE.STABLE && current.epoch === targetEpoch
 
 /**
- * Returns the first tombstones to write when a group is deleted: those for its members and its target assignment. Keep
- * their order, or Apache Kafka cannot load the log.
+ * Returns the tombstones for a group's members and target assignment, which are written first when the group is
+ * deleted. The tombstones must stay in this order, or Apache Kafka cannot load the log.
  */
 export function commonTombstones<T extends GroupTypes>(memberIds: readonly string[]): CommonPart<T>[] {
   const ofMembers = (part: 'member' | 'member target' | 'member assignment') =>

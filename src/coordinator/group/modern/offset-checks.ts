@@ -5,11 +5,16 @@ import type { FetchCommand } from '../offsets/fetch.ts'
 import type { GroupTypes, MemberOf } from './group-types.ts'
 import type { ModernGroup } from './modern-group.ts'
 
-/** A group whose members commit and fetch offsets with their member epochs. */
+/** A group whose members send their member epoch when they commit or fetch offsets. */
 interface CommittingGroup<T extends GroupTypes> extends ModernGroup<T> {
-  /** Returns the member epoch at which the member got the partition; undefined if the member does not own it. */
+  /**
+   * Returns the member epoch at which the member got the partition, or undefined if the member does not own the
+   * partition.
+   */
   ownedSince(member: MemberOf<T>, offset: OffsetToCommit): number | undefined
-  /** Returns whether the member uses the classic protocol, in which its member epoch is called generation. */
+  /**
+   * Returns whether the member uses the classic protocol. In that protocol, the member epoch is called the generation.
+   */
   isClassic?(member: MemberOf<T>): boolean
 }
 

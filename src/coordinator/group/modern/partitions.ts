@@ -4,7 +4,10 @@
  */
 export type Partitions = ReadonlyMap<string, readonly number[]>
 
-/** Partitions of a member by topic id, each with the member epoch at which the member got it (KIP-1251). */
+/**
+ * The partitions that a member owns. Maps each topic id and partition number to the member epoch at which the member
+ * received that partition (KIP-1251).
+ */
 export type OwnedPartitions = ReadonlyMap<string, ReadonlyMap<number, number>>
 
 /** A list of partitions grouped by topic, in the format that requests, responses and stored records use. */

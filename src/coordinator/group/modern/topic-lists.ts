@@ -24,12 +24,12 @@ export class TopicLists {
   readonly #byIdentity = new WeakMap<TopicList, Entry>()
   /**
    * The total number of topic names in all distinct subscriptions. For example, if three members subscribe to [a, b],
-   * [a, b] and [a], it is 2 + 1 = 3.
+   * [a, b] and [a], the total is 2 + 1 = 3.
    */
   #length = 0
   /**
-   * A cache of all topic names to which any member subscribes. It is built on demand, because only the expiry and
-   * deletion of offsets need it.
+   * A cache of the names of all topics that any member subscribes to. The cache is built on demand, because it is
+   * needed only to expire and delete offsets.
    */
   #names: Set<string> | undefined
 
@@ -63,8 +63,8 @@ export class TopicLists {
   }
 
   /**
-   * Returns the distinct subscriptions that the group would have if members dropped those in `removed` and took up
-   * those in `added`. Returns undefined if they would be the same as now.
+   * Returns the distinct subscriptions that the group would have if its members dropped the subscriptions in `removed`
+   * and took up those in `added`. Returns undefined if the set of subscriptions would not change.
    */
   after(removed: readonly TopicList[], added: readonly TopicList[]): TopicList[] | undefined {
     const members = new Map<Entry, number>()

@@ -4,10 +4,13 @@ import { ZERO_UUID } from '../../../../protocol/wire/uuid.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { CommittedOffset } from './committed-offset.ts'
 
-/** An OffsetFetch of one group, independent of the request version. */
+/** The part of an OffsetFetch request that concerns one group, in a form that is the same for all request versions. */
 export interface FetchCommand {
   readonly groupId: string
-  /** From v9 on, a member of a consumer group sends its member id and epoch. For other clients they are null and -1. */
+  /**
+   * From OffsetFetch v9 on, a member of a consumer group sends its member id and epoch. For other clients, the id is
+   * null and the epoch is -1.
+   */
   readonly memberId: string | null
   readonly memberEpoch: number
   /** The topics whose offsets are wanted, or null for all topics of the group. */

@@ -7,8 +7,8 @@ import { GroupsByTopic } from './groups-by-topic.ts'
 import { PendingOffsets } from './pending-offsets.ts'
 
 /**
- * Holds the committed offsets of all groups in one partition of `__consumer_offsets`. They change only when records of
- * that partition are replayed.
+ * Holds the committed offsets of all groups in one partition of `__consumer_offsets`. The offsets change only when
+ * records of that partition are replayed.
  */
 export class OffsetStore {
   /** Offsets committed in open transactions. */
@@ -67,8 +67,8 @@ export class OffsetStore {
   }
 
   /**
-   * Applies a transaction's pending offsets on commit, or drops them on abort. A pending offset never overwrites one
-   * that was written to `__consumer_offsets` after it.
+   * Applies a transaction's pending offsets on commit, or drops them on abort. A pending offset never overwrites an
+   * offset that was written to `__consumer_offsets` more recently.
    */
   endTransaction({ producerId }: TransactionalProducer, committed: boolean): void {
     for (const { groupId, offset } of this.pending.take(producerId)) {
@@ -136,8 +136,8 @@ export class OffsetStore {
   }
 
   /**
-   * Returns the ids of the groups that have offsets. It may also return groups whose offsets are all deleted, until
-   * `prune` cleans them up.
+   * Returns the ids of the groups that have offsets. A group whose offsets have all been deleted may still be included
+   * until `prune` removes the group.
    */
   groupIds(): Iterable<string> {
     return this.#offsets.keys()

@@ -14,7 +14,7 @@ import type { RequestDeps } from './deps.ts'
 type DescribedGroup = (typeof DescribeGroupsResponse.Input)['groups'][number]
 type ListedGroup = (typeof ListGroupsResponse.Input)['groups'][number]
 
-/** Handles requests of admin clients about groups. */
+/** Handles the group-related requests that admin clients send. */
 export class AdminRequests {
   readonly #deps: RequestDeps
   readonly #shares: ShareOffsetRequests

@@ -31,8 +31,8 @@ export class ConsumerRequests {
   }
 
   /**
-   * Handles ConsumerGroupHeartbeat. `mayDescribe` returns whether the client is authorized to see a topic; it limits
-   * the topics that a regular expression matches.
+   * Handles ConsumerGroupHeartbeat. `mayDescribe` returns whether the client is authorized to see a topic. A regular
+   * expression in the subscription matches only authorized topics.
    */
   async heartbeat(
     request: ConsumerGroupHeartbeatRequest,

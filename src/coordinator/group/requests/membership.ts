@@ -86,8 +86,8 @@ export class MembershipRequests {
   }
 
   /**
-   * Handles Heartbeat, which renews a member's session. While the coordinator is loading its state, it answers without
-   * an error, so that the member keeps consuming.
+   * Handles Heartbeat, which renews a member's session. While the coordinator is loading its state, heartbeats are
+   * answered without an error, so that the member keeps consuming.
    */
   async heartbeat(request: HeartbeatRequest): Promise<typeof HeartbeatResponse.Input> {
     const { runtime, partitionFor } = this.#deps
@@ -160,8 +160,8 @@ function toJoinCommand(request: JoinGroupRequest, context: GroupRequestContext):
 }
 
 /**
- * Adds a member to a group. A new member (one without a member id) creates the group if it does not exist. As in Apache
- * Kafka, an empty consumer or streams group is replaced by a classic group.
+ * Adds a member to a group. If the group does not exist and the member is new (has no member id), the group is created.
+ * As in Apache Kafka, an empty consumer or streams group is replaced by a classic group.
  */
 function joinOrCreateGroup(
   shard: GroupShard,
@@ -184,8 +184,8 @@ function joinOrCreateGroup(
   }
   const group = new ClassicGroup(groupId, shard.env.nowMs())
   shard.addClassic(group)
-  // A group id that has only committed offsets already counts as a classic group. So there is no need to write a record
-  // that creates the group.
+  // A group id that has nothing but committed offsets already counts as a classic group, so there is no need to write a
+  // record that creates the group.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The JoinGroup response is held back until the record that creates the group has been committed.
   let early: JoinAnswer | undefined

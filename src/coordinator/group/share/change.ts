@@ -44,8 +44,8 @@ export function renewShareSession(shard: GroupShard, groupId: string, member: Sh
 }
 
 /**
- * Removes a member from a share group. This does not release the messages that the member has acquired. They stay
- * locked until the member's share sessions end or the locks expire.
+ * Removes a member from a share group. The messages that the member has acquired are not released, but stay locked
+ * until the member's share sessions end or the locks expire.
  */
 export function removeShareMember(shard: GroupShard, group: ShareGroup, member: ShareMember, reason: string): Decision {
   const change = new ShareChange(shard.env, group)

@@ -73,8 +73,8 @@ export function heartbeatShareGroup(shard: GroupShard, command: ShareHeartbeatCo
   const member = change.member(memberId)
   renewShareSession(shard, groupId, member)
   const { epoch, assigned } = member.current
-  // Send the assignment if it has changed or if the client may not have it, which is the case on joining and after an
-  // error. Those heartbeats can be recognized because they list the subscribed topics.
+  // Send the assignment if it has changed, or if the client might not have it. A client might not have it when joining
+  // or after an error, and in both cases the heartbeat lists the subscribed topics.
   const sendsAssignment = command.subscribedTopicNames !== null || !samePartitions(assigned, before.assigned)
   const response = {
     errorCode: ErrorCode.NONE,
@@ -148,8 +148,8 @@ function updateGroup(change: ShareChange, command: ShareHeartbeatCommand, newTop
   const isRetry = command.mayInitialize && [...missing.keys()].some((topicId) => initializing.has(topicId))
   if (newTopics) change.rebalance(newTopics)
   else if (change.hash() !== change.header.metadataHash) change.rebalance('subscribed topics or their racks changed')
-  // This heartbeat retries InitializeShareGroupState. The earlier request could still arrive late and reset the
-  // partitions' state, so bump the group epoch to fence it.
+  // This heartbeat retries InitializeShareGroupState. Bump the group epoch to fence the earlier request, which could
+  // otherwise arrive late and reset the partitions' state.
   else if (isRetry) change.rebalance('the state of new partitions is created again')
   else if (!change.needsAssignment && !isAllAssigned(group, assignable)) change.rebalance('new partitions are ready')
   if (change.needsAssignment) maybeAssign(change, assignable)
@@ -183,8 +183,8 @@ function maybeAssign(change: ShareChange, assignable: Partitions): void {
 }
 
 /**
- * Makes a member's target assignment its current assignment. Topics from which the member has unsubscribed are left out
- * at once, without waiting for a new target assignment.
+ * Sets a member's current assignment to its target assignment. Topics from which the member has unsubscribed are left
+ * out at once, without waiting for a new target assignment.
  */
 function takeTarget(change: ShareChange, memberId: string, hasNewTopics: boolean): void {
   const { metadata, current } = change.member(memberId)

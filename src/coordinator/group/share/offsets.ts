@@ -30,7 +30,7 @@ interface NamedPartitions {
 
 const refusalOf = (code: ErrorCode): Refusal => refusal(code, errorMessage(code) ?? '')
 
-/** Handles the requests of admin clients about the progress of share groups. */
+/** Handles admin requests that concern the offsets of share groups. */
 export class ShareOffsetRequests {
   readonly #deps: RequestDeps
   readonly #ports: SharePorts
@@ -130,7 +130,7 @@ export class ShareOffsetRequests {
   }
 
   /**
-   * Deletes a group by calling `deleteGroup`. For a share group, it first deletes the group's state from the share
+   * Deletes a group by calling `deleteGroup`. If the group is a share group, its state is first deleted from the share
    * coordinator.
    */
   withoutState(groupId: string, deleteGroup: () => Promise<ErrorCode>): Promise<ErrorCode> {

@@ -61,8 +61,8 @@ export class ShareRequests {
       },
       (code) => failedHeartbeat(storageErrorToResponse(code), messageOfRefusal(env, code)),
     )
-    // Initialize the share state in the background, so that the response does not wait for it. If that fails, the next
-    // heartbeat tries again.
+    // Initialize the share state in the background, so that the response is not delayed. If the initialization fails,
+    // the next heartbeat tries again.
     if (initialization) void this.#initialize(groupId, initialization, written)
     const answer = await written
     return 'memberEpoch' in answer
@@ -71,8 +71,8 @@ export class ShareRequests {
   }
 
   /**
-   * Creates the share state for partitions that are new to the group. A partition that was added to a topic while the
-   * group was reading it starts at offset 0, so that no records are skipped.
+   * Creates the share state for partitions that are new to the group. If a partition was added to a topic that the
+   * group was already reading, the group starts that partition at offset 0, so that no records are skipped.
    */
   #initialize(groupId: string, { stateEpoch, partitions }: Initialization, written: Promise<{ errorCode: number }>) {
     const { runtime, partitionFor } = this.#deps
@@ -88,8 +88,8 @@ export class ShareRequests {
         ...key,
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
-      // With 'topic', a topic is marked as initialized only if all its partitions succeed. Otherwise a retry would
-      // mistake the failed partitions for newly added ones, which start at offset 0 regardless of
+      // The argument 'topic' means that a topic is marked as initialized only if all its partitions succeed. Otherwise
+      // a retry would mistake the failed partitions for newly added ones, which start at offset 0 regardless of
       // share.auto.offset.reset.
       await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })

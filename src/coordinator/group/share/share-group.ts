@@ -26,8 +26,8 @@ export class ShareGroup extends ModernGroup<ShareTypes> implements Group {
   readonly state: TimelineValue<StatePartitions>
   /**
    * Lets heartbeats skip the search for partitions to initialize or assign. When a search finds nothing, the revision
-   * number of the topic metadata is saved here. The search is repeated only after the metadata or the group has
-   * changed. Kept only in memory.
+   * number of the topic metadata is saved here. Later heartbeats skip the search until the metadata or the group
+   * changes. This field is kept only in memory.
    */
   settledAt: number | undefined
   readonly #timeline: Timeline

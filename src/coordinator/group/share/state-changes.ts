@@ -50,7 +50,7 @@ export class StateChanges {
   /**
    * Asks the share coordinator to create the state for these partitions, and then marks them as initialized in the
    * group.
-   * @param unit with 'topic', one failed partition leaves its whole topic unmarked
+   * @param unit if this is 'topic', a topic's partitions are marked only if none of them has failed
    */
   async initialize(
     groupId: string,

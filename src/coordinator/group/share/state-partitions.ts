@@ -5,8 +5,9 @@ import type { TopicDirectory } from '../ports.ts'
 import { type ShareGroupRecord, shareRecord } from './records.ts'
 
 /**
- * Tracks which partitions of a share group have state in the share coordinator. Creating or deleting that state is
- * recorded both when it starts and when it ends, so that a new group coordinator can finish the job after a failover.
+ * Tracks which partitions of a share group have state in the share coordinator. When the group coordinator creates or
+ * deletes that state, it records both the start and the end of the job, so that a new coordinator can finish the job
+ * after a failover.
  */
 export interface StatePartitions {
   readonly initializing: Partitions

@@ -52,8 +52,9 @@ export function admit(shard: GroupShard, request: StreamsGroupHeartbeatRequest):
 }
 
 /**
- * Looks up the heartbeat's group, and returns an object that collects the changes to it. A joining member creates the
- * group if necessary. The new group may replace an empty classic group, and then inherits its offsets.
+ * Looks up the group that a heartbeat names, and returns an object that collects changes to that group. If the member
+ * is joining, the group is created if necessary. A new group may replace an empty classic group, in which case it
+ * inherits the classic group's offsets.
  */
 function openGroup(shard: GroupShard, { groupId, memberEpoch }: StreamsGroupHeartbeatRequest): StreamsChange | Refusal {
   const known = shard.streams(groupId)

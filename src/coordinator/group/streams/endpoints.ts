@@ -14,7 +14,7 @@ export function partitionsByEndpoint({ members, env }: StreamsChange, topology: 
       const subtopology = topology.subtopologies.get(subtopologyId)
       return [...new Set(subtopology && inputsOf(subtopology))].flatMap((topic) => {
         // Task N reads partition N of each input topic. The topics can have different partition counts, so skip the
-        // partitions that this one lacks.
+        // partitions that do not exist in this topic.
         const count = env.topics.partitionCountOf(topic)
         const partitions = numbers.filter((partition) => partition < count)
         return partitions.length > 0 ? [{ topic, partitions }] : []

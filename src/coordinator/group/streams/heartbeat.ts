@@ -137,7 +137,7 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
     return { ...removeMembers(shard, group, [memberId], `left: member ${memberId}`), response }
   const change = new StreamsChange(shard.env, group)
   // A static member keeps its tasks while it is away, and comes back with member epoch 0. Mark the tasks as assigned in
-  // epoch 0 too. Otherwise its offset commits would look older than the assignment and be rejected (KIP-1251).
+  // epoch 0 too. Otherwise the member's offset commits would look older than the assignment and be rejected (KIP-1251).
   const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))
   change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_TASKS })
   return { records: change.records, response }

@@ -1,8 +1,8 @@
 import { javaHash } from '../../../base/hash.ts'
 
 /**
- * Returns the items in the order in which a Java HashMap with their keys would iterate over them. In Apache Kafka, the
- * partition counts of some internal topics depend on that order, and this broker must compute the same counts.
+ * Returns the items in the iteration order of a Java HashMap that has the same keys. In Apache Kafka, the partition
+ * counts of some internal topics depend on that order, and this broker must compute the same counts.
  */
 export function inJavaOrder<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
   let buckets = 16

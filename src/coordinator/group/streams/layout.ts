@@ -116,8 +116,8 @@ function repartitionCounts(subtopologies: readonly Subtopology[], existing: Coun
     return true
   }
   const failure = 'Failed to compute number of partitions for all repartition topics'
-  // Resolve the partition counts in several passes. A subtopology that reads the output of another may have to wait
-  // until that one is resolved.
+  // Resolve the partition counts in several passes, because a subtopology may depend on an upstream subtopology that
+  // has not been resolved yet.
   for (let waiting = subtopologies; waiting.length > 0; ) {
     const rest = waiting.filter((subtopology) => !decide(subtopology))
     if (rest.length === waiting.length) {
@@ -137,8 +137,8 @@ function copartition(subtopologies: readonly Subtopology[], counts: Counts, coun
   const read = subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
   const repartitioned = new Set(namesOf(read))
   const fixed = new Set(namesOf(read.filter(({ partitions }) => partitions > 0)))
-  // The partition counts that the application has set explicitly on repartition topics. As in Apache Kafka, they are
-  // collected from the whole topology, not per copartition group.
+  // The partition counts that the application has set explicitly on repartition topics. As in Apache Kafka, the counts
+  // are collected from the whole topology, not per copartition group.
   const fixedCounts = new Set([...fixed].map(countOf))
   for (const topics of subtopologies.flatMap(copartitionGroupsOf)) {
     const sources = topics.filter((name) => !repartitioned.has(name))

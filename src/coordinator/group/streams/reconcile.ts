@@ -23,8 +23,9 @@ type Tasks = ByRole<OwnedPartitions>
 
 /**
  * Moves a member one step towards its target assignment:
- * 1. The member gives up the tasks that it should no longer run. It keeps its old epoch until it confirms this.
- * 2. It moves to the target epoch, and gets each new task once the previous owner has released it.
+ * 1. The member gives up the tasks that it should no longer run, and keeps its old epoch until it confirms their
+ * release.
+ * 2. The member moves to the target epoch, and gets each new task once the task's previous owner has released it.
  */
 export function reconcile(change: StreamsChange, memberId: string, report: Report): void {
   const member = change.member(memberId)
@@ -42,8 +43,8 @@ export function reconcile(change: StreamsChange, memberId: string, report: Repor
 }
 
 /**
- * Returns the member's assignment after one more step towards its target. When a task only changes role, say from
- * active to standby, the member keeps the task throughout, and so keeps its local state.
+ * Returns the member's assignment after one more step towards the target assignment. When a task only changes role, say
+ * from active to standby, the member keeps the task throughout, so the task's local state is preserved.
  */
 function towardsTarget(change: StreamsChange, member: Member, report: Report): CurrentAssignment {
   const { assigned: had, epoch: previousEpoch, state } = member.current

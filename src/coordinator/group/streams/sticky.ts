@@ -25,7 +25,7 @@ export interface TaskRange {
   readonly isStateful: boolean
 }
 
-/** An empty list that tasks share to save memory, since there may be 100,000 tasks. */
+/** A shared empty list. There may be 100,000 tasks, so giving each task its own empty list would waste memory. */
 const NONE: readonly never[] = []
 
 interface Task {
@@ -46,8 +46,8 @@ interface Task {
 interface Process {
   readonly workers: Worker[]
   /**
-   * A one-element array that holds this process. To save allocations, all tasks that run on this process alone share it
-   * as their list of processes.
+   * An array that contains only this process. To save allocations, every task that runs only on this process uses this
+   * same array as its list of processes.
    */
   readonly alone: Process[]
   load: number
@@ -80,8 +80,8 @@ export function assignSticky(
   const stateful = standbys === 0 ? [] : tasks.filter(({ isStateful }) => isStateful).reverse()
 
   const active = new Placement('activeTasks', workers, tasks.length)
-  // Members keep their current tasks in this order, until they have their fair share. Ordering by partition number
-  // leaves each member with a mix of subtopologies.
+  // Go through the tasks in partition order, and let each member keep its current tasks until it has its fair share.
+  // This order leaves each member with a mix of subtopologies.
   const byPartition = inPartitionOrder(tasks)
   for (const task of byPartition) if (task.runner) active.keep(task, 1, [task.runner])
   for (const task of byPartition) if (task.copies !== NONE) active.keep(task, 1, holdersOf(task))

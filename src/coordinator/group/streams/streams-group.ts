@@ -62,8 +62,8 @@ export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
   }
 
   /**
-   * Stores the task offsets that a member reports, if the memory limit allows. Dropping them is safe, because the
-   * assignor also works without them.
+   * Stores the task offsets that a member reports, unless that would exceed the memory limit. It is safe to drop the
+   * offsets, because the assignor also works without them.
    */
   reportOffsets(memberId: string, offsets: ReportedOffsets, budget: MemoryBudget): void {
     const growth = bytesOfOffsets(offsets) - bytesOfOffsets(this.offsetsOf(memberId))

@@ -1,8 +1,8 @@
 import type { StreamsGroupTopologyValue } from '../../../../protocol/group/streams-group-topology.ts'
 
 /**
- * A part of a Kafka Streams topology with its own input topics. It has one task for each partition number of those
- * topics.
+ * A subtopology is a part of a Kafka Streams topology. Each subtopology has its own input topics, and one task for each
+ * partition number of those topics.
  */
 export type Subtopology = StreamsGroupTopologyValue['subtopologies'][number]
 

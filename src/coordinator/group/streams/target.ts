@@ -59,8 +59,9 @@ export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
 }
 
 /**
- * Computes a new target assignment if the group needs one. During the initial rebalance delay, or too soon after the
- * previous assignment, it instead returns a status that tells the client why it must wait.
+ * Computes a new target assignment if the group needs one. The assignment is postponed during the initial rebalance
+ * delay, or if the previous assignment was too recent. In those cases, returns a status that tells the client the
+ * reason for the delay.
  */
 export function maybeAssign(change: StreamsChange, topology: Topology, { taskCounts }: Layout): Status | undefined {
   const { env, group } = change

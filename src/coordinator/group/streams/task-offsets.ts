@@ -25,8 +25,8 @@ export interface ReportedOffsets {
 export const NO_OFFSETS: ReportedOffsets = { taskOffsets: NO_PARTITIONS, taskEndOffsets: NO_PARTITIONS }
 
 /**
- * Returns a member's changelog offsets, updated from its heartbeat. A null field in the heartbeat keeps the values in
- * `last`. Offsets of subtopologies that are not in the group's topology are left out.
+ * Returns a member's changelog offsets, updated from its heartbeat. If a field of the heartbeat is null, the previous
+ * values from `last` are kept. Offsets of subtopologies that are not in the group's topology are left out.
  */
 export function readOffsets(
   request: StreamsGroupHeartbeatRequest,

@@ -9,7 +9,10 @@ const PAUSES_MS = [10, 30, 100, 200, 300, 500, 1000, 1000, 1000, 2000, 2000, 200
 /** Retries requests to other brokers, with growing pauses. When this broker stops, the retries end. */
 export class Retries {
   readonly #timers: Timers
-  /** One wake-up function for each request that is waiting to retry. Calling it ends the wait early. */
+  /**
+   * One wake-up function for each request that is waiting to be retried. Calling the function ends that request's wait
+   * early.
+   */
   readonly #pauses = new Set<() => void>()
   #isClosed = false
 

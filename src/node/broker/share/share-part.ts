@@ -26,8 +26,8 @@ export interface SharePartOptions {
   readonly services: Services
   readonly replicas: ReplicaManager
   /**
-   * Sends the share groups' requests to other brokers. It has its own connections, because these requests can wait for
-   * replication and would hold up other traffic.
+   * Sends the share groups' requests to other brokers. This client has its own connections, because these requests may
+   * wait for replication and would hold up other traffic on a shared connection.
    */
   readonly client: BrokerClient
   /** The clock and timers that make record locks expire. A test may move this clock forward. */

@@ -187,8 +187,8 @@ function mergeWrites(earlier: Waiting, later: Waiting): Waiting | undefined {
   const [one, other] = [earlier.request, later.request] as [StateRequests['write'], StateRequests['write']]
   if (one.stateEpoch !== other.stateEpoch || one.leaderEpoch !== other.leaderEpoch) return undefined
   if (one.stateBatches.length + other.stateBatches.length > MAX_MERGED_BATCHES) return undefined
-  // Decide which write is newer by its start offset. Arrival order is unreliable, because the second write may be a
-  // retry of an old one.
+  // The write with the higher start offset counts as the newer write. Arrival order is unreliable, because the second
+  // write may be a retry of an old one.
   const newest = one.startOffset > other.startOffset ? one : other
   const stateBatches = combineBatches([...one.stateBatches, ...other.stateBatches], newest.startOffset)
   const resolve = (result: StateResult) => {

@@ -10,7 +10,10 @@ import { needsName } from './unions.ts'
 
 const MAX_VARINT_BYTES = 10
 
-/** Reads Avro's binary encoding. It interprets the schema, and compiles no code from it. */
+/**
+ * Decodes a value from Avro's binary encoding. The decoder interprets the schema directly instead of generating code
+ * from it.
+ */
 export function decodeAvro(type: AvroType, payload: Buffer, timesAsText: boolean): Json {
   return new Decoder(payload, simpleName(nameOf(type)), timesAsText).whole(type)
 }

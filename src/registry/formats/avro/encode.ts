@@ -21,8 +21,8 @@ export function encodeAvro(type: AvroType, value: Json): Buffer {
 }
 
 /**
- * Describes why a value cannot be encoded as a given Avro type. It is returned and not thrown, because such failures
- * are routine while the branches of a union are tried in turn.
+ * Describes why a value cannot be encoded as a given Avro type. A Misfit is returned rather than thrown, because such
+ * failures are routine when the encoder tries each branch of a union in turn.
  */
 interface Misfit {
   readonly path: string

@@ -12,7 +12,7 @@ import {
   type UnionType,
 } from './types.ts'
 
-/** Avro's type promotions: for each reader type, the other writer types that it can read. */
+/** Avro's type promotions. Maps each reader type to the writer types that can be promoted to it. */
 const PROMOTIONS: Partial<Record<AvroType['kind'], readonly string[]>> = {
   long: ['int'],
   float: ['int', 'long'],

@@ -85,8 +85,8 @@ function divided(count: number | bigint, unit: number): [number, number] {
 }
 
 /**
- * Formats a number of days since 1970-01-01 as an ISO 8601 date. It avoids `toISOString`, which takes longer than
- * decoding the rest of a typical record.
+ * Formats a number of days since 1970-01-01 as an ISO 8601 date. `toISOString` is not used, because that one call takes
+ * longer than decoding the rest of a typical record.
  */
 function dateText(day: number): string | undefined {
   const date = new Date(day * 86_400_000)

@@ -5,8 +5,9 @@ import { isMultiple, isWithin, type Side, wholeBound } from './numbers.ts'
 import type { Validator } from './validator.ts'
 
 /**
- * How many levels of nested objects to inspect when deciding whether a schema can never be satisfied. One unsatisfiable
- * required property makes the whole object unsatisfiable. One level is usually enough.
+ * The maximum nesting depth to inspect when deciding whether a schema is empty, meaning that no value can satisfy it.
+ * Nested objects are inspected because one unsatisfiable required property makes the whole object unsatisfiable. One
+ * level is usually enough.
  */
 const MAX_EMPTY_DEPTH = 3
 
@@ -92,8 +93,9 @@ export class Cases {
   }
 
   /**
-   * Lists every JSON value that is valid for one alternative of a schema. This works when the alternative is null, a
-   * boolean, or a fixed list such as an `enum`. Otherwise returns undefined.
+   * Lists every JSON value that is valid for one alternative of a schema. The values can be listed only if the
+   * alternative has the type `null` or `boolean`, or has a fixed list of values such as an `enum`. For any other
+   * alternative, the result is undefined.
    */
   values({ type, parts, excluded }: Case): Json[] | undefined {
     const listed =

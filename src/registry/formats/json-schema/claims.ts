@@ -67,8 +67,8 @@ export class Sameness {
       return this.#sameKeys(a, b) && [...a].every(([name, node]) => this.holds(node, b.get(name)))
     if (Array.isArray(a) && Array.isArray(b))
       return a.length === b.length && a.every((item, at) => this.#equal(item, b[at]))
-    // `a` and `b` may not be schema nodes. The casts are safe anyway, because `holds` just compares two objects key by
-    // key.
+    // `a` and `b` are not necessarily schema nodes. The casts are safe anyway, because `holds` just compares two
+    // objects key by key.
     return this.holds(a as Node, b as Node)
   }
 }

@@ -19,8 +19,8 @@ const STRINGS: Node = { types: ['string'] }
 
 /**
  * Checks that the reader's schema accepts every value that the writer's schema allows, and returns the
- * incompatibilities. The check is conservative: it also reports what it cannot prove, for example that one `pattern`
- * includes another.
+ * incompatibilities. The check is conservative: if it cannot prove compatibility, for example between two different
+ * `pattern` values, it reports an incompatibility.
  */
 export function inclusionProblems(reader: Node, writer: Node, budget: Budget): Problems {
   return below('$', new Inclusion(budget, new Validator(budget)).problems(reader, [writer]))

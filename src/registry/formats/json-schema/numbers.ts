@@ -23,7 +23,7 @@ export function isWithin(inner: Bound, outer: Bound, side: Side): boolean {
   return inner.isExclusive || !outer.isExclusive
 }
 
-/** Rounds a bound inward to an inclusive integer: `> 1.5` becomes `>= 2`. */
+/** Converts a bound to the inclusive integer bound that allows the same integers: `> 1.5` becomes `>= 2`. */
 export function wholeBound({ value, isExclusive }: Bound, side: Side): Bound {
   const [digits, one] = aligned(value, 1)
   const truncated = { value: digits / one, isExclusive: false }

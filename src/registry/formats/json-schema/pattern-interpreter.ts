@@ -19,8 +19,8 @@ const ATOM =
   /\[(?:\\.|[^\]\\])*\]|\\(?:[pPu]\{[^}]*\}|u[dD][89abAB]\w\w\\u\w{4}|u[\da-fA-F]{4}|x[\da-fA-F]{2}|c[A-Za-z]|.)|./suy
 
 /**
- * Converts a pattern to the source and flags for a RegExp. It uses Unicode mode where possible, as JSON Schema
- * requires. It falls back to non-Unicode mode, because many real patterns have escapes such as `\-` that Unicode mode
+ * Converts a pattern to the source and flags for a RegExp. Uses Unicode mode where possible, as JSON Schema requires.
+ * Otherwise falls back to non-Unicode mode, because many real patterns have escapes such as `\-` that Unicode mode
  * rejects.
  * @throws SyntaxError if the pattern is invalid in both modes
  */

@@ -11,8 +11,8 @@ import { interpret } from './pattern-interpreter.ts'
  */
 const MAX_COMPILED_SIZE = 100_000
 /**
- * A fixed overhead, in regex instructions, that the cache adds to the size of each compiled pattern. It keeps the cache
- * from holding more than 200 patterns, even if they are tiny.
+ * A fixed overhead, in regex instructions, that the cache adds to the size of each compiled pattern. The overhead
+ * limits the cache to 200 patterns, even if they are tiny.
  */
 const SIZE_PER_PATTERN = 500
 /**

@@ -22,8 +22,8 @@ export interface Misfit {
 }
 
 /**
- * The property names or array indexes of a value that some subschema has already validated. `unevaluatedProperties` and
- * `unevaluatedItems` apply only to the remaining ones.
+ * The properties (by name) or array items (by index) that some subschema has already validated. `unevaluatedProperties`
+ * and `unevaluatedItems` apply only to the remaining properties and items.
  */
 type Evaluated = Set<string | number> | undefined
 
@@ -207,8 +207,8 @@ function branchesMisfit(misfits: readonly (Misfit | undefined)[], keyword: 'anyO
   const fitting = misfits.filter((each) => each === undefined).length
   if (fitting > 1 && keyword === 'oneOf') return misfit(`the value fits ${fitting} branches of "oneOf"`)
   if (fitting > 0) return undefined
-  // The value matches none of the schema's alternatives. Report the one that got deepest into the value before failing,
-  // since the user most likely meant that one.
+  // The value matches none of the schema's alternatives. Report the mismatch that is nested deepest in the value, since
+  // that mismatch most likely comes from the alternative that the user intended.
   const nearest = misfits.reduce((best, each) => (each!.path.length > best!.path.length ? each : best))!
   return nearest.path === '' ? misfit(`the value fits no branch of "${keyword}"`) : nearest
 }

@@ -17,7 +17,7 @@ export const EDITIONS: ReadonlyMap<string, number> = new Map([
   ['2023', 1000],
   ['2024', 1001],
 ])
-/** The keywords for visibility, indexed by the numbers of `SymbolVisibility`. */
+/** Maps each numeric value of Protobuf's `SymbolVisibility` enum to the keyword used in a `.proto` file. */
 export const VISIBILITIES = ['', 'local', 'export']
 
 export const MAX_FIELD_NUMBER = 2 ** 29 - 1
@@ -38,8 +38,8 @@ export interface OptionStatement {
   /** The Protobuf message that defines this kind of option, such as FieldOptions for an option on a field. */
   readonly schema: DescMessage
   /**
-   * The scope in which the name of a custom option is resolved, without the package. For an option on the field
-   * `Outer.Inner.id`, it is `Outer.Inner`.
+   * The scope in which the name of a custom option is resolved. The package name is left out. For an option on the
+   * field `Outer.Inner.id`, the scope is `Outer.Inner`.
    */
   readonly scope: string
   /** The parts of the option's dotted name. The name of an extension is in parentheses. */
@@ -60,7 +60,8 @@ export interface ParsedFile {
 }
 
 /**
- * An error in one declaration or import of a `.proto` file. Its message has no line number yet; `withLine` adds that.
+ * An error in one declaration or import of a `.proto` file. The error message has no line number until `withLine` adds
+ * one.
  */
 export class DeclarationError extends SchemaError {
   /** Where the error is in the `.proto` file: a declaration's full name, or an import's path in quotes. */
@@ -91,8 +92,8 @@ export const isMapEntry = (message: DescriptorProto): boolean => message.options
 export const mapEntryName = (field: string): string => `${jsonNameOf(`_${field}`)}Entry`
 
 /**
- * Returns whether a property of a field descriptor is set. Reading the property would not tell, because Protobuf-ES
- * makes an unset property inherit its default from the prototype.
+ * Returns whether a property of a field descriptor is set. Reading the property is not enough to find out, because
+ * Protobuf-ES makes an unset property inherit its default from the prototype.
  */
 export const has = (field: FieldDescriptorProto, key: keyof FieldDescriptorProto): boolean => Object.hasOwn(field, key)
 

@@ -17,8 +17,8 @@ import { checkWire } from './wire.ts'
 /** A registered schema has no file name, so its descriptor gets this name, as in Confluent's clients. */
 const FILE_NAME = 'default'
 /**
- * The work budget for validating a binary Protobuf descriptor, per declaration (a field, for example). It is a rough
- * estimate of the steps that one declaration takes.
+ * A rough estimate of how many steps it takes to validate one declaration, such as a field. The work budget for
+ * validating a binary Protobuf descriptor is this number times MAX_DECLARATIONS.
  */
 const STEPS_PER_DECLARATION = 40
 const META_FILE = 'confluent/meta.proto'
@@ -63,7 +63,7 @@ class Files {
   readonly #declarations = new Declarations()
   /** The loaded files. Each file comes after the files that it imports. */
   readonly #files: FileDescriptorProto[] = []
-  /** For each path, the files that importing it makes visible: the file itself and its public imports. */
+  /** Maps the path of each file to the files that an importer can see: the file itself and its public imports. */
   readonly #exported = new Map<string, readonly string[]>()
 
   constructor(dependencies: readonly Dependency[]) {

@@ -1,8 +1,7 @@
-// In Confluent's wire format, a Protobuf payload begins with "message indexes", which this file reads and writes. They
-// are the path to the message type in its `.proto` file: [1, 0] is the first type nested in the second message. The
-// path is encoded as zigzag varints, its length first.
-// Protobuf generates a hidden nested type for each `map` field. Some serializers count those types and others do not
-// (see `IndexCounting`).
+// This file reads and writes the "message indexes" that begin a Protobuf payload in Confluent's wire format. The
+// indexes form a path to the message type within its `.proto` file: [1, 0] is the first type nested in the second
+// message. The path is encoded as zigzag varints: first the number of indexes, then the indexes. Protobuf generates a
+// hidden nested type for each `map` field. Some serializers count those types and others do not (see `IndexCounting`).
 import type { DescFile, DescMessage } from '@bufbuild/protobuf'
 import { type IndexCounting, ValueError } from '../schema.ts'
 import { isMapEntry, MAX_MESSAGE_NESTING } from './descriptors.ts'
@@ -80,8 +79,9 @@ export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]):
   let candidates = file.messages[first!] ? [file.messages[first!]!] : []
   for (const index of rest) {
     candidates = candidates.flatMap((parent) => childrenAt(parent, index))
-    // If there are too many candidates, drop the middle ones. Most serializers count either all or none of the hidden
-    // types of map fields, which puts the right candidate at one end of the list.
+    // If there are too many candidates, drop the middle ones. Protobuf generates a hidden type for each map field. Most
+    // serializers count either all or none of these types when they compute a message index, so the right candidate is
+    // usually at one end of the list.
     candidates.splice(MAX_CANDIDATES / 2, Math.max(0, candidates.length - MAX_CANDIDATES))
   }
   return candidates

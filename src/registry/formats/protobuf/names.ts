@@ -12,7 +12,7 @@ export type Declaration =
   | { readonly kind: 'enum'; readonly values: ReadonlySet<string> }
   | { readonly kind: 'package' | 'service' | 'extension' | 'member' }
 
-/** The declarations of a file and of all that it imports, by their full names. */
+/** Holds the declarations of a `.proto` file and its imported files, keyed by fully qualified name. */
 export class Declarations {
   readonly #all = new Map<string, Declaration & { readonly files: Set<string> }>()
 

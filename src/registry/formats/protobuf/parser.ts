@@ -113,7 +113,8 @@ class Parser {
     this.#budget.spend()
     const { current, line } = this.#tokens
     // Remember the line number under the declaration's full name, such as `Order.Item`. Skip this if the enclosing
-    // scope's name is too long, since it would be copied for every declaration. Such a schema is rejected later anyway.
+    // scope's name is too long, to avoid copying that name for every declaration. A schema with such a name is rejected
+    // later anyway.
     if (scope.length <= MAX_NAME_LENGTH) this.#lines.set(inScope(scope, current), line)
     return this.#tokens.identifier(`the name of ${what}`)
   }
@@ -360,8 +361,8 @@ class Parser {
 }
 
 /**
- * Returns how much an option counts towards the limit on a schema's declarations. It counts at least double, because it
- * takes several times as long to process as a field.
+ * Returns how much an option counts towards the limit on a schema's declarations. An option takes several times as long
+ * to process as a field, so each option counts as at least two declarations.
  */
 const weightOf = ({ value }: OptionStatement): number => 2 + value.length / 50
 

@@ -31,8 +31,8 @@ export class ProtobufSchema implements Schema {
     // any other, to make sure that it is valid.
     const text = isSerialized(source) ? print(loadFile(source, dependencies)) : source
     const linked = loadFile(text, dependencies)
-    // Leave line numbers out of error messages if the client sent a binary descriptor. They would refer to generated
-    // `.proto` text that the client has never seen.
+    // Leave line numbers out of error messages if the client sent a binary descriptor. The numbers would refer to
+    // generated `.proto` text that the client has never seen.
     this.#linked = text === source ? linked : { ...linked, lines: new Map() }
     this.#file = linked.registry.getFile(linked.file.name)!
     this.text = print(linked)

@@ -19,8 +19,8 @@ interface Side {
 }
 
 /**
- * The type of a single value in a Protobuf field. For example, it is `string` for a `repeated string` field. A map
- * field has two: one for its keys and one for its values.
+ * The type of a single value in a Protobuf field. For example, a `repeated string` field has the value type `string`. A
+ * map field has two such types: one for its keys and one for its values.
  */
 interface ValueType {
   readonly scalar?: number | undefined

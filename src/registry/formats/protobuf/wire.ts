@@ -85,8 +85,8 @@ const UNKNOWN: Layout = { typeName: '', slots: new Map(), required: [] }
 
 class Walk {
   /**
-   * False if the bytes are valid but were probably written for another message type. Two things suggest that: a bool
-   * other than 0 or 1, and an unknown field in a type that allows no extensions.
+   * False if the bytes are valid but were probably written for another message type. There are two signs of such a
+   * mismatch: a bool other than 0 or 1, and an unknown field in a type that allows no extensions.
    */
   isExact = true
   readonly #bytes: Buffer

@@ -1,9 +1,9 @@
 import { type Assignor, type Subscriber, subscribersByTopic } from './assignor.ts'
 
 /**
- * Gives each subscriber of a topic a consecutive range of its partitions. If two topics have the same subscribers and
- * the same partition count, each member gets the same partition numbers in both. Applications that join two topics rely
- * on this.
+ * Splits each topic's partitions into consecutive ranges, one per subscriber. If two topics have the same subscribers
+ * and the same partition count, each member gets the same partition numbers in both topics. Applications that join two
+ * topics rely on this guarantee.
  */
 export const rangeAssignor: Assignor = (members, partitionCounts) => {
   const sorted = members.toSorted(byIdentity)

@@ -3,8 +3,8 @@ import { type Assignor, append, subscribersByTopic } from './assignor.ts'
 
 const NO_OWNER = -1
 /**
- * When members subscribe to different topics, the assignor evens out their load in repeated passes. As in Apache Kafka,
- * it stops after this many.
+ * When members subscribe to different topics, the assignor balances the members' load in repeated passes. This is the
+ * maximum number of passes, and is the same as in Apache Kafka.
  */
 const MAX_PASSES = 16
 
@@ -96,8 +96,8 @@ function assignByLoad(topics: readonly Topic[], loads: number[]): void {
 }
 
 /**
- * Moves partitions of a topic from its most loaded owners to its least loaded subscribers. Returns how many partitions
- * it has moved.
+ * Moves a topic's partitions from the most loaded members to the least loaded members that subscribe to the topic.
+ * Returns the number of partitions moved.
  */
 function balance({ owners, subscribers }: Topic, loads: number[]): number {
   const held = new Map<number, number[]>()
