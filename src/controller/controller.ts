@@ -192,16 +192,6 @@ export class Controller {
     if (!(cause instanceof ProtocolError)) this.#options.onFault(cause)
   }
 
-  /**
-   * Logs the failure of background work, which has no client to report to. A ProtocolError is not logged, since it is
-   * expected when this node loses its leadership. Returns false, so that a periodic task waits for its next interval.
-   */
-  #logFailure(error: unknown): false {
-    if (!(error instanceof ProtocolError))
-      this.#options.logger.error('a background task of the controller failed', { error })
-    return false
-  }
-
   #startPeriodicTasks(): void {
     const { config, isOnlyVoter = false } = this.#options
     const elections = (decide: (image: MetadataImage, config: DecisionConfig) => Elections) => async () => {
@@ -218,8 +208,9 @@ export class Controller {
       return false
     }
     const checkMs = config['broker.session.timeout.ms'] / SESSION_CHECKS
+    // Errors can be dropped here, because DecisionLog logs each unexpected error and makes the controller resign.
     const every = (intervalMs: number, run: () => Promise<boolean>) =>
-      this.#tasks.everyAsync(intervalMs, () => run().catch((error) => this.#logFailure(error)))
+      this.#tasks.everyAsync(intervalMs, () => run().catch(() => false))
     every(checkMs, () => this.#checkSessions(checkMs))
     // A sole voter has no followers, so it does not write NoOpRecords.
     every(isOnlyVoter ? 0 : config['metadata.max.idle.interval.ms'], noOp)
@@ -421,8 +412,7 @@ export class Controller {
   async fenceEndedBroker({ id, epoch }: BrokerImage, askedMs: number): Promise<void> {
     const broker = this.image.cluster.brokers.get(id)
     if (broker?.epoch !== epoch || broker.fenced || this.#sessions.isConnected(id)) return
-    if (!this.#sessions.endStale(broker, askedMs)) return
-    await this.#fence(broker, 'its port refuses connections').catch((error) => this.#logFailure(error))
+    if (this.#sessions.endStale(broker, askedMs)) await this.#fence(broker, 'its port refuses connections')
   }
 
   #fence(broker: BrokerImage, reason: string): Promise<void> {

@@ -1,6 +1,5 @@
 import { EncodeError, ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { encodeMetadataRecord, type MetadataRecord } from '../../protocol/metadata/index.ts'
-import { AssertionFailure } from '../base/assert.ts'
 import type { Offset } from '../base/brand.ts'
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
@@ -87,7 +86,15 @@ export class DecisionLog {
   ): Promise<Response> {
     this.ensureActive()
     this.#options.counters.operationsStarted++
-    const { records, response, mayBeSplit, onAppended } = this.#decide(decide, access)
+    const { log, rules, ignoresCase, config, system } = this.#options
+    const context = { random: system.random, config, rules, ignoresCase, access, nextOffset: log.nextOffset }
+    const response = this.#resignOnError(() => this.#write(decide(context)))
+    await this.#committed(this.#lastAppend)
+    return response
+  }
+
+  /** Appends the records of an operation, and returns the operation's response. */
+  #write<Response>({ records, response, mayBeSplit, onAppended }: Decision<Response>): Response {
     const batches = batchesOf(records)
     // Refuse an operation that is too large, before any of its records are appended. Appending several batches is not
     // atomic, so it is allowed only for operations that set `mayBeSplit`.
@@ -95,25 +102,20 @@ export class DecisionLog {
     if (isRefused) throw new ProtocolError(ErrorCode.POLICY_VIOLATION)
     if (batches.length > 0) this.#lastAppend = this.#append(batches)
     onAppended?.()
-    await this.#committed(this.#lastAppend)
     return response
   }
 
   /**
-   * Calls `decide` to compute an operation's metadata records and response. Errors propagate to the caller. An
-   * unexpected error also makes the controller resign, because its state may now be wrong.
+   * Runs `work`, and rethrows its errors. A ProtocolError is an expected failure. Any other error may have corrupted the
+   * controller's state, so the controller resigns.
    */
-  #decide<Response>(decide: (context: DecisionContext) => Decision<Response>, access: Access): Decision<Response> {
-    const { log, rules, ignoresCase, config, system, logger, onUnexpectedError } = this.#options
+  #resignOnError<Result>(work: () => Result): Result {
     try {
-      return decide({ random: system.random, config, rules, ignoresCase, access, nextOffset: log.nextOffset })
+      return work()
     } catch (error) {
-      // A ProtocolError is an expected failure, and is simply rethrown. An AssertionFailure is also rethrown, and stops
-      // the node if it occurs during a request. Any other error may have corrupted the controller's state, so the
-      // controller resigns.
-      if (error instanceof ProtocolError || error instanceof AssertionFailure) throw error
-      logger.error('unexpected error in the controller; resigning leadership', { error })
-      onUnexpectedError?.()
+      if (error instanceof ProtocolError) throw error
+      this.#options.logger.error('unexpected error in the controller; resigning leadership', { error })
+      this.#options.onUnexpectedError?.()
       throw error
     }
   }

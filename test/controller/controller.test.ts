@@ -122,26 +122,24 @@ t.test('CreateTopics returns REQUEST_TIMED_OUT after timeoutMs, but the topic ma
   t.ok(controller.image.topics.byName.has('a'))
 })
 
-t.test('the controller logs a failure of its background work, but not the loss of its leadership', async (t) => {
-  const system = createMemorySystem(1)
-  const log = new ImmediateLog()
-  const logged: unknown[] = []
-  const logger: Logger = { ...silentLogger, error: (_message, fields) => void logged.push(fields?.error) }
-  const controller = controllerOver(log, { image: clusterOf(2, 3), system, logger })
-  await controller.activate([], false)
-  const broken = new AssertionFailure('impossible')
-  for (const [brokerId, error, expected] of [
-    [2, new ProtocolError(ErrorCode.NOT_CONTROLLER), []],
-    [3, broken, [broken]],
+t.test('the controller logs an unexpected error in a periodic task, and resigns', async (t) => {
+  for (const [error, isUnexpected] of [
+    [new AssertionFailure('impossible'), true],
+    [new TypeError('a bug'), true],
+    [new ProtocolError(ErrorCode.NOT_CONTROLLER), false],
   ] as const) {
+    const system = createMemorySystem(1)
+    const log = new ImmediateLog()
+    const events: unknown[] = []
+    const logger: Logger = { ...silentLogger, error: (_message, fields) => void events.push(fields?.error) }
+    const onUnexpectedError = () => void events.push('resigned')
+    await controllerOver(log, { image: clusterOf(2, 3), system, logger, onUnexpectedError }).activate([], false)
     log.append = () => {
       throw error
     }
     system.time.advance(decisionConfig['metadata.max.idle.interval.ms'])
     await setImmediate()
-    t.strictSame(logged.splice(0), expected, 'in a periodic task')
-    await controller.fenceEndedBroker(controller.image.cluster.brokers.get(brokerId)!, system.clock.monotonicMs())
-    t.strictSame(logged.splice(0), expected, 'while fencing a broker whose process has ended')
+    t.strictSame(events, isUnexpected ? [error, 'resigned'] : [], error.name)
   }
 })
 

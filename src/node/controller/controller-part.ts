@@ -126,8 +126,8 @@ function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role:
     listener: listeners.interBroker || values['inter.broker.listener.name']?.toUpperCase(),
     onRefused: (broker, askedMs) => {
       // If this node is no longer the active controller, it can leave the broker alone, because the next active
-      // controller will check the broker again.
-      if (role.isActive) void role.controller.fenceEndedBroker(broker, askedMs)
+      // controller will check the broker again. Errors are dropped, because the controller logs its own failures.
+      if (role.isActive) role.controller.fenceEndedBroker(broker, askedMs).catch(() => {})
     },
   })
   if (!values['odradek.fast.failover.enable']) return watch
