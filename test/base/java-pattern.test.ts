@@ -54,6 +54,8 @@ t.test('the flag m makes ^ and $ match at each line, but does not change the oth
     ['(?md)^', '|a\r\n|b\n'],
     ['(?md)$', 'a\r|\nb|\n|'],
     ['(?m)^', ''],
+    ['(?m)^', '|a😀b'],
+    ['(?m)$', 'a😀b|'],
     ['(?m)\\A', '|a\nb\rc'],
     ['(?m)\\z', 'a\nb\rc|'],
     ['(?m)\\Z', 'a\nb\rc|'],

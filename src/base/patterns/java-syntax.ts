@@ -156,10 +156,10 @@ class Translator {
     if (token === '\\b' || token === '\\B') return token
     const isStart = token === '^' || token === '\\A'
     if (token.length > 1 || !this.#flags.includes('m')) return isStart ? '^' : '$'
-    const inLine = classOf(complement(this.#lineEnds))
+    const lineEnd = classOf(this.#lineEnds)
     // Java treats CRLF as a single line break, and starts no new line at the end of the text.
     const notInCrlf = this.#flags.includes('d') ? '' : '(?!(?<=\\r)\\n)'
-    return this.#irregular(`(?:${isStart ? `(?<!${inLine})(?!$)` : `(?!${inLine})`}${notInCrlf})`)
+    return this.#irregular(`(?:${isStart ? `(?<=^|${lineEnd})(?!$)` : `(?=${lineEnd}|$)`}${notInCrlf})`)
   }
 
   #group(depth: number): string {
