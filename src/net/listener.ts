@@ -158,7 +158,7 @@ export function portProblem(
   address: HostPort,
 ): string | undefined {
   if (code === 'EADDRINUSE')
-    return `port ${address.port} on ${address.host || 'this machine'} is in use by ${holder ?? 'another program'}. Stop it, or choose another port (port 0 lets the operating system choose)`
+    return `port ${address.port} on ${address.host || 'this machine'} is in use by ${holder ?? 'another program'}. Stop it, or choose another port`
   if (code === 'EACCES')
     return `no permission to listen on ${formatHostPort(address)}; use a port above 1023, or run as a user with more rights`
   return undefined

@@ -430,9 +430,8 @@ function describeBindError(error: NetworkError, { name }: ListenerSpec, address:
     EADDRNOTAVAIL: `listener ${name}: ${address.host} is not an address of this machine`,
     ENOTFOUND: `listener ${name}: the host name ${address.host} cannot be resolved`,
   }
-  return new NetworkError(
-    error.code,
-    portProblem(error, address) ?? texts[error.code] ?? `listener ${name} cannot listen on ${where}: ${error.message}`,
-    error,
-  )
+  const problem =
+    portProblem(error, address) ?? texts[error.code] ?? `listener ${name} cannot listen on ${where}: ${error.message}`
+  const hint = error.code === 'EADDRINUSE' ? ' (port 0 lets the operating system choose)' : ''
+  return new NetworkError(error.code, problem + hint, error)
 }
