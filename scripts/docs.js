@@ -51,21 +51,21 @@ Names, types and defaults are those of Apache Kafka; keys that begin with \`odra
 - Without \`log.dirs\` and \`log.dir\` data is kept in a temporary directory.
 - Keys that Apache Kafka 4 removed, such as \`zookeeper.connect\`, are accepted without effect.
 
-## Broker keys
+## Broker configs
 
 ${keyTable(brokerKeys, false)}
 
-## Broker keys without effect
+## Broker configs without effect
 
 These keys are accepted, and their values are validated. A warning at the start names each that is not at its default.
 
 ${keyTable(brokerKeys, true)}
 
-## Topic keys
+## Topic configs
 
 ${keyTable(topicConfig, false)}
 
-## Topic keys without effect
+## Topic configs without effect
 
 ${keyTable(topicConfig, true)}
 `

@@ -100,7 +100,7 @@ export class Testbed {
     }
   }
 
-  /** Stops each running pair of brokers or clusters whose name is not in `needed`. */
+  /** Stops every pair except the pairs in `needed`. A pair consists of the two systems that are being compared. */
   async keepOnly(needed: readonly (PairName | undefined)[]): Promise<void> {
     for (const [name, pair] of this.#pairs) {
       if (needed.includes(name)) continue

@@ -1,6 +1,6 @@
 // Computes the CRC-32C of a segment file from the checksums that its batches already have, without reading the records
-// again. Checksums can be combined because a CRC is the remainder of a division of polynomials: crc(A followed by B) =
-// crc(A) * x^(number of bits in B) + crc(B).
+// again. A CRC can be treated as a polynomial in x. In arithmetic modulo the CRC-32C polynomial:
+// crc(A followed by B) = crc(A) * x^(number of bits in B) + crc(B).
 import { crc32c } from '../../protocol/checksum.ts'
 import { BatchField, type BatchView } from '../../protocol/records/batch.ts'
 

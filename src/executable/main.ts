@@ -14,8 +14,8 @@ const ENTRY = join('bin', 'odradek.js')
  * unpacked to disk.
  */
 function entryScript(): string {
-  // If this process was started by `child_process.fork`, its first argument is the path of the entry script. The parent
-  // has already unpacked that script, so use the path as it is.
+  // The single executable normally unpacks its scripts to disk first. A child of `child_process.fork` skips that step,
+  // because its first argument is the path of the parent's unpacked entry script.
   const first = process.argv[2]
   // Remove the script's path from `process.argv`, so that it is not parsed as a command-line argument.
   if (process.send !== undefined && first !== undefined && isAbsolute(first) && first.endsWith(ENTRY))

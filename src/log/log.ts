@@ -402,9 +402,9 @@ export class Log {
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
-      // A gap in the offsets may mean that compaction has removed tombstones. Remember the end offset of these batches.
-      // If this replica becomes leader, it needs to know that any follower behind that offset may have missed the
-      // tombstones (ADR 14).
+      // If the fetched batches skip offsets, compaction on the leader may have removed tombstones there. Remember where
+      // the batches end. If this replica becomes leader, it must know that a follower behind that offset may have
+      // missed the tombstones (ADR 14).
       if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })

@@ -177,7 +177,7 @@ export const topicConfig = configTable({
     max: MAX_ARRAY_BYTES,
     synonyms: ['max.decompressed.message.bytes'],
     update: 'cluster-wide',
-    doc: 'Size of the largest accepted record of a compressed batch, in bytes after decompression.',
+    doc: 'Maximum size of each record in a compressed batch, in bytes after decompression.',
   }),
   'min.cleanable.dirty.ratio': double({
     default: 0.5,

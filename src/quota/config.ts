@@ -11,7 +11,11 @@ export const quotaConfig = configTable({
     min: 1,
     doc: 'Number of time windows over which the rates of clients are measured.',
   }),
-  'quota.window.size.seconds': int({ default: 1, min: 1, doc: 'Seconds of each window of quota.window.num.' }),
+  'quota.window.size.seconds': int({
+    default: 1,
+    min: 1,
+    doc: 'Length in seconds of a window in which the rate is measured. quota.window.num sets the number of windows.',
+  }),
   'controller.quota.window.num': int({
     default: 11,
     min: 1,
@@ -20,7 +24,7 @@ export const quotaConfig = configTable({
   'controller.quota.window.size.seconds': int({
     default: 1,
     min: 1,
-    doc: 'Seconds of each window of controller.quota.window.num.',
+    doc: 'Length in seconds of a window in which the rate is measured. controller.quota.window.num sets the number of windows.',
   }),
   'max.connection.creation.rate': int({
     default: UNLIMITED_RATE,

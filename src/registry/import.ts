@@ -90,9 +90,8 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // The second argument says whether the numbers in the schema's text are exact. Other registries may round numbers, so
-  // pass true only for a schema exported from Odradek. Such a schema is recognized by its GUID, which equals its
-  // fingerprint.
+  // Other registries may round the numbers in a schema, such as default values. So only a schema exported from Odradek
+  // is marked as having exact numbers. Odradek's schemas have their fingerprint as their GUID.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   // The imported version keeps its original GUID.
   return { key, value: { ...value, guid, deleted } }

@@ -110,7 +110,7 @@ export const replicaConfig = configTable({
   'alter.log.dirs.replication.quota.window.size.seconds': int({
     default: 1,
     min: 1,
-    doc: 'Length in seconds of each window of alter.log.dirs.replication.quota.window.num.',
+    doc: 'Length in seconds of a window in which the rate is measured. alter.log.dirs.replication.quota.window.num sets the number of windows.',
   }),
   'replication.quota.window.num': int({
     default: 11,
@@ -120,7 +120,7 @@ export const replicaConfig = configTable({
   'replication.quota.window.size.seconds': int({
     default: 1,
     min: 1,
-    doc: 'Length in seconds of each window of replication.quota.window.num.',
+    doc: 'Length in seconds of a window in which the rate is measured. replication.quota.window.num sets the number of windows.',
   }),
   'transaction.partition.verification.enable': boolean({
     default: true,

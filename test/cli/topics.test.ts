@@ -105,7 +105,7 @@ t.test('topics', async (t) => {
   })
 
   t.test(
-    'topics truncate deletes nothing if an offset or time option has no value, the offset is beyond the end of the log, or the time is in the future',
+    'the truncate command deletes nothing if an offset or time option has no value, the offset is beyond the end of the log, or the time is in the future',
     async (t) => {
       await printed('create', 'slips:2')
       await broker.produce('slips', 0, batchOf(['a', 'b']))

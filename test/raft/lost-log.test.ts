@@ -101,7 +101,7 @@ for (const end of ['crash', 'shutdown'] as const) {
   )
 }
 
-t.test('a voter that has fetched its lost log again can be elected', async (t) => {
+t.test('a voter that has lost its log can be elected once it has caught up', async (t) => {
   const { sim, leader, behind, replaced } = quorumDuringRefetch()
   sim.until('the whole log', () => !replaced.raft.mayHaveLostLog)
   leader.crash()

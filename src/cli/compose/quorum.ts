@@ -15,8 +15,8 @@ export function formQuorum(brokers: readonly Service[]): void {
   const port = freePort(FIRST_CONTROLLER_PORT, brokers)
   const voters = brokers.map(({ name }, index) => `${ids[index]}@${name}:${port}`).join()
   for (const [index, broker] of brokers.entries()) {
-    // The added controller listener must use PLAINTEXT, which is the default on an all-PLAINTEXT broker. On a broker
-    // with TLS or SASL, the protocol must be set explicitly in listener.security.protocol.map.
+    // The new controller listener always uses PLAINTEXT. If the broker has TLS or SASL listeners, Kafka does not assume
+    // PLAINTEXT, so listener.security.protocol.map must name it.
     const protocols =
       broker.setting('listener.security.protocol.map') ?? (hasTlsOrSasl(broker) ? ownProtocols(broker) : undefined)
     if (broker.setting('broker.id') !== ids[index]) broker.unset((key) => key === 'broker.id')

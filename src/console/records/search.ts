@@ -19,8 +19,8 @@ import { PartitionScan } from './partition-scan.ts'
  */
 const FILTERED_MS = 250
 /**
- * The time limit for a search without a filter, which normally finishes much sooner. The limit is generous, because the
- * results can be merged in timestamp order only after every partition has been read.
+ * The time limit for a search without a filter. The limit is generous: if a search ended before it had read every
+ * partition, its results would not be in timestamp order.
  */
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10

@@ -38,7 +38,7 @@ export const transactionConfig = configTable({
   'transaction.state.log.min.isr': int({
     default: 2,
     min: 1,
-    doc: 'min.insync.replicas of the transaction topic. With fewer replicas all of them must be in sync.',
+    doc: 'min.insync.replicas of the transaction topic. If the topic has fewer replicas than this, all of them must be in sync.',
   }),
   'transaction.state.log.num.partitions': int({
     default: 50,

@@ -49,8 +49,8 @@ const MAX_OFFSETS = 2 ** 31 - 1
  */
 export class Compaction {
   /**
-   * Returns whether the tombstones and transaction markers below `end` may be removed now. A leader first waits for all
-   * recently active followers to replicate up to `end`.
+   * Returns whether the tombstones and transaction markers below `end` may be removed now. By default they may. On a
+   * leader, the result is false until all recently active followers have replicated up to `end`.
    */
   mayPurge: (end: number) => boolean = () => true
   readonly #log: LogState

@@ -121,9 +121,9 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
   })
-  // Save how this client numbers Protobuf message types, because that numbering is needed to decode the client's
-  // records (see index-counting.ts). Some clients never register a schema, so a lookup may be the only chance to learn
-  // the numbering. The response does not wait for the write.
+  // Clients differ in how they compute the message indexes in Protobuf records (see index-counting.ts). Store this
+  // client's method, so that its records can be decoded. This request may be the only chance, since some clients never
+  // register a schema. The response does not wait for the write.
   if (note(state).records.length > 0) call.store.write(note).catch(() => {})
   return versionJson(await formatted(state, found, call))
 }

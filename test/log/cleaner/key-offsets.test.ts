@@ -44,24 +44,21 @@ t.test("if the same key is added twice, the cleaner's offset map keeps only the 
   t.equal(keys.count, 2)
 })
 
-t.test(
-  "the cleaner's table of keys and offsets detects offset ranges in which every record has a newer record with the same key",
-  async (t) => {
-    const keys = new KeyOffsets({ records: 100, maxBytes: 1_000_000, loadFactor: 0.9 }, SECRET)
-    for (let offset = 1000; offset < 1100; offset++) keys.set(offset, Buffer.from(offset === 1040 ? 'once' : 'often'))
-    const ranges = [
-      [990, 999],
-      [1000, 1031],
-      [1032, 1047],
-      [1048, 1095],
-      [1090, 1099],
-    ] as const
-    t.same(
-      ranges.map(([first, last]) => keys.mayHaveNewest(first, last)),
-      [true, false, true, false, true],
-    )
-  },
-)
+t.test("the cleaner's key table can tell when all records in an offset range have been superseded", async (t) => {
+  const keys = new KeyOffsets({ records: 100, maxBytes: 1_000_000, loadFactor: 0.9 }, SECRET)
+  for (let offset = 1000; offset < 1100; offset++) keys.set(offset, Buffer.from(offset === 1040 ? 'once' : 'often'))
+  const ranges = [
+    [990, 999],
+    [1000, 1031],
+    [1032, 1047],
+    [1048, 1095],
+    [1090, 1099],
+  ] as const
+  t.same(
+    ranges.map(([first, last]) => keys.mayHaveNewest(first, last)),
+    [true, false, true, false, true],
+  )
+})
 
 t.test(
   "the cleaner's offset map tells two keys apart even if they have the same MurmurHash3 hash (x86, 128 bits, seed 0)",

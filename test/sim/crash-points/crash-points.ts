@@ -18,7 +18,10 @@ export interface CrashPointsOutcome {
   readonly crashPoints: number
 }
 
-/** A copy of the disk at one moment, with the log directory that the cluster's metadata assigns to each replica. */
+/**
+ * The state at a simulated crash. `disk` is a copy of the disk. `assigned` lists each replica's log directory,
+ * according to the cluster metadata.
+ */
 interface CrashPoint {
   readonly disk: MemoryDisk
   readonly operation: string

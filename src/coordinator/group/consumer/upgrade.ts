@@ -30,8 +30,8 @@ export const unstoredGroup = (env: GroupEnvironment, groupId: string): ConsumerG
   new ConsumerGroup(groupId, new Timeline(), env.topics)
 
 /**
- * Converts a classic group to a consumer group with the same members. Returns a change that holds the records of the
- * conversion, to which the caller can add more records. Returns a refusal if the group cannot be converted.
+ * Converts a classic group to a consumer group with the same members. Returns a GroupChange with the records to write;
+ * the caller can add more records. Returns a refusal if the group cannot be converted.
  */
 export function upgrade(env: GroupEnvironment, classic: ClassicGroup): GroupChange | Refusal {
   const { groupId, generationId } = classic

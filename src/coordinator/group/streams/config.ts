@@ -84,7 +84,7 @@ export const streamsConfig = {
     default: 60000,
     min: 1,
     internal: true,
-    doc: 'Milliseconds between two reports of a member of a streams group about the offsets of its tasks.',
+    doc: 'How often a member of a streams group reports the offsets of its tasks, in milliseconds.',
   }),
   'group.streams.min.task.offset.interval.ms': int({
     default: 15000,
