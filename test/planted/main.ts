@@ -43,7 +43,8 @@ try {
     copy,
     bugs.flatMap(({ tests }) => tests),
   )
-  if (status !== 0) throw new Error(`the tests fail even without a planted bug:\n${stdout}${stderr}`)
+  if (status !== 0)
+    throw new Error(`the tests fail even without a planted bug:\n${stdout.replace(/^ok .*\n/gm, '')}${stderr}`)
   const caught = bugs.filter((bug) => isCaught(copy, bug)).length
   console.log(`${caught} of ${bugs.length} planted bugs were caught`)
   process.exitCode = caught === bugs.length ? 0 : 1
