@@ -6,7 +6,7 @@ interface Pending {
   timer: Timer
 }
 
-/** One adjustment of the wall clock: from the real time `sinceMs` on, the clock is ahead by `aheadMs`. */
+/** One adjustment of the wall clock: after the real time `sinceMs`, the clock is ahead by `aheadMs`. */
 interface Step {
   readonly sinceMs: number
   readonly aheadMs: number
@@ -51,8 +51,9 @@ export class ClockShift {
     if (!keepSessions) this.monotonicAheadMs.sessions += ms
   }
 
+  /** Returns how far the clock was ahead at a real time. The millisecond of a jump counts as before the jump. */
   aheadAt(realMs: number): number {
-    return this.steps.findLast(({ sinceMs }) => sinceMs <= realMs)!.aheadMs
+    return this.steps.findLast(({ sinceMs }) => sinceMs < realMs)!.aheadMs
   }
 }
 

@@ -4,6 +4,7 @@ import { AdjustableTime, ClockShift, REAL_TIME } from '../base/adjustable-time.t
 import { type Logger, silentLogger } from '../base/logger.ts'
 import { OrderedTasks } from '../base/ordered-tasks.ts'
 import type { System } from '../base/ports.ts'
+import { endOfTurn } from '../base/time.ts'
 import type { NodeHooks } from '../node/hooks.ts'
 import type { NodeComponents } from '../node/node-components.ts'
 import { ActivityLog } from './activity.ts'
@@ -152,9 +153,14 @@ export class Instruments {
     }
   }
 
-  #advance(ms: number, keepSessions: boolean): void {
-    this.#shift.add(ms, this.#system.clock.wallMs(), keepSessions)
+  async #advance(ms: number, keepSessions: boolean): Promise<void> {
+    const { clock, timers } = this.#system
+    const realMs = clock.wallMs()
+    this.#shift.add(ms, realMs, keepSessions)
     for (const [system, times] of this.#times) if (system.alive !== false) for (const time of times) time.runDue()
+    // Only its timestamp shows whether a record was written before or after the jump. Wait for the next millisecond, so
+    // that the test's next record gets a later timestamp.
+    while (clock.wallMs() === realMs) await endOfTurn(timers)
   }
 
   async #reset(): Promise<void> {

@@ -18,7 +18,7 @@ const SETTLED_WITHIN_MS = 2000
 
 interface SettableTime {
   wallMs(): number
-  advance(ms: number, keepSessions: boolean): void
+  advance(ms: number, keepSessions: boolean): Promise<void>
 }
 
 export function testClock(view: ClusterView, time: SettableTime): TestClock {
@@ -30,7 +30,7 @@ export function testClock(view: ClusterView, time: SettableTime): TestClock {
       checkOptionNames(options, ['keepSessions'])
       const ms = millisecondsOf(duration)
       if (time.wallMs() + ms > LAST_MS) throw new RangeError('a clock can be set forward to the end of the year 9999')
-      time.advance(ms, options.keepSessions ?? false)
+      await time.advance(ms, options.keepSessions ?? false)
       if (view.nodes().length === 0) return
       const nowMs = time.wallMs()
       await view.waits.atMost(SETTLED_WITHIN_MS, () => !hasExpiringTransaction(view, nowMs) && isReplicated(view))

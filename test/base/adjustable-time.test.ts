@@ -41,6 +41,7 @@ t.test(
     real.advance(10)
     const after = real.wallMs()
     t.equal(time.ageMs(before - 5), 8015)
+    t.equal(time.ageMs(before), 8010, 'a timestamp from the millisecond of the advance')
     t.equal(time.ageMs(after), 0)
     t.equal(time.ageMs(ofBroker), 10)
     real.advance(1)

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { until } from '../until.ts'
-import { QUICK, start } from './setup.ts'
+import { QUICK, start, valuesOf } from './setup.ts'
 
 t.test(
   'if a producer writes to two topics and gets injected errors for one of them, it retries and both writes succeed',
@@ -47,6 +47,24 @@ t.test(
     await until(() => values.length >= 3)
     await consumer.disconnect()
     t.same(values, ['a', 'b', 'c'])
+  },
+)
+
+t.test(
+  'clock.advance() ages a record written just before the call, but not a record written just after it',
+  async (t) => {
+    const config = { 'retention.ms': 3_600_000 }
+    const { broker } = await start(t, { before: { config }, after: { config } })
+    // The test repeats, so that some timestamps fall into the same millisecond as the call.
+    for (let round = 0; round < 50; round++) {
+      await broker.produce('before', ['old'])
+      await broker.clock.advance('2h')
+      t.same(await broker.messages('before'), [])
+      await broker.clock.advance('2h')
+      await broker.produce('after', ['new'])
+      await broker.clock.advance('1m')
+      t.same(valuesOf(await broker.messages('after')), ['new'])
+    }
   },
 )
 
