@@ -157,6 +157,7 @@ export class Client {
   readonly #connections = new Map<string, Promise<Connection>>()
   #brokers = new Map<number, HostPort>()
   #allTopics: { readonly version: number; readonly topics: Promise<TopicMetadata[]> } | undefined
+  #isClosed = false
 
   private constructor(system: System, bootstrap: Transport, open: Open, options: Settings) {
     this.system = system
@@ -287,6 +288,9 @@ export class Client {
   }
 
   async #connection(nodeId: number, key: string): Promise<Connection> {
+    // Unfinished work may still use a closed client. A connection opened now would never be closed, and would keep the
+    // process alive.
+    if (this.#isClosed) throw new ClientError('The connection to the cluster has been closed.')
     const address = this.#brokers.get(nodeId)
     if (!address) throw new ClientError(`Broker ${nodeId} is not available.`, ErrorCode.BROKER_NOT_AVAILABLE)
     const known = this.#connections.get(key)
@@ -371,6 +375,7 @@ export class Client {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
     const connections = await Promise.allSettled(this.#connections.values())
     for (const connection of connections) if (connection.status === 'fulfilled') connection.value.close()
     this.#bootstrap.close()
