@@ -1,0 +1,157 @@
+import { BATCH_OVERHEAD, BatchField, BatchView } from '../../../protocol/records/batch.ts'
+import { eachBatch, findBatch, headerAt, type Reading } from '../disk-reader.ts'
+
+/** The bytes [from, to) of a segment file, which hold no valid batch, and the offsets [start, end) that they replace. */
+export interface Stretch {
+  readonly from: number
+  readonly to: number
+  readonly start: number
+  readonly end: number
+}
+
+export interface ScanBounds {
+  readonly sizeBytes: number
+  readonly baseOffset: number
+  /** The offset that no record of the segment reaches, if it is known. */
+  readonly endOffset?: number | undefined
+  /** Judges a gap before the last batch, whose base offset no later batch confirms. By default the gap is accepted. */
+  readonly acceptsLastGap?: ((expected: number, batch: BatchView) => boolean) | undefined
+}
+
+export interface Scan {
+  /** The damage that has a valid batch behind it. */
+  readonly stretches: readonly Stretch[]
+  /** The position after the last valid batch. Later bytes are a torn write, preallocated space or damage. */
+  readonly endPosition: number
+  /** The offset after the last valid batch. */
+  readonly endOffset: number
+}
+
+/** Receives a valid batch. `following` is the next batch of the file whose checksum is right. */
+export type BatchVisitor = (batch: BatchView, position: number, following: BatchView | undefined) => void
+
+/** Index entries store offsets relative to the segment's base offset, in 31 bits. */
+const MAX_OFFSETS = 2 ** 31
+const SEARCH_WINDOW_BYTES = 1024 * 1024
+/** How often a search verifies bytes that only look like a batch. Each try may read the rest of the file. */
+const MAX_FALSE_HEADERS = 256
+
+/** Verifies every batch of a segment file, and continues behind damage. The runner must not reuse its buffers. */
+export function* scanSegment(bounds: ScanBounds, visit: BatchVisitor = () => {}): Reading<Scan> {
+  const { sizeBytes } = bounds
+  const order = new OffsetOrder(bounds, visit)
+  for (let at = 0; at < sizeBytes; ) {
+    at = yield* eachBatch(at, sizeBytes, (batch, position) => {
+      if (!batch.verifyCrc()) return false
+      order.add(batch, position)
+      return true
+    })
+    if (at < sizeBytes) at = yield* findValidBatch(at, sizeBytes, order)
+  }
+  return order.finish()
+}
+
+/** Checks base offsets, which the checksum omits. A batch is valid once the batch after it has not contradicted it. */
+class OffsetOrder {
+  readonly #bounds: ScanBounds
+  readonly #visit: BatchVisitor
+  readonly #stretches: Stretch[] = []
+  #endPosition = 0
+  #endOffset: number
+  #hasGaps = false
+  #pending: { batch: BatchView; position: number } | undefined
+
+  constructor(bounds: ScanBounds, visit: BatchVisitor) {
+    this.#bounds = bounds
+    this.#visit = visit
+    this.#endOffset = bounds.baseOffset
+  }
+
+  fits({ baseOffset, lastOffset }: BatchView): boolean {
+    const limit = Math.min(this.#bounds.baseOffset + MAX_OFFSETS, this.#bounds.endOffset ?? Number.POSITIVE_INFINITY)
+    return baseOffset >= this.#endOffset && lastOffset >= baseOffset && lastOffset < limit
+  }
+
+  add(batch: BatchView, position: number): void {
+    if (!this.fits(batch)) return
+    const before = this.#pending?.batch
+    if (before !== undefined && batch.baseOffset < before.nextOffset) {
+      // The two batches overlap. If the earlier one cannot have been lower, the later one is wrong. If the earlier one
+      // exactly fills the gap before the later one, it is wrong itself. Otherwise neither can be trusted.
+      const earliest = this.#endOffset + before.lastOffsetDelta + 1
+      if (batch.baseOffset < earliest) return
+      this.#pending = undefined
+      if (batch.baseOffset > earliest) return
+    }
+    this.#confirm(batch)
+    this.#pending = { batch, position }
+  }
+
+  #confirm(following: BatchView | undefined): void {
+    if (this.#pending === undefined) return
+    const { batch, position } = this.#pending
+    if (position > this.#endPosition)
+      this.#stretches.push({ from: this.#endPosition, to: position, start: this.#endOffset, end: batch.baseOffset })
+    else if (batch.baseOffset > this.#endOffset) this.#hasGaps = true
+    this.#visit(batch, position, following)
+    this.#endPosition = position + batch.sizeInBytes
+    this.#endOffset = batch.nextOffset
+  }
+
+  finish(): Scan {
+    const last = this.#pending
+    const isOnlyGap = last?.position === this.#endPosition && last.batch.baseOffset > this.#endOffset && !this.#hasGaps
+    if (!isOnlyGap || (this.#bounds.acceptsLastGap?.(this.#endOffset, last.batch) ?? true)) this.#confirm(undefined)
+    return { stretches: this.#stretches, endPosition: this.#endPosition, endOffset: this.#endOffset }
+  }
+}
+
+/** Returns the position of the first valid batch after the invalid bytes at `broken`, or `size` if there is none. */
+function* findValidBatch(broken: number, size: number, order: OffsetOrder): Reading<number> {
+  const header = headerAt(yield { position: broken, length: Math.min(BATCH_OVERHEAD, size - broken) }, 0)
+  const claimedEnd = header !== undefined && order.fits(header) ? broken + header.sizeInBytes : broken
+  let falseHeaders = 0
+  for (let at = broken; falseHeaders < MAX_FALSE_HEADERS; falseHeaders++) {
+    at = yield* findHeader(at + 1, size, order)
+    // The search does not recognize messages of the old formats.
+    if (at > claimedEnd && claimedEnd > broken && (yield* isValidAt(claimedEnd, size))) return claimedEnd
+    if (at === size) return size
+    if (!(yield* isValidAt(at, size))) continue
+    if (at >= claimedEnd || (yield* isOutside(broken, at, size))) return at
+  }
+  return claimedEnd > broken ? Math.min(claimedEnd, size) : size
+}
+
+function* findHeader(from: number, size: number, order: OffsetOrder): Reading<number> {
+  for (let position = from; position + BATCH_OVERHEAD <= size; position += SEARCH_WINDOW_BYTES) {
+    const window = yield { position, length: Math.min(SEARCH_WINDOW_BYTES + BATCH_OVERHEAD, size - position) }
+    for (let magic = window.indexOf(2, BatchField.MAGIC); magic >= 0; magic = window.indexOf(2, magic + 1)) {
+      const at = magic - BatchField.MAGIC
+      if (at + BATCH_OVERHEAD > window.length) break
+      const batch = order.fits(new BatchView(window, at, BATCH_OVERHEAD)) ? headerAt(window, at) : undefined
+      if (batch === undefined || position + batch.end > size) continue
+      if (batch.recordCount >= 0 && batch.recordCount <= batch.lastOffsetDelta + 1) return position + at
+    }
+  }
+  return size
+}
+
+/** Returns whether a whole batch with the right checksum begins at `position` and ends by `size`. */
+export function* isValidAt(position: number, size: number): Reading<boolean> {
+  const length = (yield* findBatch(position, size, () => true))?.batch.sizeInBytes
+  return length !== undefined && (yield* hasChecksum(position, length))
+}
+
+function* hasChecksum(position: number, length: number): Reading<boolean> {
+  const bytes = yield { position, length }
+  return bytes.length === length && new BatchView(bytes, 0, length).verifyCrc()
+}
+
+/**
+ * Judges a valid batch at `found` that lies within the length that the broken batch claims. Either that length is
+ * wrong, or a record of the broken batch has a batch as its value, which must not become a part of the log.
+ */
+function* isOutside(broken: number, found: number, size: number): Reading<boolean> {
+  if (found - broken >= BATCH_OVERHEAD && (yield* hasChecksum(broken, found - broken))) return true
+  return (yield* findBatch(found, size, (batch, position) => position + batch.sizeInBytes === size)) !== undefined
+}
