@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
@@ -7,6 +7,7 @@ import { ErrorCode } from '../protocol/errors.ts'
 import { startBroker } from '../src/library/start-broker.ts'
 import { startCluster } from '../src/library/start-cluster.ts'
 import { runCommand } from './cli/command.ts'
+import { loadedLines } from './released/loaded.ts'
 import { Reader } from './released/reader.ts'
 import { RELEASES, readReleaseFile, releasedLines } from './released/releases.ts'
 import { stateOf } from './released/state.ts'
@@ -40,6 +41,16 @@ interface Expected {
  */
 const METADATA_VERSIONS: Readonly<Record<string, number>> = { '91ba7a0': 30, '296460b': 30 }
 const CURRENT_METADATA_VERSION = 33
+/** The archive with the output of `odradek dump`. All other archives hold data directories. */
+const DUMP = 'dump.tar.gz'
+
+/** Unpacks an archive of a release for the duration of a test, and returns the directory that was in it. */
+function unpack(t: Test, folder: string, archive: string): string {
+  const home = mkdtempSync(join(tmpdir(), 'odradek-released-'))
+  t.teardown(() => rmSync(home, { recursive: true, force: true }))
+  execFileSync('tar', ['-xzf', join(folder, archive), '-C', home])
+  return join(home, archive.replace('.tar.gz', ''))
+}
 
 /** Starts a cluster if `dataDir` contains `node-N` folders, and a single broker otherwise. */
 async function start(dataDir: string, schemaRegistry: boolean) {
@@ -92,16 +103,13 @@ async function switchConsumerProtocolOn(t: Test, port: number, release: string, 
 t.ok(RELEASES.size > 0, 'there are data directories of a release')
 
 for (const [release, folder] of RELEASES) {
-  for (const archive of readdirSync(folder).filter((name) => name.endsWith('.tar.gz'))) {
+  for (const archive of readdirSync(folder).filter((name) => name.endsWith('.tar.gz') && name !== DUMP)) {
     t.test(
       `the current broker serves all data in a data directory written by release ${release} (${archive})`,
       async (t) => {
         const expected = JSON.parse(readReleaseFile(folder, 'expected.json')) as Expected
         const state = releasedLines('state.txt', [folder]).sort()
-        const home = mkdtempSync(join(tmpdir(), 'odradek-released-'))
-        t.teardown(() => rmSync(home, { recursive: true, force: true }))
-        execFileSync('tar', ['-xzf', join(folder, archive), '-C', home])
-        const dataDir = join(home, archive.replace('.tar.gz', ''))
+        const dataDir = unpack(t, folder, archive)
         for (const run of ['first start', 'second start']) {
           const { port, schemaRegistryUrl, stop } = await start(dataDir, state.length > 0)
           t.teardown(stop)
@@ -114,4 +122,13 @@ for (const [release, folder] of RELEASES) {
       },
     )
   }
+}
+
+for (const [release, folder] of [...RELEASES].filter(([, folder]) => existsSync(join(folder, DUMP)))) {
+  t.test(`a dump of release ${release} loads with its records, committed offsets and schemas`, async (t) => {
+    const broker = await startBroker({ load: unpack(t, folder, DUMP), schemaRegistry: true })
+    t.teardown(() => broker.stop())
+    const expected = readReleaseFile(folder, 'dump.txt').trim().split('\n')
+    t.strictSame(await loadedLines(new Reader(broker.port), broker.schemaRegistryUrl!), expected)
+  })
 }
