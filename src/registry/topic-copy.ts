@@ -139,9 +139,13 @@ export class TopicCopy {
 
   async #readOnce(copy: Copy, refusesGaps: boolean): Promise<boolean> {
     const { topic, slicer } = this.#options
-    const bytes = await topic.read({ topicId: copy.topicId!, offset: copy.offset }, refusesGaps ? copy.lastEpoch : -1)
+    const read = () => topic.read({ topicId: copy.topicId!, offset: copy.offset }, refusesGaps ? copy.lastEpoch : -1)
+    let bytes = await read()
+    // A leader that sends straight from its file verifies checksums only if a read is repeated.
+    if (bytes !== undefined && ![...batches(bytes)].every((batch) => batch.verifyCrc())) bytes = await read()
     if (bytes === undefined) return false
     for (const batch of batches(bytes)) {
+      batch.ensureValid()
       const isWhole = batch.baseOffset === copy.offset && batch.recordCount === batch.nextOffset - copy.offset
       if (refusesGaps && !isWhole) return false
       await slicer.run(() => this.#replay(copy, batch))

@@ -175,3 +175,16 @@ t.test('when _schemas is deleted, schema ids restart at 1 only if expectDeletion
   t.equal(node.warnings.length, 1)
   t.match(node.warnings[0], '_schemas was deleted')
 })
+
+t.test('a node serves nothing of a _schemas topic with a wrong checksum, and all of it after a repair', async (t) => {
+  const topic = new MemoryTopic()
+  const [writer, reader] = [nodeOf(topic), nodeOf(topic)]
+  await writer.add('first', 1)
+  await writer.add('second', 2)
+  const intact = topic.batches[1]!
+  topic.batches[1] = Buffer.from(intact.toString('latin1').replaceAll('second', 'recond'), 'latin1')
+  await t.rejects(reader.subjects(), /_schemas cannot be read: wrong checksum/)
+  await t.rejects(reader.add('third', 3), /is not stored/)
+  topic.batches[1] = intact
+  t.same(await reader.subjects(), ['first', 'second'])
+})

@@ -1,7 +1,7 @@
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
+import { corrupt } from '../../../protocol/records/failures.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
-import { assert } from '../../base/assert.ts'
 import type { EncodedRecord, TransactionalProducer } from './ports.ts'
 
 /** The default of max.message.bytes, which applies to the coordinators' internal topics. */
@@ -51,11 +51,12 @@ const COMMIT_MARKER = 1
 
 /**
  * Yields the batches in a buffer.
- * @throws DecodeError if the bytes are damaged
+ * @throws ProtocolError or DecodeError if the bytes are damaged
  */
 export function* readBatches(buffer: Buffer): Generator<LoadedBatch, void, undefined> {
   for (const batch of batches(buffer)) {
-    assert(batch.magic === 2, `the coordinator topic has a batch of magic ${batch.magic}, expected 2`)
+    if (batch.magic !== 2) throw corrupt(`the coordinator topic has a batch of magic ${batch.magic}, expected 2`)
+    batch.ensureValid()
     yield batch.isControl ? controlBatch(batch) : dataBatch(batch)
   }
 }

@@ -20,8 +20,7 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   }
 
   isElected(partition: number): boolean {
-    const status = this.#shards.get(partition)?.status
-    return status === 'loading' || status === 'active'
+    return this.#shards.get(partition)?.isElected ?? false
   }
 
   onElection(partition: number, leaderEpoch: number): Promise<void> {
@@ -72,12 +71,12 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   }
 
   /**
-   * Yields each partition of the internal topic that this node is loading or serving. `availability` is NONE if the
+   * Yields each partition of the internal topic that this node leads. `availability` is NONE if the
    * partition is being served, and otherwise the error code that its requests get.
    */
   *shards(): Iterable<{ partition: number; availability: ErrorCode }> {
-    for (const { partition, availability, status } of this.#shards.values()) {
-      if (status === 'loading' || status === 'active') yield { partition, availability }
+    for (const { partition, availability, isElected } of this.#shards.values()) {
+      if (isElected) yield { partition, availability }
     }
   }
 

@@ -1,7 +1,7 @@
 import { EncodeError, ErrorCode } from '../../../protocol/errors.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import type { Logger } from '../../base/logger.ts'
-import type { Clock, Timers } from '../../base/time.ts'
+import type { Clock, Timer, Timers } from '../../base/time.ts'
 import { endOfTurn } from '../../base/time.ts'
 import { encodeBatch, readBatches } from './batches.ts'
 import type {
@@ -24,13 +24,13 @@ import { WriteQueue } from './write-queue.ts'
  * - initial: this node has not led the partition yet
  * - loading: the log is being replayed
  * - active: requests are served
- * - failed: the log could not be replayed
+ * - failed: the log could not be replayed, and another attempt is scheduled
  * - closed: another node leads the partition, or this node stops
  *
  * Transitions: initial -> loading; loading -> active, failed, closed; active -> loading (reload), closed;
  * failed -> loading, closed; closed -> loading.
  */
-export type ShardStatus = 'initial' | 'loading' | 'active' | 'failed' | 'closed'
+type ShardStatus = 'initial' | 'loading' | 'active' | 'failed' | 'closed'
 
 /**
  * The services, such as timers and record writing, that the runtime gives a coordinator for one partition of its
@@ -79,6 +79,8 @@ interface Life<State, Record> {
 
 /** Number of replayed bytes after which loading yields to the event loop. */
 const LOAD_SLICE_BYTES = 1 << 20
+/** The delay before a failed load is repeated. It doubles with each failure in a row. */
+const RETRY_MS = { first: 100, longest: 5000 }
 
 /**
  * Manages one partition of a coordinator's internal topic: it loads the partition's records into in-memory state, and
@@ -92,14 +94,17 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   #life: Life<State, Record> | undefined
   /** Resolves when the most recent attempt to load the partition's records into memory has ended. */
   #loading: Promise<void> = Promise.resolve()
+  /** The last failed load, until a load succeeds or the leadership ends. */
+  #failure: { readonly message: string; readonly delayMs: number; readonly retry: Timer } | undefined
 
   constructor(partition: number, options: ShardOptions<State, Record>) {
     this.partition = partition
     this.#options = options
   }
 
-  get status(): ShardStatus {
-    return this.#status
+  /** Whether this node leads the partition, even if it cannot serve it yet. */
+  get isElected(): boolean {
+    return this.#status !== 'initial' && this.#status !== 'closed'
   }
 
   /**
@@ -107,6 +112,7 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
    */
   get availability(): ErrorCode {
     if (this.#status === 'active') return ErrorCode.NONE
+    if (this.#status === 'failed') return ErrorCode.COORDINATOR_NOT_AVAILABLE
     return this.#status === 'loading' ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR
   }
 
@@ -141,6 +147,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
     }
     if (this.#status === 'closed') return
     this.#status = 'closed'
+    this.#failure?.retry.cancel()
+    this.#failure = undefined
     this.#end(ErrorCode.NOT_COORDINATOR)
   }
 
@@ -267,6 +275,7 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   async #load(): Promise<void> {
+    this.#failure?.retry.cancel()
     const life = this.#begin()
     this.#life = life
     this.#status = 'loading'
@@ -286,19 +295,30 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
         if (this.#life !== life) return
       }
     } catch (error) {
-      if (this.#life !== life) return
-      logger.error('coordinator partition failed to load', { partition: this.partition, error })
-      this.#status = 'failed'
-      this.#end(ErrorCode.NOT_COORDINATOR)
+      if (this.#life === life) this.#fail(error as Error)
       return
     }
     if (this.#life !== life) return
+    if (this.#failure) logger.info('coordinator partition loaded after a failure', { partition: this.partition })
+    this.#failure = undefined
     this.#status = 'active'
     life.state.loaded()
     if (bytes > 0) {
       const tookMs = Math.round(clock.monotonicMs() - startedMs)
       logger.debug('coordinator partition loaded', { partition: this.partition, bytes, tookMs })
     }
+  }
+
+  /** Drops the partial state and schedules another load, since a damaged log may be repaired from another replica. */
+  #fail(error: Error): void {
+    const { logger, timers } = this.#options
+    const { message } = error
+    if (message !== this.#failure?.message)
+      logger.error('coordinator partition failed to load; retrying', { partition: this.partition, error })
+    const delayMs = this.#failure ? Math.min(2 * this.#failure.delayMs, RETRY_MS.longest) : RETRY_MS.first
+    this.#failure = { message, delayMs, retry: timers.after(delayMs, () => void this.elect(this.#leaderEpoch)) }
+    this.#status = 'failed'
+    this.#end(ErrorCode.NOT_COORDINATOR)
   }
 
   #replayAll(life: Life<State, Record>, buffer: Buffer): void {

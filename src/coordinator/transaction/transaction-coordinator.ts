@@ -158,9 +158,8 @@ export class TransactionCoordinator implements TransactionRequests {
 
   list(filters: TransactionFilters): readonly TransactionDescription[] | ErrorCode {
     const shards = [...this.#runtime.shards()]
-    if (shards.some(({ availability }) => availability === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)) {
-      return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
-    }
+    const unavailable = shards.find(({ availability }) => availability !== ErrorCode.NONE)
+    if (unavailable) return unavailable.availability
     const nowMs = this.#options.clock.wallMs()
     return shards.flatMap(({ partition }) =>
       this.#runtime.read<TransactionDescription[]>(

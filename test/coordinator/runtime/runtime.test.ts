@@ -600,17 +600,55 @@ t.test(
   },
 )
 
-t.test('a partition whose log cannot be read is unavailable until the next election', async (t) => {
+t.test('a partition whose log cannot be read is unavailable, and is loaded at the next election', async (t) => {
   const { log, runtime, view } = setUp()
   const batch = buildBatch({ records: [{ timestamp: 0, key: Buffer.from('x'), value: Buffer.from('1') }] })
   const damaged = Buffer.from(batch)
   damaged.writeInt32BE(9, 57)
   log.batches.set(0, [damaged])
   await runtime.onElection(0, 1)
-  t.equal(view(), 16)
+  t.equal(view(), ErrorCode.COORDINATOR_NOT_AVAILABLE)
   log.batches.set(0, [batch])
   await runtime.onElection(0, 2)
   t.same(view(), { x: '1' })
+})
+
+/** Writes two batches, ends the leadership, and returns a function that flips a bit in the second batch's value. */
+async function writeAndResign({ log, time, runtime, write }: ReturnType<typeof setUp>): Promise<() => void> {
+  await runtime.onElection(0, 1)
+  for (const pair of ['a=1', 'b=2']) await Promise.all([write(pair), time.run(1)])
+  runtime.onResignation(0, 2)
+  const batch = log.batches.get(0)![1]!
+  return () => void batch.writeUInt8(batch.at(-2)! ^ 1, batch.length - 2)
+}
+
+t.test('a partition with a wrong checksum serves nothing, and is loaded once its log is repaired', async (t) => {
+  const parts = setUp()
+  const { time, runtime, write, view } = parts
+  const flip = await writeAndResign(parts)
+  flip()
+  await runtime.onElection(0, 3)
+  await time.run(60_000)
+  const availability = ErrorCode.COORDINATOR_NOT_AVAILABLE
+  t.equal(view(), availability)
+  t.equal(await write('c=3'), `failed ${availability}`)
+  t.strictSame([...runtime.shards()], [{ partition: 0, availability }], 'listings know that they are incomplete')
+  flip()
+  await time.run(5000)
+  t.strictSame(view(), { a: '1', b: '2' })
+})
+
+t.test('a failed load is not repeated after the leadership has ended', async (t) => {
+  const parts = setUp()
+  const { time, runtime, view } = parts
+  const flip = await writeAndResign(parts)
+  flip()
+  await runtime.onElection(0, 3)
+  await runtime.onElection(0, 4)
+  runtime.onResignation(0, 5)
+  flip()
+  await time.run(60_000)
+  t.equal(view(), ErrorCode.NOT_COORDINATOR)
 })
 
 t.test(
