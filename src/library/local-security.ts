@@ -1,7 +1,8 @@
 // This module sets up TLS and SASL for a local broker or cluster. It is loaded only for the options `tls` and `sasl`,
 // or the flags --tls and --sasl.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { hostname, networkInterfaces } from 'node:os'
+import { hostname } from 'node:os'
+import { ownAddresses } from '../base/loopback.ts'
 import { systemRandom } from '../base/system/random.ts'
 import { isWildcard } from '../net/listener.ts'
 import { type BrokerConfig, ConfigError, resolveConfig } from '../node/config/config.ts'
@@ -158,10 +159,7 @@ function hostsIn(config: BrokerConfig): string[] {
  * all interfaces, these are the machine's name and all its addresses.
  */
 function namesOf(hosts: readonly string[]): string[] {
-  const ofMachine = () => [
-    hostname(),
-    ...Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
-  ]
+  const ofMachine = () => [hostname(), ...ownAddresses()]
   return [...new Set([...LOOPBACK, ...hosts.flatMap((host) => (isWildcard(host) ? ofMachine() : host))])]
 }
 

@@ -1,4 +1,5 @@
 import { callLibc, hasLibc, type Signature } from './libc.ts'
+import { maySandboxKill } from './sandbox.ts'
 
 const GETPAGESIZE: Signature = ['getpagesize', 'int']
 const MMAP: Signature = ['mmap', 'long', 'long', 'long', 'int', 'int', 'int', 'long']
@@ -44,11 +45,11 @@ export class CachedPages {
 
   /**
    * Returns whether these bytes are known to be in the page cache. Always returns false if the C library cannot be
-   * called.
+   * called, or under a sandbox that may kill: systemd's `@system-service` lacks mincore(2).
    */
   has(position: number, length: number): boolean {
     const nowMs = performance.now()
-    if (nowMs - this.#missedMs < COLD_MS || !hasLibc()) return false
+    if (nowMs - this.#missedMs < COLD_MS || maySandboxKill() || !hasLibc()) return false
     const end = position + length
     if (nowMs - this.#checkedMs < VALID_MS && position >= this.#from && end <= this.#to) return true
     this.#check(position)

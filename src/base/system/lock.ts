@@ -191,8 +191,9 @@ function link(from: string, to: string): boolean {
     if (code !== 'EPERM' && code !== 'ENOTSUP' && code !== 'EOPNOTSUPP' && code !== 'ENOSYS') throw error
   }
   // This file system has no hard links (FAT and some network volumes lack them), so copy the file instead.
+  // `fs.copyFile` would call fchown(2), for which a sandbox may kill the process.
   try {
-    fs.copyFileSync(from, to, fs.constants.COPYFILE_EXCL)
+    fs.writeFileSync(to, fs.readFileSync(from), { flag: 'wx' })
     return true
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false

@@ -5,6 +5,7 @@ import { X509Certificate } from 'node:crypto'
 import { constants, getPriority, setPriority } from 'node:os'
 import { workerData } from 'node:worker_threads'
 import type { TlsClient } from '../../base/network.ts'
+import { maySandboxKill } from '../../base/system/sandbox.ts'
 import { answerCalls } from '../../base/system/thread.ts'
 import { withNearestTopic } from '../../client/missing-topic.ts'
 import type { Reply } from '../../http/routes.ts'
@@ -23,7 +24,7 @@ import { parentRegistry } from './parent-registry.ts'
  * systems would lower the priority of the whole process.
  */
 function lowerPriority(): void {
-  if (process.platform !== 'linux') return
+  if (process.platform !== 'linux' || maySandboxKill()) return
   try {
     setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
   } catch {
