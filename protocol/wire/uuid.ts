@@ -19,6 +19,16 @@ const TEXT = /^[A-Za-z0-9_-]{21}[AQgw]$/
  */
 export const isUuid = (text: string): boolean => TEXT.test(text)
 
+/**
+ * Returns whether two cluster ids are the same text, or the same UUID. The last character of a UUID has four unused bits,
+ * which the id in Confluent's examples sets. Apache Kafka 3.6 clears them when it stores an id.
+ */
+export const isSameClusterId = (one: string, other: string): boolean =>
+  one === other || canonical(one) === canonical(other)
+
+const canonical = (id: string): string =>
+  /^[\w-]{22}(==)?$/.test(id) ? Buffer.from(id, 'base64url').toString('base64url') : id
+
 const UUID_BYTES = 16
 const UUID_CHARACTERS = 22
 

@@ -23,6 +23,7 @@
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../protocol/api/18-api-versions.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { isSameClusterId } from '../../protocol/wire/uuid.ts'
 import { FEATURE } from '../metadata/features.ts'
 import { handlerFor } from './handler.ts'
 import type { HandlerDispatcher } from './handlers.ts'
@@ -52,7 +53,8 @@ export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =
         connection.softwareVersion = clientSoftwareVersion
       }
       if ((clusterId === null) !== (nodeId === -1)) throw new ProtocolError(ErrorCode.INVALID_REQUEST)
-      const isMisrouted = clusterId !== null && (clusterId !== services.clusterId || nodeId !== services.nodeId)
+      const isMisrouted =
+        clusterId !== null && (!isSameClusterId(clusterId, services.clusterId) || nodeId !== services.nodeId)
       if (isMisrouted && dispatcher.kind === 'broker') throw new ProtocolError(ErrorCode.REBOOTSTRAP_REQUIRED)
       const { features, offset } = services.image()
       const answer = {

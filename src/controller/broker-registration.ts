@@ -3,6 +3,7 @@ import type {
   BrokerRegistrationResponse,
 } from '../../protocol/api/62-broker-registration.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { isSameClusterId } from '../../protocol/wire/uuid.ts'
 import { isReservedDirectory } from '../metadata/directory-id.ts'
 import { FEATURE, METADATA_VERSION } from '../metadata/features.ts'
 import type { BrokerImage, MetadataImage } from '../metadata/image.ts'
@@ -80,7 +81,7 @@ function problemOf(
   old: BrokerImage | undefined,
   context: RegistrationContext,
 ): ErrorCode {
-  if (request.clusterId !== context.clusterId) return ErrorCode.INCONSISTENT_CLUSTER_ID
+  if (!isSameClusterId(request.clusterId, context.clusterId)) return ErrorCode.INCONSISTENT_CLUSTER_ID
   if (old && old.incarnationId !== request.incarnationId && context.isLive(old)) {
     return ErrorCode.DUPLICATE_BROKER_REGISTRATION
   }

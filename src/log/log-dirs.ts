@@ -1,5 +1,6 @@
 import path from 'node:path'
 import { ExpectedError } from '../../protocol/expected-error.ts'
+import { isSameClusterId } from '../../protocol/wire/uuid.ts'
 import { DiskError } from '../base/disk.ts'
 import type { Logger } from '../base/logger.ts'
 import { randomUuid } from '../base/random.ts'
@@ -213,11 +214,12 @@ export class LogDirs {
   /** Returns the cluster id that is stored in the directories, or `clusterId` if none of them stores an id. */
   #clusterOf(nodeId: number, clusterId: string | undefined): string | undefined {
     const ids = new Set<string>()
-    let known = clusterId
+    let stored: string | undefined
     for (const { path: dir, meta } of this.online) {
       if (meta === undefined) continue
-      known ??= meta.clusterId ?? undefined
-      if (meta.clusterId !== null && meta.clusterId !== known) {
+      stored ??= meta.clusterId ?? undefined
+      const known = clusterId ?? stored
+      if (meta.clusterId !== null && !isSameClusterId(meta.clusterId, known!)) {
         throw new LogDirError(`${dir} belongs to cluster ${meta.clusterId}, not to ${known}`)
       }
       if (meta.nodeId !== null && meta.nodeId !== nodeId) {
@@ -227,7 +229,7 @@ export class LogDirs {
       if (ids.has(meta.directoryId)) throw new LogDirError(`two log directories have the id ${meta.directoryId}`)
       ids.add(meta.directoryId)
     }
-    return known
+    return stored ?? clusterId
   }
 
   // The following methods report disk usage and choose the log directory for a new log.

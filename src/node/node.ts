@@ -391,7 +391,11 @@ export class Node {
       maxTailBytes,
       config: this.#live.values,
       logger: this.#logger.child({}, 'odradek.log'),
-      identity: { nodeId: this.nodeId, clusterId: clusterId ?? this.#separateDir?.clusterId, freshClusterId },
+      identity: {
+        nodeId: this.nodeId,
+        clusterId: this.#separateDir?.storedClusterId(clusterId) ?? clusterId,
+        freshClusterId,
+      },
     })
     logs.onDirFailure((dir, error) => {
       const isMetadata = dir === metadataDirOf(this.#setup)

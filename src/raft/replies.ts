@@ -1,10 +1,10 @@
 import { ErrorCode } from '../../protocol/errors.ts'
-import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { isSameClusterId, ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { QuorumState } from './quorum-state.ts'
 
 /** Returns whether the request has the id of another cluster. Returns false if the request has no cluster id. */
 export const isOfOtherCluster = (quorum: QuorumState, clusterId: string | null): boolean =>
-  clusterId !== null && clusterId !== quorum.options.clusterId
+  clusterId !== null && !isSameClusterId(clusterId, quorum.options.clusterId)
 
 /** Returns the current leader id and leader epoch, under the field names that responses use. */
 export const leaderOf = ({ role }: QuorumState): { leaderId: number; leaderEpoch: number } => ({

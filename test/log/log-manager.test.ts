@@ -81,6 +81,14 @@ t.test(
   },
 )
 
+t.test('a log directory opens under another spelling of its cluster id, and keeps the stored spelling', async (t) => {
+  const w = new World()
+  const open = (end: string) => w.open({ identity: { nodeId: 1, clusterId: `MkU3OEVBNTcwNTJENDM2Q${end}` } })
+  await (await open('g')).shutdown()
+  await t.rejects(open('w'), { message: /belongs to cluster/ })
+  t.equal((await open('k')).clusterId, 'MkU3OEVBNTcwNTJENDM2Qg')
+})
+
 t.test('at startup the logs of all directories are loaded concurrently, and the progress is reported', async (t) => {
   const w = new World()
   const dirs = ['/a', '/b']

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
@@ -88,9 +89,10 @@ export class SeparateMetadataDir {
     this.#dir = new LogDir(system.disk, path, logger)
   }
 
-  /** The stored cluster id, or undefined for a new directory. */
-  get clusterId(): string | undefined {
-    return this.#dir.meta?.clusterId ?? undefined
+  /** Returns the stored cluster id. Returns undefined for a new directory, or if `given` names another cluster. */
+  storedClusterId(given: string | undefined): string | undefined {
+    const stored = this.#dir.meta?.clusterId
+    return stored && isSameClusterId(stored, given ?? stored) ? stored : undefined
   }
 
   /**
@@ -102,7 +104,7 @@ export class SeparateMetadataDir {
   identify(nodeId: number, clusterId: string, onFailure: (error: Error) => void): string {
     const { path, meta } = this.#dir
     const { clock, random } = this.#system
-    if (meta && meta.clusterId !== null && meta.clusterId !== clusterId)
+    if (meta && meta.clusterId !== null && !isSameClusterId(meta.clusterId, clusterId))
       throw new LogDirError(`${path} belongs to cluster ${meta.clusterId}, not to ${clusterId}`)
     if (meta && meta.nodeId !== null && meta.nodeId !== nodeId)
       throw new LogDirError(`${path} belongs to node ${meta.nodeId}, not to ${nodeId}`)

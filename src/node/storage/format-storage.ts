@@ -6,6 +6,7 @@ import {
   type MetaProperties,
 } from '../../../protocol/checkpoint/meta-properties.ts'
 import type { MetadataRecord } from '../../../protocol/metadata/index.ts'
+import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
 import { freshFeatureRecords } from '../../controller/features.ts'
@@ -83,9 +84,10 @@ export function formatStorage(system: Pick<System, 'clock' | 'disk' | 'random'>,
   const formatted = storageInfo(system, config)
   const taken = formatted.find(({ meta }) => meta !== undefined)
   if (taken && !ignoreFormatted) throw new ConfigError(`${taken.dir} is formatted already.`)
-  const foreign = formatted.find(({ meta }) => meta !== undefined && meta.clusterId !== clusterId)
+  const foreign = formatted.find(({ meta }) => meta !== undefined && !isSameClusterId(meta.clusterId ?? '', clusterId))
   if (foreign) throw new ConfigError(`${foreign.dir} belongs to cluster ${foreign.meta!.clusterId}.`)
 
+  const storedId = taken?.meta?.clusterId ?? clusterId
   const nowMs = clock.wallMs()
   const nodeId = config['node.id']
   const own = voters?.find(({ id }) => id === nodeId)
@@ -97,7 +99,7 @@ export function formatStorage(system: Pick<System, 'clock' | 'disk' | 'random'>,
     formatBootstrap(disk, dir, [...firstFeatures(config), ...users], { nowMs, sync: true })
     if (isMetadata && voters) formatVoters(disk, dir, voters, { nowMs, sync: true })
     // meta.properties is written last, because a directory counts as formatted as soon as it has this file.
-    const meta = encodeMetaProperties({ version: 1, clusterId, nodeId, directoryId }, nowMs)
+    const meta = encodeMetaProperties({ version: 1, clusterId: storedId, nodeId, directoryId }, nowMs)
     disk.replaceFile(join(dir, META_FILE), meta, { sync: true })
   }
   return fresh
