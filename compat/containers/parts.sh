@@ -139,14 +139,14 @@ part_wurstmeister() { one_line wurstmeister /kafka/kafka-logs; }
 part_sasl-ssl() { one_line sasl-ssl /var/lib/odradek; }
 
 converts() {
-  docker run --rm --volume "$here/compose:/files:ro" "$image" compose /files/stack.yml --image "$image" >compose.yml
+  docker run --rm --volume "$here/compose:/files:ro" "$image" compose "/files/$1.yml" --image "$image" >compose.yml
 }
 registers() {
   sibling curl -fsS --max-time 30 -H 'content-type: application/json' -d '{"schema":"\"string\""}' "http://registry:8081/subjects/$1/versions"
 }
 
 part_stack() {
-  check 'stack: odradek compose converts the file' converts || return
+  check 'stack: odradek compose converts the file' converts stack || return
   if check 'stack: three brokers form a cluster' sets_up; then
     check 'stack: the host' "$client" localhost:39092
     check 'stack: the registry has its host name' eventually registers before
@@ -156,6 +156,55 @@ part_stack() {
     check 'stack: the registry, with two brokers' eventually registers after
     check 'stack: the registry has its port and both schemas' eventually prints '"after","before"' curl -fsS localhost:38081/subjects
   fi
+  down
+}
+
+# --- Volumes that another broker has written
+
+example_id=MkU3OEVBNTcwNTJENDM2Qk
+
+# Apache Kafka 3.6 writes the directory kafka-3.6: a topic `old` with 100,000 records, of which a group has read 3.
+apache_writes() (
+  printf '%s\n' process.roles=broker,controller node.id=0 controller.quorum.voters=0@127.0.0.1:39093 \
+    listeners=PLAINTEXT://127.0.0.1:39092,CONTROLLER://127.0.0.1:39093 controller.listener.names=CONTROLLER \
+    "log.dirs=$home/kafka-3.6" offsets.topic.{replication.factor,num.partitions}=1 group.initial.rebalance.delay.ms=0 >kafka.properties
+  java=(java -Xmx512M -XX:TieredStopAtLevel=1 -cp "$here/target/kafka-3.6/*")
+  "${java[@]}" kafka.tools.StorageTool format -t $example_id -c kafka.properties || exit
+  "${java[@]}" kafka.Kafka kafka.properties >kafka.log 2>&1 &
+  trap "kill $!; wait; tail kafka.log" EXIT
+  eventually grep -q 'Kafka Server started' kafka.log && seq 3 | host_kcat -P -t old &&
+    host_kcat -G readers -X auto.offset.reset=earliest -e old && seq 4 100000 | host_kcat -P -t old &&
+    grep -x "cluster.id=${example_id%k}g" kafka-3.6/meta.properties
+)
+host_kcat() { timeout 90 kcat -q -b 127.0.0.1:39092 "$@"; }
+up() { timeout 300 docker compose up --detach --wait kafka || { docker compose logs && false; }; }
+serves_old() { up && cmp <(seq 100000) <(host_kcat -C -t old -e); }
+in_service() { timeout 120 docker compose run --rm -T "$@"; }
+
+# fill_volume DIRECTORY OWNER: copies what Apache Kafka has written into the volume of the service.
+fill_volume() {
+  in_service --user root --volume "$home/kafka-3.6:/old:ro" kafka bash -ec 'cp -r /old/. "$1"; chown -R "$2" "$1"' - "$@"
+}
+
+part_volumes() {
+  check 'Apache Kafka 3.6 writes a data directory' apache_writes || return
+  sed "s/image: .*/image: $image/; s|data:/bitnami|data:/var/lib/kafka/data|; s/KAFKA_ENABLE_KRAFT=yes/CLUSTER_ID=$example_id/" \
+    "$here/compose/bitnami.yml" >compose.yml
+  check 'Kafka 3.6: the volume is filled' fill_volume /var/lib/kafka/data 1000:1000
+  check "Kafka 3.6: all records are served under the id of Confluent's examples" serves_old
+  check 'Kafka 3.6: the group continues' prints '^4$' host_kcat -G readers -c 1 old
+  check 'Kafka 3.6: the id keeps its stored spelling' prints "cluster ${example_id%k}g" docker compose logs kafka
+  check "the broker has read from its disk under the engine's seccomp profile" \
+    docker compose exec -T kafka grep -E '^Seccomp:\s+2' /proc/1/status
+  down
+
+  sed "s/image: .*/image: $image/" "$here/compose/bitnami.yml" >compose.yml
+  check "Bitnami's owner: the volume is filled" fill_volume /bitnami/kafka/data 1001:0
+  check "Bitnami's owner: uid 1000 stops with the remedy" refuses 'has data.*chown -R 1000:1000' in_service kafka
+  check "Bitnami's owner: odradek compose converts the file" converts bitnami
+  check "Bitnami's owner: all records are served" serves_old
+  check "Bitnami's owner: a new topic is written" eval 'echo new | host_kcat -P -t new'
+  check "Bitnami's owner: both topics outlast down and up" eval 'docker compose down && serves_old && prints ^new$ host_kcat -C -t new -e'
   down
 }
 

@@ -11,13 +11,14 @@ source ./engine.sh
 
 parts=("$@")
 [ $# != 0 ] || parts=(confluent python)
-[ "${1:-}" != all ] || parts=(plain apache confluent bitnami wurstmeister sasl-ssl stack java node python go)
+[ "${1:-}" != all ] || parts=(plain apache confluent bitnami wurstmeister sasl-ssl stack volumes java node python go)
 
 # Installs a module while the network can still be reached.
 install_module() (
   set -e
   case $1 in
     java) cd java && source ../../lib/jars.sh && download_jars target/jars ;;
+    volumes) cd ../apache && source ../lib/jars.sh && download_jars ../containers/target/kafka-3.6 -Dkafka.version=3.6.2 ;;
     node) cd node && source ../../lib/install.sh ;;
     python) cd python && source ../../lib/venv.sh ;;
     go) cd go && go build -o target/module . ;;

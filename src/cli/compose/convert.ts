@@ -3,12 +3,14 @@ import { groupBy } from '../../base/group-by.ts'
 import { formQuorum, hasSecurity } from './quorum.ts'
 import { leaveRedpanda, REDPANDA_REMARK } from './redpanda.ts'
 import { followSuccessors, removeUnusedVolumes } from './references.ts'
-import { hasKafkaImage, isRedpanda, otherProgramOf, type Role, roleOf } from './roles.ts'
+import { hasBitnamiImage, hasKafkaImage, isRedpanda, otherProgramOf, type Role, roleOf } from './roles.ts'
 import { Service } from './service.ts'
 import { type Part, reasonToKeep, TakeOver } from './take-over.ts'
 import { allText, isEqual, isMapping, listOf, type Mapping, textOf, type Value } from './values.ts'
 
 const isOfZooKeeper = (key: string): boolean => key.startsWith('zookeeper.')
+/** The group is given by name, since YAML 1.1 reads `1001:0` as a number in base 60. */
+const BITNAMI_USER = '1001:root'
 const ZOOKEEPER_FLAG = /--zookeeper[= ]+[\w.,:/-]+/g
 const USES_ZOOKEEPER = /--zookeeper|zk-ready|zookeeper-shell|:2181\b| 2181\b/
 
@@ -48,6 +50,7 @@ export class Conversion {
       this.left.push(`${broker.name}: ${REDPANDA_REMARK}`)
     }
     const clusters = [...groupBy(this.#having('broker'), clusterKeyOf).values()]
+    for (const service of this.#having('broker', 'tools').filter(hasBitnamiImage)) this.#keepBitnamiUser(service)
     for (const service of this.#having('broker', 'tools')) this.#replaceImage(service)
     for (const brokers of clusters) this.#leaveZooKeeper(brokers)
     if (clusters.length === 1) for (const service of this.#having('tools')) this.#askBroker(service, clusters[0]![0]!)
@@ -63,6 +66,12 @@ export class Conversion {
 
   #kept(): Service[] {
     return [...this.#roles.keys()].filter(({ name }) => !this.#successors.has(name))
+  }
+
+  #keepBitnamiUser({ name, definition }: Service): void {
+    if (definition.user !== undefined || listOf(definition.volumes).length === 0) return
+    definition.user = BITNAMI_USER
+    this.changed.push(`${name}: it keeps Bitnami's user ${BITNAMI_USER}, which owns the files in its volumes`)
   }
 
   #replaceImage({ name, definition }: Service): void {

@@ -65,3 +65,6 @@ export function otherProgramOf(service: Service): string | undefined {
   const text = hasKafkaImage(service) ? service.command : repositoryOf(service)
   return OTHER_PROGRAMS.find(([word]) => word.test(text))?.[1]
 }
+
+export const hasBitnamiImage = (service: Service): boolean =>
+  /(^|\/)(bitnami|bitnamilegacy|soldevelo)\/kafka$/.test(repositoryOf(service))

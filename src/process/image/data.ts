@@ -4,11 +4,13 @@ import { decodeMetaProperties } from '../../../protocol/checkpoint/meta-properti
 import { ConfigError } from '../../node/config/config-sources.ts'
 import type { ContainerFiles } from './files.ts'
 
+type Volume = readonly [mountPoint: string, dataDir: string]
+
 /**
  * The data locations of other Kafka Docker images. Each entry has the path at which Compose files usually mount the
  * volume, and the data directory inside that volume.
  */
-const OTHER_VOLUMES: readonly (readonly [mountPoint: string, dataDir: string])[] = [
+const OTHER_VOLUMES: readonly Volume[] = [
   ['/var/lib/kafka/data', '/var/lib/kafka/data'],
   ['/var/lib/kafka', '/var/lib/kafka/data'],
   ['/bitnami/kafka/data', '/bitnami/kafka/data'],
@@ -25,15 +27,40 @@ const metaFile = (dir: string): string => posix.join(dir, 'meta.properties')
 
 export const hasData = (dir: string, files: ContainerFiles): boolean => files.exists(metaFile(dir))
 
+/** Returns whether a directory has the data of one node, or of a cluster that was started with --brokers. */
+const isInUse = (dir: string, files: ContainerFiles): boolean =>
+  hasData(dir, files) || files.exists(posix.join(dir, 'node-1'))
+
+interface Choice {
+  readonly dataDir: string
+  readonly warnings: string[]
+}
+
 /**
  * Chooses the container's default data directory. A user coming from another Kafka image may still mount a volume at
  * that image's data path. That volume is used, unless Odradek's own directory (`own`) already has data.
+ *
+ * @throws ConfigError if the volume has data, but this container's user may not write to it
  */
-export function defaultDataDir(own: string, files: ContainerFiles): { dataDir: string; warnings: string[] } {
-  const mounted = OTHER_VOLUMES.find(([mountPoint]) => files.isMountPoint(mountPoint))
-  if (mounted === undefined || hasData(own, files) || files.exists(posix.join(own, 'node-1')))
-    return { dataDir: own, warnings: [] }
-  const [mountPoint, dataDir] = mounted
+export function defaultDataDir(own: string, files: ContainerFiles): Choice {
+  const mounted = OTHER_VOLUMES.filter(([mountPoint]) => files.isMountPoint(mountPoint))
+  const filled = mounted.filter(([, dir]) => isInUse(dir, files))
+  const volume = filled[0] ?? mounted[0]
+  if (volume === undefined) return { dataDir: own, warnings: [] }
+  const passedOver = `the volume at ${volume[0]} is not used, since ${own} already has data. To use the volume, set KAFKA_LOG_DIRS=${volume[1]}`
+  const { dataDir, warnings } = isInUse(own, files)
+    ? { dataDir: own, warnings: filled.length === 0 ? [passedOver] : [] }
+    : inVolume(volume, own, files)
+  for (const dir of new Set(filled.map(([, dir]) => dir)))
+    if (dir !== dataDir)
+      warnings.push(
+        `both ${dataDir} and ${dir} have data, and only that of ${dataDir} is served. ` +
+          'Set KAFKA_LOG_DIRS to the one that you want. An unnamed volume does not outlast docker compose down',
+      )
+  return { dataDir, warnings }
+}
+
+function inVolume([mountPoint, dataDir]: Volume, own: string, files: ContainerFiles): Choice {
   // Warn about ZooKeeper-era data that the image wurstmeister/kafka has left behind. That image names its data
   // directory kafka-logs-HOST.
   const unusedData = files
@@ -44,9 +71,15 @@ export function defaultDataDir(own: string, files: ContainerFiles): { dataDir: s
         `${posix.join(mountPoint, name)} ${ZOOKEEPER_DATA} The broker starts without its topics; remove it if you no longer need them`,
     )
   if (files.isWritable(files.exists(dataDir) ? dataDir : mountPoint)) return { dataDir, warnings: unusedData }
-  const warning =
-    `the data is kept in ${own}, since this container's user may not write to the volume at ${mountPoint}: ` +
-    'give that volume to the user with chown -R 1000:1000, or use a new named volume'
+  refuseZooKeeperData([dataDir], files)
+  const problem = `this container's user may not write to the volume at ${mountPoint}`
+  const remedy = `give that volume to the user with chown -R ${files.user}`
+  if (isInUse(dataDir, files) || files.isHidden(metaFile(dataDir)))
+    throw new ConfigError(
+      `${dataDir} ${isInUse(dataDir, files) ? 'has' : 'may have'} data, but ${problem}. Mount it writable, and ${remedy} ` +
+        "or run the container as the volume's owner (for Bitnami, user: 1001:root).",
+    )
+  const warning = `the data is kept in ${own}, since ${problem}: ${remedy}, or use a new named volume`
   return { dataDir: own, warnings: [warning, ...unusedData] }
 }
 

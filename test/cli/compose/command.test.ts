@@ -40,6 +40,13 @@ t.test(
   },
 )
 
+t.test('a Bitnami broker with a volume keeps the user that owns its data', async (t) => {
+  const plain = { image: 'docker.io/bitnami/kafka:3.7' }
+  const stored = { ...plain, volumes: ['data:/bitnami'] }
+  const { services } = await servicesOf(t, { plain, stored, root: { ...stored, user: 'root' } })
+  t.same([services.plain.user, services.stored.user, services.root.user], [undefined, '1001:root', 'root'])
+})
+
 t.test('odradek compose does not change a file that it has already converted', async (t) => {
   const { stdout, stderr } = await compose(t, sample('stack.odradek'))
   t.same([stdout, stderr.split('\n')[0]], [sample('stack.odradek'), 'The file already uses Odradek.'])

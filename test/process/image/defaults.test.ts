@@ -12,6 +12,7 @@ interface Situation {
   files?: Record<string, string>
   mounts?: string[]
   isWritable?: boolean
+  isHidden?: boolean
   isStartedByScript?: boolean
   options?: StartOptions
 }
@@ -28,7 +29,9 @@ function started(environment: Record<string, string>, situation: Situation = {})
     files: {
       exists: (path) => path in files,
       isMountPoint: (path) => mounts.includes(path),
+      user: '1000:1000',
       isWritable: () => isWritable,
+      isHidden: () => situation.isHidden ?? false,
       list: (dir) =>
         Object.keys(files).flatMap((path) =>
           path.startsWith(`${dir}/`) ? path.slice(dir.length + 1).split('/', 1) : [],
@@ -118,6 +121,27 @@ t.test(
     t.match(warnings, [/may not write to the volume at \/kafka/])
   },
 )
+
+t.test('the broker does not start empty beside a volume that has data but is not writable', async (t) => {
+  const volume = { mounts: ['/bitnami/kafka'], isWritable: false }
+  for (const name of ['meta.properties', 'node-1'])
+    t.throws(() => started({}, { ...volume, files: { [`/bitnami/kafka/data/${name}`]: KRAFT_META } }), {
+      message: /^\/bitnami\/kafka\/data has data.*chown -R 1000:1000.*user: 1001:root/,
+    })
+  t.throws(() => started({}, { ...volume, isHidden: true }), { message: /may have data/ })
+})
+
+t.test('the broker prefers a volume with data, and names the data that it does not serve', async (t) => {
+  const withData = (...dirs: string[]) => {
+    const files = Object.fromEntries(dirs.map((dir) => [`${dir}/meta.properties`, KRAFT_META]))
+    const { values, warnings = [] } = started({}, { mounts: ['/bitnami', '/tmp/kafka-logs'], files })
+    return [...values['log.dirs']!, ...warnings]
+  }
+  t.same(withData('/tmp/kafka-logs'), ['/tmp/kafka-logs'])
+  t.match(withData(VOLUME), [VOLUME, 'the volume at /bitnami is not used'])
+  for (const first of [VOLUME, '/bitnami/kafka/data'])
+    t.match(withData(first, '/tmp/kafka-logs'), [first, `both ${first} and /tmp/kafka-logs have data`])
+})
 
 t.test('a data directory that was written by a ZooKeeper-based cluster is refused', async (t) => {
   const files = { '/var/lib/kafka/data/meta.properties': 'version=0\nbroker.id=1\n' }
