@@ -26,7 +26,12 @@ type Member = Wanted['newIsrWithEpochs'][number]
 /** First version in which ISR members carry broker epochs (KIP-903). */
 const EPOCHS_SINCE = 3
 
-/** Accepts or refuses the ISR changes that a leader proposes, separately for each partition (KIP-497). */
+/**
+ * Accepts or refuses the ISR changes that a leader proposes, separately for each partition (KIP-497).
+ *
+ * A leader with a damaged log proposes an ISR without itself to hand over, which Apache Kafka refuses. The ISR then
+ * stays as it is, because the end of that leader's log is whole.
+ */
 export function alterPartition(
   image: MetadataImage,
   request: AlterPartitionRequest,
@@ -86,7 +91,9 @@ function problemOf(
   if (wanted.partitionEpoch < partitionEpoch) return ErrorCode.INVALID_UPDATE_VERSION
   const ids = isr.map(({ brokerId }) => brokerId)
   const isSet = new Set(ids).size === ids.length && ids.every((id) => partition.replicas.includes(id))
-  if (!isSet || !ids.includes(sender)) return ErrorCode.INVALID_REQUEST
+  if (!isSet || ids.length === 0) return ErrorCode.INVALID_REQUEST
+  if (!ids.includes(sender))
+    return successors(image, partition, isr).length > 0 ? ErrorCode.NONE : ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE
   const recovering = wanted.leaderRecoveryState === LEADER_RECOVERY.RECOVERING
   if (recovering && (ids.length > 1 || partition.leaderRecoveryState === LEADER_RECOVERY.RECOVERED))
     return ErrorCode.INVALID_REQUEST
@@ -106,6 +113,13 @@ const isEligible = (image: MetadataImage, { brokerId, brokerEpoch }: Member): bo
   isActive(image, brokerId) &&
   (brokerEpoch === -1n || BigInt(image.cluster.brokers.get(brokerId)!.epoch) === brokerEpoch)
 
+/** Returns the members of a proposed ISR that can take over from the leader. They must be in sync already. */
+const successors = (image: MetadataImage, partition: PartitionImage, isr: readonly Member[]): number[] =>
+  isr
+    .filter((member) => isEligible(image, member))
+    .map(({ brokerId }) => brokerId)
+    .filter((id) => partition.isr.includes(id) && isAcceptable(image, partition, id))
+
 function accept(
   image: MetadataImage,
   topic: TopicImage,
@@ -114,11 +128,13 @@ function accept(
   isr: readonly Member[],
   config: DecisionConfig,
 ) {
+  const ids = isr.map(({ brokerId }) => brokerId)
   const record = changePartition({
     ...topicChange(image, topic, config),
     partition,
-    isr: isr.map(({ brokerId }) => brokerId),
-    leaderRecoveryState: wanted.leaderRecoveryState,
+    ...(ids.includes(partition.leader)
+      ? { isr: ids, leaderRecoveryState: wanted.leaderRecoveryState }
+      : { favored: successors(image, partition, isr) }),
     isAcceptable: (id) => isAcceptable(image, partition, id),
   })
   const after = record ? changedPartition(partition, record.value as RecordValue<'PartitionChangeRecord'>) : partition

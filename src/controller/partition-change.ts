@@ -29,6 +29,8 @@ export interface ChangeRequest {
   /** Returns whether the broker is live and the log directory of its replica is online. */
   readonly isAcceptable: (brokerId: number) => boolean
   readonly election?: Election
+  /** The replicas to try first in an election, best first. */
+  readonly favored?: readonly number[]
   /** The requested new ISR. By default the current ISR is kept. */
   readonly isr?: readonly number[]
   /** The new replica list, if it changes. During a reassignment, the replicas that are being removed come last. */
@@ -145,10 +147,10 @@ class TargetState {
   }
 
   elect(): Elected {
-    const { partition, election = 'ONLINE', isAcceptable } = this.#request
+    const { partition, election = 'ONLINE', isAcceptable, favored = [] } = this.#request
     const { leader } = partition
     const { replicas } = this
-    const order = election === 'PREFERRED' ? [replicas[0]!, leader, ...replicas] : [leader, ...replicas]
+    const order = election === 'PREFERRED' ? [replicas[0]!, leader, ...replicas] : [...favored, leader, ...replicas]
     const valid = order.find((id) => this.#isValid(id))
     if (valid !== undefined) return { leader: valid, unclean: false }
     if (this.#mayElectLastKnown()) return { leader: partition.lastKnownElr[0]!, unclean: true }

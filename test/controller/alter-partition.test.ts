@@ -96,7 +96,7 @@ t.test(
 )
 
 t.test('an invalid ISR is refused', async (t) => {
-  for (const isr of [[], [1, 1], [1, 4], [2, 3]]) t.equal(propose(image, { isr }).errorCode, ErrorCode.INVALID_REQUEST)
+  for (const isr of [[], [1, 1], [1, 4], [2, 2]]) t.equal(propose(image, { isr }).errorCode, ErrorCode.INVALID_REQUEST)
   const recovering = withTopic(cluster, { isr: [1], leaderRecoveryState: 1 })
   const bothAt = (of: MetadataImage, isr: number[]) => propose(of, { isr, leaderRecoveryState: 1 }).errorCode
   t.equal(bothAt(recovering, [1, 2]), ErrorCode.INVALID_REQUEST, 'a recovering leader is alone in the ISR')
@@ -156,3 +156,16 @@ t.test(
     t.match(after, { leader: 3, leaderEpoch: 6, isr: [1, 3], replicas: [3, 1], adding: [], removing: [] })
   },
 )
+
+t.test('a leader that proposes an ISR without itself hands over, and stays in the ISR', async (t) => {
+  const { errorCode, records } = propose(image, { isr: [3, 2] })
+  t.equal(errorCode, ErrorCode.NEW_LEADER_ELECTED)
+  t.match(partitionIn(replayed(image, records)), { leader: 3, leaderEpoch: 6, isr: [1, 2, 3], leaderRecoveryState: 0 })
+})
+
+t.test('a leader cannot hand over to a replica that lags, has restarted, is fenced or is stopping', async (t) => {
+  const before = withTopic(cluster, { replicas: [1, 2, 3, 4, 5], isr: [1, 3, 4, 5] })
+  const { errorCode, records } = propose(before, { isr: [2, [3, 1n], 4, 5] })
+  t.equal(errorCode, ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE)
+  t.strictSame(records, [])
+})
