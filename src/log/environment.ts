@@ -9,6 +9,7 @@ import type { Clock, Timers } from '../base/time.ts'
 import { DirSyncs } from './dir-syncs.ts'
 import { OpenFiles } from './open-files.ts'
 import { ReadAhead } from './read-ahead.ts'
+import { SetAside } from './set-aside.ts'
 import { MAX_TAIL_BYTES, TailMemory } from './tail.ts'
 
 /** The resources that all logs of a node share, such as the disk, memory and file descriptors. */
@@ -26,6 +27,7 @@ export interface LogEnvironment {
    */
   readonly slabs: SlabPool
   readonly readAhead: ReadAhead
+  readonly setAside: SetAside
   readonly flushes: DurationHistogram
   /** Runs fsync on the top-level log directories, which many logs share. */
   readonly dirSyncs: DirSyncs
@@ -58,6 +60,7 @@ export function createLogEnvironment(
     tails: new TailMemory(maxTailBytes, () => clock.monotonicMs()),
     slabs,
     readAhead: new ReadAhead(slabs, clock, disk),
+    setAside: new SetAside(disk, clock, logger),
     flushes: new DurationHistogram(),
     dirSyncs: new DirSyncs(disk),
     newLogs: new TaskQueue(NEW_LOGS_AT_A_TIME),

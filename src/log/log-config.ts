@@ -191,6 +191,16 @@ export const logConfig = configTable({
     update: 'cluster-wide',
     doc: 'Number of logs in each log directory that are loaded side by side at a start.',
   }),
+  'odradek.set.aside.retention.bytes': long({
+    default: 10 * 1024 ** 3,
+    min: 0,
+    doc: 'Bytes of records cut from logs that each log directory keeps; at most half of its free space.',
+  }),
+  'odradek.set.aside.retention.ms': long({
+    default: 7 * DAY_MS,
+    min: 0,
+    doc: 'Milliseconds for which records cut from logs are kept.',
+  }),
   'producer.id.expiration.check.interval.ms': int({
     default: 600000,
     min: 1,

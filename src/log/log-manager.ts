@@ -50,6 +50,7 @@ export interface LogManagerOptions {
 
 /** Error codes with which a file system refuses a name. */
 const NAME_PROBLEMS = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])
+const SET_ASIDE_CHECK_MS = 5000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
 /**
  * AlterReplicaLogDirs can choose a log directory for a replica that does not exist yet. The broker remembers up to this
@@ -121,6 +122,7 @@ export class LogManager {
     this.#options = options
     this.#logger = options.logger
     this.environment = createLogEnvironment(options.system, options.logger, options.maxTailBytes)
+    this.environment.setAside.limits = options.config
     this.#dirs = new LogDirs(this.environment, options)
     this.#tasks = new PeriodicTasks(this.environment.timers)
     this.#retired = new RetiredLogs({
@@ -515,6 +517,7 @@ export class LogManager {
   failDir(dirPath: string, error: DiskError): void {
     const dir = this.#dirs.fail(dirPath, error)
     if (dir === undefined) return
+    this.environment.setAside.forget(dir.path)
     for (const log of this.#everyLog()) if (path.dirname(log.dir) === dir.path) log.markFailed(error)
     for (const [name, log] of this.#futures) if (log.failure !== undefined) this.#futures.delete(name)
     for (const listener of this.#dirFailureListeners) listener(dir.path, error)
@@ -545,6 +548,7 @@ export class LogManager {
       () => this.checkpoints.writeIfRoom('highWatermark'),
     )
     this.#tasks.every(config['log.flush.scheduler.interval.ms'], () => this.#flushDue())
+    this.#tasks.every(SET_ASIDE_CHECK_MS, () => this.environment.setAside.expire())
     this.cleaner.start(this.#tasks)
     this.#tasks.every(config['producer.id.expiration.check.interval.ms'], () => this.#expireProducers())
     this.#tasks.every(TAIL_IDLE_MS / 2, () => {

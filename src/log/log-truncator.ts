@@ -7,6 +7,7 @@ import { replayProducers } from './loader.ts'
 import type { LogState } from './log-state.ts'
 import type { Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
+import type { CutFile, SetAsideReason } from './set-aside.ts'
 
 /**
  * Removes records from a log: truncates its end to match the leader, deletes its oldest segments for retention, and
@@ -30,14 +31,15 @@ export class LogTruncator {
   }
 
   /** Removes all batches that contain a record at or above `offset`. Returns false if the log has no such record. */
-  truncateTo(offset: number): boolean {
+  truncateTo(offset: number, keepAs?: SetAsideReason): boolean {
     assert(offset >= 0, `cannot truncate to ${offset}`)
     const log = this.#log
     const { segments, environment } = log
     log.epochs.truncateEnd(offset)
     if (offset >= log.logEndOffset) return false
-    if (offset < segments.first.baseOffset) {
-      this.startAt(offset)
+    // Starting anew at 0 moves the first segment aside, which saves copying it.
+    if (offset < segments.first.baseOffset || (offset === 0 && keepAs !== undefined)) {
+      this.startAt(offset, keepAs)
       return true
     }
     log.layoutVersion++
@@ -45,6 +47,7 @@ export class LogTruncator {
     log.tail.clear()
     // The first segment stays even if it becomes empty: the log begins there.
     const gone = segments.from(offset).filter((one) => one.baseOffset >= offset && one !== segments.first)
+    if (keepAs !== undefined) this.#setAside(offset, gone, keepAs)
     this.#remove(gone)
     if (gone.length > 0) environment.disk.syncDir(log.dir)
     const { active } = segments
@@ -54,9 +57,13 @@ export class LogTruncator {
   }
 
   /** Removes all records, so that the next record is appended at `offset`. */
-  startAt(offset: number): void {
+  startAt(offset: number, keepAs?: SetAsideReason): void {
     const log = this.#log
     log.layoutVersion++
+    if (keepAs !== undefined) {
+      log.writeQueued()
+      this.#setAside(log.logStartOffset, log.segments.all, keepAs)
+    }
     log.queue.clear()
     log.tail.clear()
     this.#remove(log.segments.all)
@@ -70,6 +77,26 @@ export class LogTruncator {
     log.producers.clear(offset)
     log.logStartOffset = offset
     this.#afterTruncation(offset)
+  }
+
+  /**
+   * Sets aside the records from `offset` on: the segments `gone`, and the end of the segment before them. The newest
+   * goes first, so that a crash leaves no gap in the log.
+   */
+  #setAside(offset: number, gone: readonly Segment[], reason: SetAsideReason): void {
+    const { segments, environment, dir, logEndOffset: end, queue } = this.#log
+    assert(queue.isEmpty, `${dir} has unwritten records, which would not be set aside`)
+    const filled = gone.filter(({ sizeBytes }) => sizeBytes > 0)
+    const files: CutFile[] = filled.toReversed().map(({ path, baseOffset }) => ({ file: path, baseOffset }))
+    const last = segments.all.at(-gone.length - 1)
+    const from = last?.cutPosition(offset) ?? 0
+    if (last !== undefined && from < last.sizeBytes)
+      files.push({ file: last.path, baseOffset: last.baseOffset, copy: { from, to: last.sizeBytes } })
+    if (files.length === 0 || offset >= end) return
+    for (const segment of gone) segment.release()
+    // An empty active segment would outlast the moved ones in a crash, behind a gap.
+    for (const segment of gone) if (segment.sizeBytes === 0) segment.removeFiles()
+    environment.setAside.keep(dir, { start: offset, end, reason }, files)
   }
 
   #afterTruncation(end: number): void {

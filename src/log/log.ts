@@ -31,6 +31,7 @@ import { hasGaps, type Purge } from './purge.ts'
 import { Retention } from './retention.ts'
 import { ensureFitsSegment, mustRoll, Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
+import type { SetAsideReason } from './set-aside.ts'
 import type { TopicConfig } from './topic-config.ts'
 import { validateForFollower, validateForLeader } from './validator.ts'
 import type { Verification } from './verifications.ts'
@@ -571,16 +572,19 @@ export class Log {
 
   // The following methods remove records from the end or the start of the log.
 
-  /** Removes every batch that has a record at or above `offset`. Returns false if the log has no such record. */
-  truncateTo(offset: number): boolean {
+  /**
+   * Removes every batch that has a record at or above `offset`, and sets them aside if `keepAs` is given. Returns false
+   * if the log has no such record.
+   */
+  truncateTo(offset: number, keepAs?: SetAsideReason): boolean {
     this.#state.ensureOnline()
-    return this.#state.guard(() => this.#truncator.truncateTo(offset))
+    return this.#state.guard(() => this.#truncator.truncateTo(offset, keepAs))
   }
 
-  /** Removes all records. The next appended record gets `offset`. */
-  truncateFullyAndStartAt(offset: number): void {
+  /** Removes all records, and sets them aside if `keepAs` is given. The next appended record gets `offset`. */
+  truncateFullyAndStartAt(offset: number, keepAs?: SetAsideReason): void {
     this.#state.ensureOnline()
-    this.#state.guard(() => this.#truncator.startAt(offset))
+    this.#state.guard(() => this.#truncator.startAt(offset, keepAs))
   }
 
   /**

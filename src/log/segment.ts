@@ -474,13 +474,18 @@ export class Segment {
     return end
   }
 
+  /** Returns the file position at which `truncateTo` cuts. */
+  cutPosition(offset: number): number {
+    return this.readSync(this.locate(offset))?.position ?? this.#endOfBatches()
+  }
+
   /**
    * Removes the batch that holds `offset` and everything after it, and reopens the segment for appends. The caller must
    * first write any pending appends to the file. The truncation is synced to disk. Otherwise the removed records could
    * reappear after a power failure, and a newer checkpoint of the high watermark could make them look committed.
    */
   truncateTo(offset: number, nowMs: number): void {
-    const position = this.readSync(this.locate(offset))?.position ?? this.#endOfBatches()
+    const position = this.cutPosition(offset)
     this.truncations++
     this.offsetIndex.truncateTo(offset)
     this.timeIndex.truncateTo(offset)

@@ -80,6 +80,7 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
 
 /** Finds the partition logs in a log directory. Returns, for each log, the options needed to open it. */
 function findLogs(dir: LogDir, { environment, optionsOf, onMissing, onDeleted }: StoredLogsOptions): LogOptions[] {
+  environment.setAside.load(dir.path)
   const recoveryPoints = dir.readCheckpoint('recoveryPoint')
   const logStarts = dir.readCheckpoint('logStart')
   const highWatermarks = dir.readCheckpoint('highWatermark')

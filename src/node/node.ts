@@ -410,6 +410,7 @@ export class Node {
     const clusterId = logs.clusterId!
     const shared = logs.dirs.find(({ path }) => path === dir)
     if (shared?.failure !== undefined) throw shared.failure
+    if (shared === undefined) logs.environment.setAside.load(dir)
     const directoryId =
       this.#separateDir?.identify(this.nodeId, clusterId, (cause) => this.#fatal(cause)) ?? shared!.id!
     const config = this.#setup.config.values

@@ -1,0 +1,247 @@
+import path from 'node:path'
+import { assert } from '../base/assert.ts'
+import { defaultsOf } from '../base/config.ts'
+import { type Disk, DiskError, isDiskFull } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
+import type { Logger } from '../base/logger.ts'
+import type { Clock } from '../base/time.ts'
+import { LOG_SUFFIX, parseDirName, segmentFile, type TopicPartition } from './file-names.ts'
+import { type LogConfig, logConfig } from './log-config.ts'
+
+/**
+ * Apache Kafka and earlier releases refuse to start on a directory with an unknown name. They tolerate a stray
+ * partition, and do not look into its subdirectories.
+ */
+export const SET_ASIDE_DIR = `set-aside-0.${'0'.repeat(32)}-stray`
+
+/** The reasons for which records leave a log. True if the cluster may have lost committed records with them. */
+const IS_LOSS = {
+  /** The leader lacks them, and they may have been committed. */
+  diverged: true,
+  /** They are damaged, or cannot stay because of damage. */
+  damaged: true,
+  /** The leader lacks them, and nothing suggests that they were committed. */
+  unconfirmed: false,
+  /** The replica copies them again. */
+  refetched: false,
+  /** The leader's log starts after them. */
+  outdated: false,
+  /** The replica has moved to other brokers. */
+  reassigned: false,
+} as const
+export type SetAsideReason = keyof typeof IS_LOSS
+
+const ENTRY_NAME = /^(.+)-(\d+)\.(\d+)-(\d+)\.([a-z]+)\.(\d+)$/
+/** Leaves room for the rest of an entry's name within 255 characters. */
+const MAX_TOPIC_LENGTH = 180
+/** The limit for each log directory. */
+const MAX_ENTRIES = 10_000
+const COPY_BYTES = 1024 * 1024
+
+/** A segment file, or a part of one. */
+export interface CutFile {
+  readonly file: string
+  /** Names the file that is set aside. It must not exceed the offset of the first batch. */
+  readonly baseOffset: number
+  /** The byte range to copy. Without it, the whole file is moved out of the log, and must be closed. */
+  readonly copy?: { readonly from: number; readonly to: number }
+}
+
+/** The records from `start` up to, but not including, `end`. */
+interface CutRecords {
+  readonly start: number
+  readonly end: number
+  readonly reason: SetAsideReason
+}
+
+export interface SetAsideEntry extends CutRecords, Readonly<TopicPartition> {
+  /** The directory with the segment files. */
+  readonly dir: string
+  /** True if an operator should look at the records. The other entries are a precaution. */
+  readonly isLoss: boolean
+  readonly createdMs: number
+  bytes: number
+}
+
+type Limits = Pick<LogConfig, 'odradek.set.aside.retention.bytes' | 'odradek.set.aside.retention.ms'>
+
+/** Keeps records that must leave a log although they may be the last copy of committed data (ADR 25). */
+export class SetAside {
+  /** Replaced by the node's configuration. */
+  limits: Limits = defaultsOf(logConfig)
+  readonly #disk: Disk
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #byLogDir = new Map<string, Set<SetAsideEntry>>()
+
+  constructor(disk: Disk, clock: Clock, logger: Logger) {
+    this.#disk = disk
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  /** Reads what earlier runs have set aside in a log directory, so that it is listed and expires. */
+  load(logDir: string): Set<SetAsideEntry> {
+    const known = this.#byLogDir.get(logDir)
+    if (known !== undefined) return known
+    const root = fileIn(logDir, SET_ASIDE_DIR)
+    const found = (this.#disk.exists(root) ? this.#disk.list(root) : []).filter(({ isDirectory }) => isDirectory)
+    const entries = new Set(found.flatMap(({ name }) => this.#read(fileIn(root, name)) ?? []))
+    this.#byLogDir.set(logDir, entries)
+    return entries
+  }
+
+  /** Returns all entries. One that an operator has removed is listed until the next `expire`. */
+  list(): Readonly<SetAsideEntry>[] {
+    return [...this.#byLogDir.values()].flatMap((entries) => [...entries])
+  }
+
+  /**
+   * Saves files of the log in `partitionDir` durably, in the given order, and logs one line. The caller then removes
+   * whatever is left of them: on a full disk, files may be neither moved nor copied.
+   *
+   * @returns the directory that holds the files, or undefined if the disk is full
+   */
+  keep(partitionDir: string, { start, end, reason }: CutRecords, files: readonly CutFile[]): string | undefined {
+    const of = parseDirName(path.basename(partitionDir))
+    assert(of !== undefined && start >= 0 && start <= end, `cannot set aside ${start} to ${end} of ${partitionDir}`)
+    const logDir = path.dirname(partitionDir)
+    const entries = this.load(logDir)
+    const dir = this.#freeName(
+      logDir,
+      `${of.topic.slice(0, MAX_TOPIC_LENGTH)}-${of.partition}.${start}-${end}.${reason}`,
+    )
+    const fields = { topic: of.topic, partition: of.partition, start, end, reason, dir }
+    try {
+      this.#store(dir, files)
+      if (IS_LOSS[reason]) this.#logger.error('set aside records that may have been committed', fields)
+      else this.#logger.info('set aside records as a precaution', fields)
+      return dir
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      this.#logger[IS_LOSS[reason] ? 'error' : 'warn']('cannot set aside records: the disk is full', fields)
+      return undefined
+    } finally {
+      if (this.#disk.exists(dir)) entries.add(this.#read(dir)!)
+    }
+  }
+
+  #freeName(logDir: string, prefix: string): string {
+    for (let ms = Math.floor(this.#clock.wallMs()); ; ms++) {
+      const dir = fileIn(fileIn(logDir, SET_ASIDE_DIR), `${prefix}.${ms}`)
+      if (!this.#disk.exists(dir)) return dir
+    }
+  }
+
+  #store(dir: string, files: readonly CutFile[]): void {
+    const disk = this.#disk
+    const root = path.dirname(dir)
+    disk.makeDir(dir)
+    disk.syncDir(path.dirname(root))
+    disk.syncDir(root)
+    for (const { file, baseOffset, copy } of files) {
+      const target = segmentFile(dir, baseOffset, LOG_SUFFIX)
+      if (!disk.exists(file)) continue
+      if (copy === undefined) disk.rename(file, target)
+      else copyRange(disk, file, target, copy)
+    }
+    disk.syncDir(dir)
+  }
+
+  #read(dir: string): SetAsideEntry | undefined {
+    const [, topic, partition, start, end, word = '', createdMs] = ENTRY_NAME.exec(path.basename(dir)) ?? []
+    if (topic === undefined || !Object.hasOwn(IS_LOSS, word)) return undefined
+    const reason = word as SetAsideReason
+    return {
+      dir,
+      topic,
+      partition: Number(partition),
+      start: Number(start),
+      end: Number(end),
+      reason,
+      isLoss: IS_LOSS[reason],
+      createdMs: Number(createdMs),
+      bytes: this.#filesIn(dir).reduce((sum, { size }) => sum + size, 0),
+    }
+  }
+
+  #filesIn(dir: string): { file: string; size: number }[] {
+    const files = this.#disk.list(dir).flatMap(({ name, isDirectory }) => (isDirectory ? [] : fileIn(dir, name)))
+    return files.sort().map((file) => ({ file, size: this.#disk.stat(file)?.size ?? 0 }))
+  }
+
+  /** Applies the limits of time and space. */
+  expire(): void {
+    for (const [logDir, entries] of this.#byLogDir) {
+      try {
+        if (entries.size > 0) this.#expireIn(logDir, entries)
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        this.#logger.warn('cannot remove records that were set aside', { dir: logDir, reason: error.message })
+      }
+    }
+  }
+
+  /** Stops listing and removing the entries of a log directory that has failed. */
+  forget(logDir: string): void {
+    this.#byLogDir.delete(logDir)
+  }
+
+  #expireIn(logDir: string, entries: Set<SetAsideEntry>): void {
+    const oldestMs = this.#clock.wallMs() - this.limits['odradek.set.aside.retention.ms']
+    for (const entry of entries) {
+      if (!this.#disk.exists(entry.dir)) entries.delete(entry)
+      else if (entry.createdMs <= oldestMs) this.#remove(entry, entries)
+    }
+    const ordered = [...entries].sort((a, b) => Number(a.isLoss) - Number(b.isLoss) || a.createdMs - b.createdMs)
+    const bytes = ordered.reduce((sum, entry) => sum + entry.bytes, 0)
+    // Half of the space that the logs do not use stays free for them.
+    const roomBytes = (bytes + this.#disk.space(logDir).usableBytes) / 2
+    let excessBytes = bytes - Math.min(this.limits['odradek.set.aside.retention.bytes'], roomBytes)
+    for (const entry of ordered) {
+      if (excessBytes > 0 && entry.bytes > 0) excessBytes -= this.#shrink(entry, excessBytes)
+      // The empty directory of a loss stays, so that the loss is still reported.
+      if (entries.size > MAX_ENTRIES || (entry.bytes === 0 && !entry.isLoss)) this.#remove(entry, entries)
+    }
+  }
+
+  /** Removes an entry's oldest files until `wantedBytes` are free. Returns the bytes freed. */
+  #shrink(entry: SetAsideEntry, wantedBytes: number): number {
+    const { dir, bytes: before } = entry
+    const files = this.#filesIn(dir)
+    entry.bytes = files.reduce((sum, { size }) => sum + size, 0)
+    for (const { file, size } of files) {
+      if (before - entry.bytes >= wantedBytes) break
+      this.#disk.remove(file)
+      entry.bytes -= size
+    }
+    if (entry.isLoss) {
+      const cause = 'they exceed odradek.set.aside.retention.bytes or half of the free space'
+      this.#logger.warn(`removed records that were set aside: ${cause}`, { dir, bytesLeft: entry.bytes })
+    }
+    return before - entry.bytes
+  }
+
+  #remove(entry: SetAsideEntry, entries: Set<SetAsideEntry>): void {
+    this.#disk.removeTree(entry.dir)
+    entries.delete(entry)
+    if (entry.isLoss) this.#logger.warn('removed old records that were set aside', { dir: entry.dir })
+  }
+}
+
+function copyRange(disk: Disk, file: string, target: string, { from, to }: { from: number; to: number }): void {
+  const source = disk.open(file, { readOnly: true })
+  try {
+    const copy = disk.open(target, { create: true })
+    try {
+      const buffer = Buffer.allocUnsafeSlow(Math.min(to - from, COPY_BYTES))
+      for (let at = from; at < to; at += buffer.length)
+        copy.write(at - from, [buffer.subarray(0, source.read(at, buffer.subarray(0, to - at)))])
+      copy.sync()
+    } finally {
+      copy.close()
+    }
+  } finally {
+    source.close()
+  }
+}

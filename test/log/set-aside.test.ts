@@ -1,0 +1,74 @@
+import t from 'tap'
+import { batches } from '../../protocol/records/batch.ts'
+import { silentLogger } from '../../src/base/logger.ts'
+import { parseDirName } from '../../src/log/file-names.ts'
+import { SET_ASIDE_DIR, SetAside } from '../../src/log/set-aside.ts'
+import { batchOf, LogWorld } from './world.ts'
+
+/** Returns a flushed log with the offsets 0 to 8, in three segments of 300 bytes. */
+async function filled(): Promise<LogWorld> {
+  const world = new LogWorld()
+  for (let offset = 0; offset < 9; offset++) {
+    if (offset === 3 || offset === 6) world.log.roll()
+    world.append(batchOf(100))
+  }
+  await world.log.flush()
+  return world
+}
+
+/** Returns the offsets of each entry, as a restarted node finds them. */
+function stored({ disk, time }: LogWorld): number[][] {
+  return [...new SetAside(disk, time, silentLogger).load('/data')].map(({ dir }) =>
+    disk
+      .list(dir)
+      .flatMap(({ name }) => [...batches(disk.readFile(`${dir}/${name}`))])
+      .flatMap((batch) => (batch.verifyCrc() ? batch.baseOffset : []))
+      .sort(),
+  )
+}
+
+t.test('a truncation sets aside exactly what it cuts, and that survives a power failure', async (t) => {
+  for (let offset = 0; offset < 9; offset++) {
+    const world = await filled()
+    world.log.truncateTo(offset, 'diverged')
+    t.match(world.environment.setAside.list(), [{ topic: 't', partition: 0, start: offset, end: 9, isLoss: true }])
+    world.log.abandon()
+    world.disk.crash('synced')
+    t.strictSame(stored(world), [[0, 1, 2, 3, 4, 5, 6, 7, 8].slice(offset)])
+    t.equal(world.open().logEndOffset, offset)
+  }
+})
+
+t.test('a log that starts anew sets aside all its records, and an empty log sets aside nothing', async (t) => {
+  const world = await filled()
+  world.log.truncateFullyAndStartAt(20, 'outdated')
+  world.log.truncateFullyAndStartAt(30, 'outdated')
+  t.strictSame(stored(world), [[0, 1, 2, 3, 4, 5, 6, 7, 8]])
+  t.equal(parseDirName(SET_ASIDE_DIR)?.kind, 'stray')
+})
+
+t.test('precautions give way to losses, and a loss is listed until its time is over', async (t) => {
+  const world = await filled()
+  const { setAside } = world.environment
+  const limitTo = (bytes: number, ms = 1000) => {
+    setAside.limits = { 'odradek.set.aside.retention.bytes': bytes, 'odradek.set.aside.retention.ms': ms }
+    setAside.expire()
+    return stored(world)
+  }
+  world.log.truncateTo(3, 'diverged')
+  world.log.truncateTo(1, 'unconfirmed')
+  t.equal(limitTo(800).length, 2)
+  t.strictSame(limitTo(799), [[3, 4, 5, 6, 7, 8]])
+  t.strictSame(limitTo(300), [[6, 7, 8]])
+  t.strictSame(limitTo(0), [[]])
+  t.match(setAside.list(), [{ start: 3, end: 9, bytes: 0 }])
+  t.strictSame(limitTo(0, 0), [])
+})
+
+t.test('an entry that the operator has removed is no longer listed', async (t) => {
+  const { log, disk, environment } = await filled()
+  log.truncateTo(3, 'diverged')
+  disk.removeTree(`/data/${SET_ASIDE_DIR}`)
+  environment.setAside.expire()
+  t.strictSame(environment.setAside.list(), [])
+})
