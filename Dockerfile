@@ -22,7 +22,7 @@ RUN docker/install
 COPY --from=build /src/bin bin
 COPY --from=build /src/dist/program dist/program
 
-# Turns on the defaults of the image, which rank below all settings: see src/process/image.
+# Turns on the defaults of the image, which rank below all settings: see src/entry/docker/container.
 ENV NODE_ENV=production ODRADEK_CONTAINER_DATA=/var/lib/odradek KAFKA_HOME=/opt/kafka
 USER node
 VOLUME /var/lib/odradek

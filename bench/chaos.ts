@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import type { Judgement } from '../src/chaos/verdicts/verdict.ts'
+import type { Judgement } from '../src/tools/chaos/verdicts/verdict.ts'
 import { BINARY } from './child.ts'
 
 const RECORDS = 1_000_000

@@ -1,4 +1,4 @@
-import { type RunningBroker, startBroker } from '../src/library/start-broker.ts'
+import { type RunningBroker, startBroker } from '../src/entry/library/start-broker.ts'
 import { withBroker } from './child.ts'
 import type { Settings } from './main.ts'
 import { median, round } from './numbers.ts'

@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 
-const SOURCE = 'src/console/page'
+const SOURCE = 'src/tools/console/page'
 const TARGET = 'dist/program/console'
 
 export async function bundlePage() {

@@ -41,7 +41,7 @@ export async function bundle() {
     bundleLibrary(),
     bundlePage(),
     bundleThread('schema', 'dist/src/node/registry/schema-thread-main.js'),
-    bundleThread('console', 'dist/src/console/thread/main.js'),
+    bundleThread('console', 'dist/src/tools/console/thread/main.js'),
     ...Object.entries(LAZY_PACKAGES).map(([file, names]) => bundlePackages(file, names)),
   ])
   copyLockBinaries('dist/program/packages')

@@ -5,9 +5,9 @@ import { relative, resolve, sep } from 'node:path'
 import { build } from 'esbuild'
 
 export const FEATURES_FILE = 'features.cjs'
-const MAIN = 'dist/src/cli/main.js'
+const MAIN = 'dist/src/entry/cli/main.js'
 /** The modules with which a plain start begins. The source loads the second with `import()`, but every start needs it. */
-const START = [MAIN, 'dist/src/process/process.js']
+const START = [MAIN, 'dist/src/entry/process/process.js']
 
 const isOwn = (path) => path.startsWith('dist/')
 

@@ -43,7 +43,7 @@ const PORTS: readonly [what: string, pattern: RegExp][] = [
 const PORT_MODULES = ['fs', 'fs/promises', 'net', 'tls', 'dgram', 'child_process', 'timers', 'timers/promises', 'dns']
 const PROCESS = /\bprocess\s*\.|\bconsole\s*\./
 const REAL_PORTS = /^src\/base\/system\//
-const PROCESS_FOLDERS = /^src\/(?:dump|node|instruments|console|library|process|cli|executable)\//
+const PROCESS_FOLDERS = /^src\/(?:node|tools\/(?:dump|instruments|console)|entry)\//
 
 /**
  * Files that are exempt from the ban on direct disk access. These files have to read an npm package's code from disk,
@@ -52,10 +52,10 @@ const PROCESS_FOLDERS = /^src\/(?:dump|node|instruments|console|library|process|
 const PACKAGE_LOADERS = ['protocol/compression/packages.ts']
 
 /**
- * Code in these folders must use src/client instead of building Kafka requests itself. src/client protects the internal
- * topics from harmful changes.
+ * Code in these folders must use src/tools/client instead of building Kafka requests itself. The client protects the
+ * internal topics from harmful changes.
  */
-const CLIENT_USERS = /^src\/(?:cli|console|findings|instruments)\//
+const CLIENT_USERS = /^src\/(?:entry\/cli|tools\/(?:console|findings|instruments))\//
 /** Matches code that builds a Kafka request. Such code names an API key, either as a constant or as a number. */
 const BUILDS_REQUEST = /\bAPI_KEY\b|\.(?:send|sendOneWay|call)\(\s*\d/
 
@@ -105,8 +105,7 @@ function importsOf(source: string): Import[] {
  * the result is `src`.
  */
 function folderOf(path: string): string {
-  const [top = '', folder = ''] = path.split('/')
-  return top === 'src' && path.split('/').length > 2 ? `src/${folder}` : top
+  return /^src\/(?:tools\/|entry\/)?[^/]+(?=\/)|^[^/]*/.exec(path)![0]
 }
 
 /**
@@ -125,7 +124,8 @@ function violationsIn(path: string, source: string): string[] {
   }
   if (PROCESS.test(code) && !mayTouchProcess(path))
     found.push(`${path}: only src/node and the folders that import it may use the process`)
-  if (CLIENT_USERS.test(path) && BUILDS_REQUEST.test(code)) found.push(`${path}: only src/client may build requests`)
+  if (CLIENT_USERS.test(path) && BUILDS_REQUEST.test(code))
+    found.push(`${path}: only src/tools/client may build requests`)
   for (const [what, pattern] of NOT_ERASABLE) if (pattern.test(code)) found.push(`${path}: ${what} cannot be erased`)
   if (/\beval\s*\(/.test(code)) found.push(`${path}: eval`)
   const lines = source.split('\n').length - 1
@@ -322,15 +322,15 @@ t.test(
       /protocol may not import src\/base/,
     )
     check('src/base/a.ts', "import { x } from '../../test/b.ts'", /may not import test\/b.ts/)
-    check('src/cli/a.ts', "import { x } from '../net/server.ts'", /may not import src\/net\/server.ts/)
-    check('src/cli/a.ts', "import { x } from '../controller/controller.ts'", /may not import src\/controller/)
+    check('src/entry/cli/a.ts', "import { x } from '../../net/server.ts'", /may not import src\/net\/server.ts/)
+    check('src/entry/cli/a.ts', "import { x } from '../../controller/controller.ts'", /may not import src\/controller/)
     check('src/attic/a.ts', '', /src\/attic is missing/)
     check('src/api/a.ts', "import { x } from '../replica/b.ts'", /as a type only/)
     check('src/api/a.ts', "import { type X, y } from '../replica/b.ts'", /as a type only/)
     check('src/api/a.ts', "import type { X } from '../replica/b.ts'", undefined)
     check('src/api/a.ts', "import { type X, type Y } from '../replica/b.ts'", undefined)
-    check('src/cli/a.ts', "import { x } from '../net/peer.ts'", undefined)
-    check('src/cli/a.ts', "import { x } from '../controller/balance/plan.ts'", undefined)
+    check('src/entry/cli/a.ts', "import { x } from '../../net/peer.ts'", undefined)
+    check('src/entry/cli/a.ts', "import { x } from '../../controller/balance/plan.ts'", undefined)
     check(
       'src/log/a.ts',
       "import { x } from './b.ts'\nimport { y } from '../base/c.ts'\nimport '../../protocol/d.ts'",
@@ -359,9 +359,13 @@ t.test(
     check('src/testing/memory-disk.ts', "import fs from 'node:fs'", /node:fs/)
     check('src/node/a.ts', "process.on('SIGTERM', stop)", undefined)
 
-    check('src/cli/a.ts', 'client.send(API_KEY.DELETE_TOPICS, request)', /only src\/client may build requests/)
-    check('src/instruments/a.ts', 'broker.call(20, request)', /only src\/client may build requests/)
-    check('src/client/a.ts', 'client.send(API_KEY.DELETE_TOPICS, request)', undefined)
+    check(
+      'src/entry/cli/a.ts',
+      'client.send(API_KEY.DELETE_TOPICS, request)',
+      /only src\/tools\/client may build requests/,
+    )
+    check('src/tools/instruments/a.ts', 'broker.call(20, request)', /only src\/tools\/client may build requests/)
+    check('src/tools/client/a.ts', 'client.send(API_KEY.DELETE_TOPICS, request)', undefined)
 
     check('src/log/a.ts', 'export enum Color { Red }', /an enum/)
     check('src/log/a.ts', 'const enum Color { Red }', /an enum/)

@@ -46,4 +46,4 @@ jobs:
       # These long tests depend on the operating system: file locks, sendfile, loopback addresses and real sockets.
       - run: >-
           node scripts/test.js test/base/system/lock.long.test.ts test/node/sendfile.long.test.ts
-          test/node/loopback.long.test.ts test/library/start-cluster.long.test.ts test/cli/dump.long.test.ts
+          test/node/loopback.long.test.ts test/entry/library/start-cluster.long.test.ts test/entry/cli/dump.long.test.ts

@@ -1,20 +1,23 @@
-// Prepares what goes into the single executable: the launcher of src/executable, and the program as compressed assets.
+// Prepares what goes into the single executable: the launcher of src/entry/executable, and the program as
+// compressed assets.
 import { createHash } from 'node:crypto'
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32, deflateRawSync } from 'node:zlib'
 import { buildSync } from 'esbuild'
-import { INDEX_ASSET } from '../../dist/src/executable/unpack.js'
+import { INDEX_ASSET } from '../../dist/src/entry/executable/unpack.js'
 import { programFiles } from '../program-files.js'
 import { npm } from './targets.js'
 
 const OWN_PACKAGES = 'own-packages.cjs'
 const THREAD = /^dist\/program\/[^/]+-thread\.cjs$/
 
-/** Returns a file of src/executable with all that it imports as one CommonJS script. */
+/** Returns a file of src/entry/executable with all that it imports as one CommonJS script. */
 function script(name) {
   const options = { bundle: true, write: false, platform: 'node', format: 'cjs', target: 'node24' }
-  return Buffer.from(buildSync({ ...options, entryPoints: [`src/executable/${name}.ts`] }).outputFiles[0].contents)
+  return Buffer.from(
+    buildSync({ ...options, entryPoints: [`src/entry/executable/${name}.ts`] }).outputFiles[0].contents,
+  )
 }
 
 /** Returns the program with the native packages of the target, which npm installs into `stage`. */

@@ -2,8 +2,8 @@ import type { FetchRequest } from '../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { isFromNode } from '../base/request.ts'
 import { mayOnCluster } from './authorize.ts'
+import type { DecodedRequest } from './dispatch/respond.ts'
 import type { Handler, ListenerKind, RequestContext } from './handler.ts'
-import type { DecodedRequest } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**

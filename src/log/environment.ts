@@ -8,7 +8,7 @@ import { TaskQueue } from '../base/task-queue.ts'
 import type { Clock, Timers } from '../base/time.ts'
 import { DirSyncs } from './dir-syncs.ts'
 import { OpenFiles } from './open-files.ts'
-import { ReadAhead } from './read-ahead.ts'
+import { ReadAhead } from './read/read-ahead.ts'
 import { SetAside } from './set-aside.ts'
 import { MAX_TAIL_BYTES, TailMemory } from './tail.ts'
 

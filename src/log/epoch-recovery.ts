@@ -1,6 +1,6 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
-import { findBatch } from './disk-reader.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
+import { findBatch } from './read/disk-reader.ts'
 import type { Segment } from './segment.ts'
 import type { Segments } from './segments.ts'
 

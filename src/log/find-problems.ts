@@ -9,7 +9,6 @@ import { decodeSegmentGaps } from '../../protocol/checkpoint/segment-gaps.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { type Disk, DiskError } from '../base/disk.ts'
-import { eachBatch, runSync } from './disk-reader.ts'
 import {
   CLEANED_SUFFIX,
   DELETED_SUFFIX,
@@ -26,9 +25,10 @@ import {
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from './file-names.ts'
-import { OffsetIndex } from './offset-index.ts'
-import { TimeIndex } from './time-index.ts'
-import { TxnIndex } from './txn-index.ts'
+import { OffsetIndex } from './indexes/offset-index.ts'
+import { TimeIndex } from './indexes/time-index.ts'
+import { TxnIndex } from './indexes/txn-index.ts'
+import { eachBatch, runSync } from './read/disk-reader.ts'
 
 export interface Problem {
   /** The name of the file, without its directory. */

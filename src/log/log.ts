@@ -16,18 +16,18 @@ import {
   type ProducerChecks,
 } from './append.ts'
 import { Compaction } from './cleaner/compaction.ts'
-import { type FilesReading, runFilesAsync, runFilesSync } from './disk-reader.ts'
 import type { LogEnvironment } from './environment.ts'
 import { isFutureDir, LEADER_EPOCH_FILE } from './file-names.ts'
 import { Flusher } from './flusher.ts'
 import type { EpochEnd, LeaderEpochs } from './leader-epochs.ts'
 import { type LoadedLog, loadLog } from './loader.ts'
-import type { FetchSlice, FoundRecord, ReadOptions } from './log-read.ts'
-import { LogReader, type SliceToSend } from './log-reader.ts'
 import { LogState } from './log-state.ts'
 import { LogTruncator } from './log-truncator.ts'
-import type { ProducerState } from './producer-state.ts'
+import type { ProducerState } from './producers/producer-state.ts'
 import { hasGaps, type Purge } from './purge.ts'
+import { type FilesReading, runFilesAsync, runFilesSync } from './read/disk-reader.ts'
+import type { FetchSlice, FoundRecord, ReadOptions } from './read/log-read.ts'
+import { LogReader, type SliceToSend } from './read/log-reader.ts'
 import { Retention } from './retention.ts'
 import { ensureFitsSegment, mustRoll, Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
@@ -37,7 +37,7 @@ import { validateForFollower, validateForLeader } from './validator.ts'
 import type { Verification } from './verifications.ts'
 
 export type { AppendInfo, LeaderAppend } from './append.ts'
-export type { FetchSlice, FoundRecord, ReadOptions } from './log-read.ts'
+export type { FetchSlice, FoundRecord, ReadOptions } from './read/log-read.ts'
 
 export interface LogOptions {
   environment: LogEnvironment

@@ -3,16 +3,6 @@ import type { FileRange } from '../base/chunks.ts'
 import { type Disk, isDiskFull } from '../base/disk.ts'
 import type { SlabPool } from '../base/slabs.ts'
 import {
-  findBatch,
-  type LocatedBatch,
-  type Reading,
-  type ReadStep,
-  runAsync,
-  runLending,
-  runPreferringCache,
-  runSync,
-} from './disk-reader.ts'
-import {
   DELETED_SUFFIX,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
@@ -21,11 +11,21 @@ import {
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from './file-names.ts'
-import { OffsetIndex } from './offset-index.ts'
+import { OffsetIndex } from './indexes/offset-index.ts'
+import { TimeIndex, type TimestampOffset } from './indexes/time-index.ts'
+import { TxnIndex } from './indexes/txn-index.ts'
 import type { OpenFiles } from './open-files.ts'
-import type { ReadAhead } from './read-ahead.ts'
-import { TimeIndex, type TimestampOffset } from './time-index.ts'
-import { TxnIndex } from './txn-index.ts'
+import {
+  findBatch,
+  type LocatedBatch,
+  type Reading,
+  type ReadStep,
+  runAsync,
+  runLending,
+  runPreferringCache,
+  runSync,
+} from './read/disk-reader.ts'
+import type { ReadAhead } from './read/read-ahead.ts'
 
 /**
  * The largest allowed difference between an offset and its segment's base offset. Index entries store that difference

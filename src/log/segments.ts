@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts'
-import { countWhile } from './index-file.ts'
+import { countWhile } from './indexes/index-file.ts'
 import type { Segment } from './segment.ts'
 
 const hasAborts = (segment: Segment): boolean => segment.txnIndex.entries().length > 0

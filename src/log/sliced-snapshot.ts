@@ -1,7 +1,7 @@
 import { ProducerSnapshotWriter, type ProducerEntry as Row } from '../../protocol/checkpoint/producer-snapshot.ts'
 import type { Steps } from '../../protocol/steps.ts'
-import { type ProducerEntry, toSnapshot } from './producer-entry.ts'
-import type { SnapshotFiles } from './producer-snapshots.ts'
+import { type ProducerEntry, toSnapshot } from './producers/producer-entry.ts'
+import type { SnapshotFiles } from './producers/producer-snapshots.ts'
 
 const ROWS_A_STEP = 1000
 

@@ -1,5 +1,5 @@
 import { type ConfigTable, configTable, int, list, parseValue } from '../base/config.ts'
-import { JavaPattern } from '../base/java-pattern.ts'
+import { JavaPattern } from '../base/patterns/java-pattern.ts'
 
 const INTERVAL_MS = { least: 100, most: 3_600_000 }
 const SELECTORS = [

@@ -5,7 +5,7 @@ import type { AppendInfo } from '../log/append.ts'
 import type { Verification } from '../log/verifications.ts'
 import type { Partition } from './partition.ts'
 
-export type { ProducerEntry } from '../log/producer-entry.ts'
+export type { ProducerEntry } from '../log/producers/producer-entry.ts'
 
 /** The leader of a partition, as far as this broker knows (KIP-951). The leader id is -1 if there is no leader. */
 export interface CurrentLeader {

@@ -8,7 +8,7 @@ import { batches } from '../../protocol/records/batch.ts'
 import { type BatchInput, buildBatch } from '../../protocol/records/build.ts'
 import { readRecords } from '../../protocol/records/record.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
-import { type BrokerOptions, type RunningBroker, startBroker } from '../../src/library/start-broker.ts'
+import { type BrokerOptions, type RunningBroker, startBroker } from '../../src/entry/library/start-broker.ts'
 import { FrameReader } from '../../src/net/frames.ts'
 
 /**

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { startCluster } from '../../src/library/start-cluster.ts'
+import { startCluster } from '../../src/entry/library/start-cluster.ts'
 import { SOFTWARE, Wire } from './harness.ts'
 
 const TOPIC = 2

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
-import { startCluster } from '../../src/library/start-cluster.ts'
+import { startCluster } from '../../src/entry/library/start-cluster.ts'
 import { batchOf, valuesOf, Wire } from '../api/harness.ts'
 import { until } from '../until.ts'
 

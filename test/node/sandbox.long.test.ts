@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { runCommand } from '../cli/command.ts'
+import { runCommand } from '../entry/cli/command.ts'
 import { ROOT, run, startBrokerProcess } from './broker-process.ts'
 
 const prefix = ['python3', join(ROOT, 'test/node/hardened.py')] as const

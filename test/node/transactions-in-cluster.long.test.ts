@@ -1,7 +1,7 @@
 import t from 'tap'
 import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { startCluster } from '../../src/library/start-cluster.ts'
+import { startCluster } from '../../src/entry/library/start-cluster.ts'
 import { batchOf, type RequestOf, type ResponseOf, valuesOf, Wire } from '../api/harness.ts'
 import { eventually } from '../until.ts'
 

@@ -1,6 +1,6 @@
 import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
-import { startBroker } from '../../src/library/start-broker.ts'
+import { startBroker } from '../../src/entry/library/start-broker.ts'
 
 t.test('kafkajs commits and aborts records and offsets in transactions', async (t) => {
   const broker = await startBroker({ topics: { input: {}, orders: { partitions: 2 }, audit: {} } })

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { registryClient } from '../../src/cli/registry-options.ts'
+import { registryClient } from '../../src/entry/cli/registry-options.ts'
 import { RecordCodec } from '../../src/registry/records/codec.ts'
 import { startRegistry } from './setup.ts'
 

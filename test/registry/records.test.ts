@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
 import t, { type Test } from 'tap'
-import { runCommand } from '../cli/command.ts'
+import { runCommand } from '../entry/cli/command.ts'
 import { hex } from './formats/helpers.ts'
 import { record, startRegistry } from './setup.ts'
 

@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { type BrokerOptions, startBroker } from '../../src/library/start-broker.ts'
+import { type BrokerOptions, startBroker } from '../../src/entry/library/start-broker.ts'
 
 /**
  * Returns an Avro record schema with one string field for each name in `fields`. A field gets a default value if its

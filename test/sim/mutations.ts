@@ -210,11 +210,15 @@ export const MUTATIONS: readonly Mutation[] = [
     breaks: 'a batch that an idempotent producer sends again is not appended twice (KIP-98)',
     patches: [
       {
-        file: 'src/log/producer-state.ts',
+        file: 'src/log/producers/producer-state.ts',
         find: '?.findDuplicate(batch.producerEpoch, batch.baseSequence, batch.lastSequence)',
         replace: '?.findDuplicate(-7, batch.baseSequence, batch.lastSequence)',
       },
-      { file: 'src/log/producer-state.ts', find: "if (origin === 'client') checkSequence(entry, batch)", replace: '' },
+      {
+        file: 'src/log/producers/producer-state.ts',
+        find: "if (origin === 'client') checkSequence(entry, batch)",
+        replace: '',
+      },
     ],
   },
   {
@@ -352,7 +356,7 @@ export const MUTATIONS: readonly Mutation[] = [
     needs: 'transactions',
     patches: [
       {
-        file: 'src/log/log-read.ts',
+        file: 'src/log/read/log-read.ts',
         find: 'if (lastOffset >= fetchOffset &&',
         replace: 'if (firstOffset >= fetchOffset &&',
       },

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
-import { startBroker } from '../../../src/library/start-broker.ts'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { Peer } from '../../../src/net/peer.ts'
 import type { GrowthCase } from '../case.ts'
 

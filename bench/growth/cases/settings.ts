@@ -1,6 +1,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
-import { startBroker } from '../../../src/library/start-broker.ts'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { ACL_CODES } from '../../../src/metadata/acls.ts'
 import { Connection } from '../../connection.ts'
 import { median } from '../../numbers.ts'

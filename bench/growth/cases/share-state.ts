@@ -1,5 +1,5 @@
 import { ACKNOWLEDGE_TYPE } from '../../../protocol/share/state.ts'
-import { startBroker } from '../../../src/library/start-broker.ts'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { SHARE_TOPIC, ShareMember } from '../../share-member.ts'
 import { cpuMs, type GrowthCase } from '../case.ts'
 

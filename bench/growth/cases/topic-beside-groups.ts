@@ -1,6 +1,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
-import { startBroker } from '../../../src/library/start-broker.ts'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { Peer } from '../../../src/net/peer.ts'
 import { median } from '../../numbers.ts'
 import type { GrowthCase } from '../case.ts'

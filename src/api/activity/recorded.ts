@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/time.ts'
+import type { Respond } from '../dispatch/respond.ts'
 import { CloseConnection } from '../handler.ts'
-import type { Respond } from '../respond.ts'
 import { errorIn, type RequestLog } from './request-log.ts'
 
 /** Wraps `respond`, so that each request is added to the request log once its response is ready. */

@@ -1,7 +1,7 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { RequestHeader } from '../../base/request.ts'
-import type { DecodedRequest } from '../respond.ts'
+import type { DecodedRequest } from '../dispatch/respond.ts'
 import type { SeenRequest } from './seen-request.ts'
 
 /**

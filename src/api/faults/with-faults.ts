@@ -1,5 +1,5 @@
-import { encodeRequest } from '../forwarding.ts'
-import type { Respond } from '../respond.ts'
+import { encodeRequest } from '../dispatch/forwarding.ts'
+import type { Respond } from '../dispatch/respond.ts'
 import type { Services } from '../services.ts'
 import type { Call } from './consequences.ts'
 import type { FaultPorts, InjectedFaults, Run } from './faults.ts'

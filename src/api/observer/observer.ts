@@ -52,7 +52,7 @@ export interface Rights {
 
 /**
  * Collects diagnostic data about a broker's clients, groups and partitions, in bounded memory. It draws no conclusions:
- * `src/findings` diagnoses problems from the data of all brokers together.
+ * `src/tools/findings` diagnoses problems from the data of all brokers together.
  */
 export class Observer {
   readonly #options: ObserverOptions

@@ -123,7 +123,7 @@ export class PartitionHistories {
 
   /**
    * Returns what the broker has observed about a partition, or undefined if it has observed nothing. The checks in
-   * `src/findings` use this data to diagnose problems.
+   * `src/tools/findings` use this data to diagnose problems.
    */
   evidence(partition: Partition, isCleanerOn: boolean, nowMs: number): PartitionEvidence | undefined {
     const { log, topic, index } = partition

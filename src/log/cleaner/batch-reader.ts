@@ -3,8 +3,8 @@ import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { Steps } from '../../../protocol/steps.ts'
 import { hold, release } from '../../base/slabs.ts'
 import type { Slices } from '../../base/slices.ts'
-import { headerAt, type Reading } from '../disk-reader.ts'
 import type { LogState } from '../log-state.ts'
+import { headerAt, type Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
 
 /** Thrown to end a compaction if the log was truncated, moved or closed while it was being compacted. */

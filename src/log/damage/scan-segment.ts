@@ -1,5 +1,5 @@
 import { BATCH_OVERHEAD, BatchField, BatchView } from '../../../protocol/records/batch.ts'
-import { eachBatch, findBatch, headerAt, type Reading } from '../disk-reader.ts'
+import { eachBatch, findBatch, headerAt, type Reading } from '../read/disk-reader.ts'
 
 /** The bytes [from, to) of a segment file, which hold no valid batch, and the offsets [start, end) that they replace. */
 export interface Stretch {

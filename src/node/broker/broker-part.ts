@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import type { ApiKey, ApiOf } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { Dispatcher } from '../../api/dispatcher.ts'
+import { Dispatcher } from '../../api/dispatch/dispatcher.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
 import { Observer } from '../../api/observer/observer.ts'
 import type { CurrentOffset } from '../../api/observer/trends.ts'

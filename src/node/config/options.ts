@@ -1,11 +1,11 @@
 import { resolve } from 'node:path'
 import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts'
 import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
-import type { Dump } from '../../dump/reader.ts'
 import type { VersionRange } from '../../metadata/image.ts'
 import { securityProtocolOf } from '../../net/listener.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
 import type { TokenValidator } from '../../security/oauth/token-validator.ts'
+import type { Dump } from '../../tools/dump/reader.ts'
 import type { NodeHooks } from '../hooks.ts'
 import type { NodeComponents } from '../node-components.ts'
 import { clusterIdByConfig } from './cluster-id.ts'
@@ -52,7 +52,7 @@ export interface NodeSetup {
   readonly schemas?: readonly StartSchema[] | undefined
   /**
    * The topics and group offsets to load at startup, as saved by `odradek dump`. The `beforeServing` hook in
-   * `src/instruments` loads them.
+   * `src/tools/instruments` loads them.
    */
   readonly dump?: Dump | undefined
   readonly clusterId: string | undefined

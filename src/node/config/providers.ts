@@ -4,7 +4,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { basename, isAbsolute, join, relative, sep } from 'node:path'
 import { parseJavaProperties } from '../../../protocol/checkpoint/java-properties.ts'
 import { type ConfigKey, type ConfigTable, configTable, list } from '../../base/config.ts'
-import { JavaPattern } from '../../base/java-pattern.ts'
+import { JavaPattern } from '../../base/patterns/java-pattern.ts'
 import { readReferredFile } from './config-files.ts'
 import { ConfigError } from './config-sources.ts'
 

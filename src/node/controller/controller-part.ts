@@ -1,5 +1,5 @@
 import type { ApiKey } from '../../../protocol/api/index.ts'
-import { Dispatcher } from '../../api/dispatcher.ts'
+import { Dispatcher } from '../../api/dispatch/dispatcher.ts'
 import type { Services } from '../../api/services.ts'
 import type { Dispatch } from '../../base/request.ts'
 import { configRules } from '../../controller/config-rules.ts'

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import type { RecordHeader } from '../../../protocol/records/record.ts'
-import type { PlacedRecord } from '../../base/record-file.ts'
+import type { PlacedRecord } from '../../base/json/record-file.ts'
 import { type Json, parseJson, printBounded, withNumbers } from '../formats/json.ts'
 import { MAX_REFERENCES } from '../formats/limits.ts'
 import { forJavaScript } from '../formats/numbers.ts'

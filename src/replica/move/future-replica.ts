@@ -1,7 +1,7 @@
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
-import type { FetchSlice } from '../../log/log-read.ts'
+import type { FetchSlice } from '../../log/read/log-read.ts'
 import { isCompacted, segmentBytes } from '../../log/topic-config.ts'
 import { FetchState, type FetchTarget } from '../follow/fetch-state.ts'
 import { truncationForDivergence, truncationOutOfRange } from '../follow/follower.ts'

@@ -1,4 +1,4 @@
-import { type JavaMatch, JavaPattern } from '../../base/java-pattern.ts'
+import { type JavaMatch, JavaPattern } from '../../base/patterns/java-pattern.ts'
 import { TlsConfigError } from './tls-config-error.ts'
 
 /** Returns the user name for the subject of a certificate; undefined if no rule matches. */

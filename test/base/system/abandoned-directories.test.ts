@@ -16,7 +16,7 @@ import t from 'tap'
 import { markerOf, removeAbandoned } from '../../../src/base/system/abandoned-directories.ts'
 import { createSystemDisk } from '../../../src/base/system/disk.ts'
 import { takeLock } from '../../../src/base/system/lock.ts'
-import { startBroker } from '../../../src/library/start-broker.ts'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startBrokerProcess } from '../../node/broker-process.ts'
 
 const unixOnly = { skip: process.platform === 'win32' && 'needs owners, modes and symbolic links' }

@@ -19,7 +19,7 @@ const CHECKS = /(broker-values|group-config)\.ts$/
  * Matches the source files of the command-line tools, which are Kafka clients. The search for uses of config keys skips
  * these files, because a client property may have the same name as a broker config key.
  */
-const COMMANDS = /^cli[\\/]kafka-tools/
+const COMMANDS = /^entry[\\/]cli[\\/]kafka-tools/
 
 /**
  * The source text in which to look for uses of each config key. Comments and the keys' own definitions are stripped,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { startCluster } from '../../../src/library/start-cluster.ts'
+import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { registryAt } from '../../registry/setup.ts'
 import { eventually } from '../../until.ts'
 

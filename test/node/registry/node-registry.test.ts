@@ -4,8 +4,8 @@ import { get as getHttp, type IncomingMessage } from 'node:http'
 import { get as getHttps } from 'node:https'
 import { join } from 'node:path'
 import t from 'tap'
-import { startBroker } from '../../../src/library/start-broker.ts'
-import { startCluster } from '../../../src/library/start-cluster.ts'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
+import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { resolveConfig } from '../../../src/node/config/config.ts'
 import { scriptsLoadedByBroker } from '../../loaded-scripts.ts'
 import { record, registryAt, startRegistry } from '../../registry/setup.ts'
@@ -122,6 +122,6 @@ t.test('in a cluster, each node serves a schema that another node has just regis
 })
 
 t.test('a broker without the schema registry option loads neither the registry code nor an HTTP server', async (t) => {
-  const loaded = await scriptsLoadedByBroker('library/start-broker.js', 'await broker.reset()')
+  const loaded = await scriptsLoadedByBroker('entry/library/start-broker.js', 'await broker.reset()')
   t.same(loaded.match(/(?<=\/dist\/src\/).*(?:registry|http\/server).*/g), ['registry/config.js'])
 })

@@ -1,5 +1,5 @@
 import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
-import { compilePattern, isLargePattern } from '../../../base/pattern.ts'
+import { compilePattern, isLargePattern } from '../../../base/patterns/pattern.ts'
 import { type Decision, NOTHING } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { type Refusal, refusal } from '../modern/refusal.ts'

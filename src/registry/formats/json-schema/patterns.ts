@@ -1,4 +1,4 @@
-import { compileSearch, type Search } from '../../../base/pattern.ts'
+import { compileSearch, type Search } from '../../../base/patterns/pattern.ts'
 import { SizedCache } from '../../memory.ts'
 import { shown } from '../json.ts'
 import type { Budget } from '../limits.ts'

@@ -1,0 +1,117 @@
+import type { CommandModule, Options } from 'yargs'
+import { systemRandom } from '../../base/system/random.ts'
+import type { ChaosOptions } from '../../tools/chaos/controls.ts'
+import { CommandError } from './common/command-error.ts'
+import { processOptions, START_OPTIONS, type StartArguments } from './start.ts'
+
+interface ChaosArguments extends StartArguments {
+  '--': string[] | undefined
+  for: string
+  seeds: number
+  killApp: boolean
+  expect: string[] | undefined
+  exactlyOnce: boolean
+  patience: string
+  json: boolean
+}
+
+const EXAMPLE = 'odradek chaos --topic orders:3 -- npm run worker'
+
+/**
+ * These flags of `odradek start` do not apply to `odradek chaos`, which runs the whole cluster inside its own process.
+ */
+const OTHER_LAYOUTS = ['processes', 'owned', 'child', 'node-id']
+
+const CHAOS_OPTIONS = {
+  seed: {
+    ...START_OPTIONS.seed,
+    describe: 'the number from which the failures are drawn [default: random]; or topic=file, as for start',
+  },
+  seeds: {
+    type: 'number',
+    default: 1,
+    describe: 'number of consecutive seeds to try; the first verdict ends the search',
+  },
+  for: { type: 'string', default: '60s', describe: 'about how long the failures of one seed go on' },
+  'kill-app': { type: 'boolean', default: false, describe: 'also kill the command, and start it again' },
+  expect: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    describe: 'input:output; each key of the first topic must reach the second topic; may be repeated',
+  },
+  'exactly-once': { type: 'boolean', default: false, describe: 'a key that reaches the output twice is a verdict' },
+  patience: {
+    type: 'string',
+    default: '60s',
+    describe: 'how long to wait for the first traffic of the command, and for its progress after the failures',
+  },
+  json: { type: 'boolean', default: false, describe: 'print the report of each seed as one line of JSON' },
+} satisfies Record<string, Options>
+
+const CLUSTER_OPTIONS = {
+  ...Object.fromEntries(Object.entries(START_OPTIONS).filter(([name]) => !OTHER_LAYOUTS.includes(name))),
+  port: { ...START_OPTIONS.port, default: 0, describe: 'port of the first node; 0 for free ports' },
+  brokers: { ...START_OPTIONS.brokers, default: 3, describe: 'number of nodes, at least 3' },
+  controls: { type: 'string', default: '0', describe: 'port of the HTTP controls, which take POST /processed' },
+  'schema-registry': { type: 'string', describe: 'also run a schema registry [default port: a free port]' },
+  'log-level': { ...START_OPTIONS['log-level'], default: 'error', describe: 'least severe level that the nodes log' },
+} satisfies Record<string, Options>
+
+/**
+ * `odradek chaos -- COMMAND` runs a program against a cluster, injects failures into that cluster, and reports what
+ * happened to the program's records.
+ */
+export const chaosCommand: CommandModule = {
+  command: 'chaos',
+  describe: 'run a program against a cluster that fails, and say which records it lost or doubled',
+  builder: (yargs) =>
+    yargs
+      .usage('$0 chaos [options] -- COMMAND')
+      .parserConfiguration({ 'populate--': true, 'parse-positional-numbers': false })
+      .options({ ...CHAOS_OPTIONS, ...CLUSTER_OPTIONS, seed: CHAOS_OPTIONS.seed })
+      .epilogue('The exit code is 0 if nothing was found, 2 for a verdict, and 1 if the run itself failed.'),
+  handler: (args) => chaos(args as unknown as ChaosArguments),
+}
+
+async function chaos(args: ChaosArguments): Promise<void> {
+  const { '--': command = [], seeds, brokers } = args
+  if (!command[0]) throw new CommandError(`Missing command to run: write it after --, as in ${EXAMPLE}`)
+  if (!(seeds >= 1)) throw new CommandError(`--seeds must be at least 1, got ${seeds}.`)
+  if (brokers < 3) throw new CommandError(`--brokers must be at least 3 to survive the loss of a node, got ${brokers}.`)
+  if (seeds > 1 && args.dataDir !== undefined)
+    throw new CommandError('--seeds cannot be combined with --data-dir, since each seed needs a new cluster.')
+  const options = await chaosOptions(args)
+  const needsRegistryPort = args.schemaRegistry === '' || (args.schemaRegistry === undefined && args.schema)
+  const cluster = await processOptions({
+    ...args,
+    seed: args.seed?.filter(isRecordFile),
+    ...(needsRegistryPort && { schemaRegistry: '0' }),
+  })
+  const { runChaos } = await import('../process/chaos/chaos-process.ts')
+  const output = { killsApplication: args.killApp, printsJson: args.json }
+  await runChaos({ command, cluster: { ...cluster, brokers }, options, seeds, ...output })
+}
+
+/**
+ * Tells the two uses of --seed apart: `--seed topic=file` loads records into a topic, while `--seed 42` sets the random
+ * seed.
+ */
+const isRecordFile = (value: string): boolean => value.includes('=')
+
+/** Validates the flags that configure the chaos run, before its cluster is started. */
+async function chaosOptions(args: ChaosArguments): Promise<ChaosOptions & { seed: number }> {
+  const [seed, second] = args.seed?.filter((value) => !isRecordFile(value)) ?? []
+  if (second !== undefined) throw new CommandError('--seed has more than one number: use --seeds to try several.')
+  if (seed !== undefined && !/^\d+$/.test(seed))
+    throw new CommandError(`--seed ${seed}: give a whole number, or topic=file for the first records of a topic.`)
+  const { for: duration, patience, expect, exactlyOnce } = args
+  const options = { seed: seed === undefined ? undefined : Number(seed), duration, patience, expect, exactlyOnce }
+  const { chaosSettings } = await import('../../tools/chaos/options.ts')
+  try {
+    const flagOf = (name: string) => (name === 'duration' ? '--for' : `--${name}`)
+    return { ...options, seed: chaosSettings(options, systemRandom, flagOf).seed }
+  } catch (error) {
+    throw new CommandError(`${(error as Error).message}.`)
+  }
+}

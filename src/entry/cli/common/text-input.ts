@@ -1,0 +1,21 @@
+import { readFileSync } from 'node:fs'
+import { decodeTextFile } from '../../../base/text-file.ts'
+import { CommandError } from './command-error.ts'
+
+/** Reads a text file named by the user. Throws a CommandError if the file cannot be read. */
+export function readTextFile(path: string): string {
+  try {
+    return decodeTextFile(readFileSync(path))
+  } catch (error) {
+    throw new CommandError(`${path} cannot be read: ${(error as Error).message}`)
+  }
+}
+
+export function readJsonFile(path: string): unknown {
+  const text = readTextFile(path)
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    throw new CommandError(`${path} is not JSON: ${(error as Error).message}`)
+  }
+}

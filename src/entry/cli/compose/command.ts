@@ -1,0 +1,86 @@
+import { chmodSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import type { CommandModule } from 'yargs'
+import { CommandError } from '../common/command-error.ts'
+import { writeOut } from '../common/standard-output.ts'
+import { readTextFile } from '../common/text-input.ts'
+
+const MAX_FILE_BYTES = 1024 * 1024
+
+interface ComposeArguments {
+  file: string
+  write: boolean
+  image: string
+}
+
+/**
+ * Implements `odradek compose FILE`, which prints a Docker Compose file with its Kafka services replaced by Odradek.
+ */
+export const composeCommand: CommandModule = {
+  command: 'compose <file>',
+  describe: 'print a compose file with Odradek in place of Kafka, ZooKeeper, schema registry and UI',
+  builder: (yargs) =>
+    yargs
+      .positional('file', { type: 'string', demandOption: true, describe: 'a file such as docker-compose.yml' })
+      .option('write', { type: 'boolean', default: false, describe: 'change the file instead of printing it' })
+      .option('image', {
+        type: 'string',
+        default: 'odradek',
+        requiresArg: true,
+        describe: 'name of the image of Odradek',
+      }),
+  handler: (args) => compose(args as unknown as ComposeArguments),
+}
+
+async function compose({ file, write, image }: ComposeArguments): Promise<void> {
+  const { YamlFile } = await import('./yaml-file.ts')
+  const { Conversion } = await import('../../docker/compose/convert.ts')
+  if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > MAX_FILE_BYTES)
+    throw new CommandError(`${file} is larger than 1 MiB, the limit for a compose file.`)
+  const text = readTextFile(file)
+  const yaml = new YamlFile(file, text.replaceAll('\r\n', '\n'))
+  const content = yaml.read()
+  const conversion = new Conversion(content, image)
+  if (!conversion.hasBroker)
+    throw yaml.errorAt(
+      'services',
+      'no service is a broker with the Kafka image of Apache, Confluent, Bitnami or wurstmeister',
+    )
+  conversion.run()
+  const original = statSync(file).isFile() ? readFileSync(file) : Buffer.alloc(0)
+  const printed = conversion.changed.length === 0 ? text : yaml.print(content)
+  const bytes = encodedLike(original, text.includes('\r\n') ? printed.replace(/\r?\n/g, '\r\n') : printed)
+  if (!write) await writeOut(bytes)
+  else if (conversion.changed.length > 0) replaceFile(file, bytes)
+  const changed = conversion.changed.map((sentence) => `changed  ${sentence}.`)
+  const left = conversion.left.map((sentence) => `left     ${sentence}.`)
+  process.stderr.write(
+    `${[...(changed.length > 0 ? changed : ['The file already uses Odradek.']), ...left].join('\n')}\n`,
+  )
+}
+
+/** Encodes text with the encoding and the byte-order mark of the original file. */
+function encodedLike(original: Buffer, text: string): Buffer {
+  const start = original.toString('hex', 0, 3)
+  if (start.startsWith('fffe')) return Buffer.from(`\ufeff${text}`, 'utf16le')
+  if (start.startsWith('feff')) return Buffer.from(`\ufeff${text}`, 'utf16le').swap16()
+  return Buffer.from(start === 'efbbbf' ? `\ufeff${text}` : text)
+}
+
+/**
+ * Replaces a file atomically, so that the original survives if the disk is full. The file's mode is preserved. If the
+ * path is a symbolic link, the link's target is replaced.
+ */
+function replaceFile(file: string, bytes: Buffer): void {
+  const target = realpathSync(file)
+  const temporary = `${target}.${process.pid}.tmp`
+  try {
+    const { mode } = statSync(target)
+    writeFileSync(temporary, bytes, { mode, flag: 'wx' })
+    // The umask may have removed permissions from the new file.
+    if (statSync(temporary).mode !== mode) chmodSync(temporary, mode)
+    renameSync(temporary, target)
+  } catch (cause) {
+    rmSync(temporary, { force: true })
+    throw new CommandError(`${file} cannot be written: ${(cause as Error).message}.`, { cause })
+  }
+}

@@ -1,0 +1,180 @@
+import type { Argv, CommandModule } from 'yargs'
+import { RESOURCE } from '../../metadata/image.ts'
+import type { Client } from '../../tools/client/client.ts'
+import { alterConfigs, CONFIG_SOURCE, type Config, describeConfigs } from '../../tools/client/configs.ts'
+import { checkAll } from '../../tools/client/outcomes.ts'
+import { CommandError } from './common/command-error.ts'
+import { allowInternalOption, type BootstrapArguments, bootstrapServer, keyValue } from './common/options.ts'
+import { withClient } from './common/with-client.ts'
+
+const ENTITIES = { topic: RESOURCE.TOPIC, broker: RESOURCE.BROKER, group: RESOURCE.GROUP } as const
+type Entity = keyof typeof ENTITIES
+const SOURCE_NAMES = new Map<number, string>(Object.entries(CONFIG_SOURCE).map(([name, code]) => [code, name]))
+/**
+ * The `source` value that marks a config as dynamic in a DescribeConfigs response, for each entity type. Without --all,
+ * `odradek configs describe` shows only the dynamic configs.
+ */
+const DYNAMIC_SOURCE = {
+  topic: CONFIG_SOURCE.DYNAMIC_TOPIC_CONFIG,
+  broker: CONFIG_SOURCE.DYNAMIC_BROKER_CONFIG,
+  defaults: CONFIG_SOURCE.DYNAMIC_DEFAULT_BROKER_CONFIG,
+  group: CONFIG_SOURCE.DYNAMIC_GROUP_CONFIG,
+} as const
+
+interface EntityArguments extends BootstrapArguments {
+  entity: string | undefined
+  name: string | undefined
+  topic: string | undefined
+  broker: string | undefined
+  group: string | undefined
+  entityType: string | undefined
+  entityName: string | undefined
+  entityDefault: boolean
+}
+interface DescribeArguments extends EntityArguments {
+  all: boolean
+}
+interface AlterArguments extends EntityArguments {
+  addConfig: string[]
+  deleteConfig: string[]
+  allowInternal: boolean
+}
+
+/** Implements `odradek configs describe|alter`, which prints the same output as Kafka's kafka-configs. */
+export const configsCommand: CommandModule = {
+  command: 'configs',
+  describe: 'show and change dynamic configs of topics, brokers and groups',
+  builder: (yargs) =>
+    yargs
+      .options(bootstrapServer)
+      .command(
+        'describe [entity] [name]',
+        'show dynamic configs, or with --all every config',
+        describeOptions,
+        (args) => describe(args as unknown as DescribeArguments),
+      )
+      .command('alter [entity] [name]', 'set and delete dynamic configs', alterOptions, (args) =>
+        alter(args as unknown as AlterArguments),
+      )
+      .demandCommand(1, 'Missing command: configs describe or alter.'),
+  handler: () => {},
+}
+
+/**
+ * Defines the options that name a topic, broker or other entity. Names are parsed as strings rather than numbers,
+ * because a topic may be called 007.
+ */
+const entityOptions = (yargs: Argv) =>
+  yargs
+    .positional('entity', { type: 'string', describe: 'topic, broker or group' })
+    .positional('name', {
+      type: 'string',
+      describe: 'topic name, group id or broker id; without an id, the default of all brokers',
+    })
+    .option('topic', { type: 'string', describe: 'same as topic NAME' })
+    .option('broker', { type: 'string', describe: 'same as broker ID' })
+    .option('group', { type: 'string', describe: 'same as group ID' })
+    .option('entity-type', { type: 'string', describe: 'topics, brokers or groups, as in kafka-configs' })
+    .option('entity-name', { type: 'string', describe: 'topic name, broker id or group id, with --entity-type' })
+    .option('entity-default', { type: 'boolean', default: false, describe: 'the default of all brokers' })
+
+const describeOptions = (yargs: Argv) =>
+  entityOptions(yargs).option('all', {
+    type: 'boolean',
+    default: false,
+    describe: 'also show static and default configs',
+  })
+
+const alterOptions = (yargs: Argv) =>
+  entityOptions(yargs)
+    .option('add-config', { ...several, describe: 'a config to set, key=value; may be repeated' })
+    .option('delete-config', { ...several, describe: 'key of a config to delete; may be repeated' })
+    .options(allowInternalOption)
+
+const several = { type: 'string', array: true, nargs: 1, default: [] as string[] } as const
+
+async function describe({ bootstrapServer, all, ...args }: DescribeArguments): Promise<void> {
+  const { entity, name } = entityOf(args)
+  await withClient(bootstrapServer, async (client) => {
+    const names = name === undefined && entity === 'topic' ? await topicNames(client) : [nameOf(entity, name)]
+    for (const each of names) process.stdout.write(await describeEntity(client, entity, each, all))
+  })
+}
+
+const topicNames = async (client: Client): Promise<string[]> =>
+  (await client.topics(null)).map(({ name }) => name).sort()
+
+async function describeEntity(client: Client, entity: Entity, name: string, all: boolean): Promise<string> {
+  const resource = { resourceType: ENTITIES[entity], resourceName: name }
+  const configs = await describeConfigs(client, resource, { includeSynonyms: true })
+  const dynamic = DYNAMIC_SOURCE[entity === 'broker' && name === '' ? 'defaults' : entity]
+  const rows = configs
+    .filter(({ configSource }) => all || configSource === dynamic)
+    .sort((one, other) => (one.name < other.name ? -1 : 1))
+    .map(row)
+  const head =
+    name === ''
+      ? 'Default configs for brokers in the cluster'
+      : `${all ? 'All' : 'Dynamic'} configs for ${entity} ${name}`
+  return `${head} are:\n${rows.join('')}`
+}
+
+function row({ name, value, isSensitive, synonyms }: Config): string {
+  const places = synonyms.map(({ source, name, value }) => `${SOURCE_NAMES.get(source) ?? source}:${name}=${value}`)
+  return `  ${name}=${value} sensitive=${isSensitive} synonyms={${places.join(', ')}}\n`
+}
+
+async function alter({
+  bootstrapServer,
+  addConfig,
+  deleteConfig,
+  allowInternal,
+  ...args
+}: AlterArguments): Promise<void> {
+  const { entity, name } = entityOf(args)
+  const resourceName = nameOf(entity, name)
+  if (addConfig.length + deleteConfig.length === 0)
+    throw new CommandError('Nothing to change: add --add-config or --delete-config.')
+  const configs = [...addConfig.map(setting), ...deleteConfig.map((key) => ({ name: key, value: null }))]
+  const changes = [{ resourceType: ENTITIES[entity], resourceName, configs }]
+  checkAll(await withClient(bootstrapServer, (client) => alterConfigs(client, changes, { allowInternal })))
+  const what =
+    resourceName === '' ? 'default config for brokers in the cluster' : `config for ${entity} ${resourceName}`
+  process.stdout.write(`Completed updating ${what}.\n`)
+}
+
+function setting(pair: string) {
+  const [name, value] = keyValue('add-config', pair)
+  return { name, value }
+}
+
+/** Returns the entity named by the arguments or the options. Throws CommandError unless there is exactly one. */
+function entityOf(args: Omit<EntityArguments, 'bootstrapServer'>): { entity: Entity; name: string | undefined } {
+  const { topic, broker, group, entityType, entityName, entityDefault } = args
+  if (args.entity?.includes('=')) throw new CommandError(`${args.entity}: write it as --add-config ${args.entity}.`)
+  const ways: { entity: string; name: string | undefined }[] = []
+  if (args.entity !== undefined) ways.push({ entity: args.entity, name: args.name })
+  if (topic !== undefined) ways.push({ entity: 'topic', name: topic })
+  if (broker !== undefined) ways.push({ entity: 'broker', name: broker })
+  if (group !== undefined) ways.push({ entity: 'group', name: group })
+  if (entityType !== undefined) ways.push({ entity: entityType, name: entityName })
+  const [way] = ways
+  if (way === undefined || ways.length > 1)
+    throw new CommandError(
+      'Name exactly one entity: topic NAME, group ID, broker ID, or broker for the default of all brokers.',
+    )
+  const entity = way.entity.replace(/s$/, '')
+  if (!Object.hasOwn(ENTITIES, entity))
+    throw new CommandError(`Configs of "${way.entity}" are not supported: choose topic, broker or group.`)
+  if (entityDefault && (entity !== 'broker' || way.name !== undefined))
+    throw new CommandError('--entity-default stands for all brokers: leave out the topic or the broker id.')
+  return { entity: entity as Entity, name: way.name }
+}
+
+function nameOf(entity: Entity, name = ''): string {
+  if (entity === 'topic' && name === '') throw new CommandError('Missing: the name of the topic.')
+  if (entity === 'group' && name === '') throw new CommandError('Missing: the id of the group.')
+  if (entity === 'broker' && !/^\d*$/.test(name))
+    throw new CommandError(`"${name}" is not a broker id: write a whole number.`)
+  return name
+}

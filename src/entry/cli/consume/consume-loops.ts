@@ -1,0 +1,132 @@
+// This file has three loops that read and print records: one that reads without a group, one for a member of a consumer
+// group, and one for a member of a share group.
+import type { Client } from '../../../tools/client/client.ts'
+import { GroupConsumer } from '../../../tools/client/group-consumer.ts'
+import { describeGroup } from '../../../tools/client/groups.ts'
+import { ISOLATION } from '../../../tools/client/offsets.ts'
+import { ShareConsumer } from '../../../tools/client/share-consumer.ts'
+import { namedPartitions, partitionKey } from '../../../tools/client/topic-partitions.ts'
+import { TopicReader } from '../../../tools/client/topic-reader.ts'
+import { CommandError } from '../common/command-error.ts'
+import { stopSignal } from '../common/stop-signal.ts'
+import type { Printer } from './consume-printer.ts'
+import { type Range, startPositions } from './consume-range.ts'
+
+/** How long a group member that has no assigned partitions sleeps before it checks for a rebalance again. */
+const IDLE_MS = 200
+
+interface Membership {
+  readonly topics: readonly string[]
+  readonly group: string
+  /** Whether to commit offsets. If false, the consumer group's offsets stay unchanged. */
+  readonly commits: boolean
+  /**
+   * Whether the user gave a start position. If so, the command tells the user that the group's committed offsets take
+   * precedence over that position.
+   */
+  readonly isStartNamed: boolean
+}
+
+export async function consume(
+  client: Client,
+  range: Range,
+  printer: Printer,
+  { topics, partition }: { topics: readonly string[]; partition: number | undefined },
+): Promise<void> {
+  const partitions = await namedPartitions(
+    client,
+    topics.map((topic) => (partition === undefined ? topic : `${topic}:${partition}`)),
+  )
+  const reader = new TopicReader(client, await startPositions(client, partitions, range), readerOptions(range))
+  while (!printer.isDone(reader)) await printer.print(reader)
+  printer.summarize()
+}
+
+/** Consumes as a member of a group. Offsets are committed only after their records are written to standard output. */
+export async function consumeInGroup(
+  client: Client,
+  range: Range,
+  printer: Printer,
+  options: Membership,
+): Promise<void> {
+  const { topics, group, commits } = options
+  const all = await namedPartitions(client, topics)
+  const { type } = await describeGroup(await client.coordinator(group), group)
+  if (type === 'share') return consumeInShareGroup(client, range, printer, options)
+  const member = new GroupConsumer(client, group, [...new Set(topics)])
+  const stop = stopSignal()
+  let isWarned = false
+  try {
+    while (stop.signal === undefined) {
+      const assigned = await Promise.race([member.join(), stop.received])
+      if (assigned === undefined) break
+      const committed = new Map(assigned.map((one) => [partitionKey(one), one.committed]))
+      const partitions = all.filter((one) => committed.has(partitionKey(one)))
+      const continued = assigned.find((one) => one.committed !== undefined)
+      if (!isWarned && options.isStartNamed && continued !== undefined) {
+        isWarned = true
+        process.stderr.write(`${startIgnored(group, continued.topic)}\n`)
+      }
+      const positions = await startPositions(client, partitions, range, committed)
+      const reader = new TopicReader(client, positions, readerOptions(range))
+      while (!member.mustRejoin && stop.signal === undefined) {
+        if (printer.isDone(reader)) return
+        const before = positions.map(({ offset }) => offset)
+        if (positions.length === 0) await client.pause(IDLE_MS)
+        else await printer.print(reader)
+        if (commits) await member.commit(positions.filter(({ offset }, index) => offset !== before[index]))
+      }
+    }
+  } finally {
+    await member.leave()
+    printer.summarize()
+    stop.resend()
+  }
+}
+
+/**
+ * Consumes as a member of a share group, and acknowledges records only after they have been written to standard output.
+ * With --exit, it stops at the first fetch that returns no records.
+ */
+async function consumeInShareGroup(client: Client, range: Range, printer: Printer, options: Membership): Promise<void> {
+  const { topics, group } = options
+  if (range.untilMs !== undefined && range.untilMs <= Date.now())
+    throw notForShareGroup('--until with a past time', group)
+  if (!options.commits) throw notForShareGroup('enable.auto.commit=false', group)
+  if (range.isolationLevel === ISOLATION.READ_COMMITTED) process.stderr.write(`${isolationIgnored(group)}\n`)
+  if (options.isStartNamed) process.stderr.write(`${startIgnored(group, topics[0]!)}\n`)
+  const member = new ShareConsumer(client, group, [...new Set(topics)])
+  const stop = stopSignal()
+  try {
+    let isAtEnd = false
+    while (stop.signal === undefined && !printer.isDone({ isAtEnd })) {
+      isAtEnd = await member.poll(
+        () => printer.left,
+        (records, source) => printer.write(records, source),
+      )
+    }
+  } finally {
+    await member.leave()
+    printer.summarize()
+    stop.resend()
+  }
+}
+
+const readerOptions = ({ isolationLevel }: Range) => ({
+  isolationLevel,
+  onNote: (text: string) => void process.stderr.write(`${text}\n`),
+})
+
+const startIgnored = (group: string, topic: string): string =>
+  `Group ${group} has offsets in ${topic} and continues from them. To read from elsewhere, move them first: ` +
+  `odradek groups reset-offsets ${group} --topic ${topic} --to-earliest --execute`
+
+const isolationIgnored = (group: string): string =>
+  `Group ${group} is a share group: it leaves out aborted records only if its config share.isolation.level is ` +
+  'read_committed.'
+
+const notForShareGroup = (option: string, group: string): CommandError =>
+  new CommandError(
+    `${option} cannot be used with the share group ${group}, which counts each fetched record as delivered. ` +
+      'To read without changing the group, leave out --group.',
+  )

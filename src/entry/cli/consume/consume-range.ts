@@ -1,0 +1,107 @@
+import { ErrorCode, errorName } from '../../../../protocol/errors.ts'
+import type { Client } from '../../../tools/client/client.ts'
+import { ISOLATION, type IsolationLevel, OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
+import { type LedPartition, partitionKey } from '../../../tools/client/topic-partitions.ts'
+import type { Position } from '../../../tools/client/topic-reader.ts'
+import { CommandError } from '../common/command-error.ts'
+import { parseTime } from '../common/times.ts'
+
+/** Position in each partition at which reading begins. */
+type Start =
+  | { readonly kind: 'beginning' | 'end' }
+  | { readonly kind: 'offset'; readonly offset: number }
+  /** Reading begins `count` offsets before the end of the partition. */
+  | { readonly kind: 'last'; readonly count: number }
+  | { readonly kind: 'time'; readonly timestamp: number }
+
+/** Describes where reading starts and stops in each partition. */
+export interface Range {
+  readonly start: Start
+  /** Reading stops before the first record whose timestamp is at or after this time. */
+  readonly untilMs: number | undefined
+  readonly isolationLevel: IsolationLevel
+}
+
+export interface RangeArguments {
+  until: string | undefined
+  readCommitted: boolean
+  offset: string | undefined
+  fromBeginning: boolean
+  timestamp: string | undefined
+  exit: boolean
+}
+
+/**
+ * Returns the range of records that the command-line options select. Throws a CommandError if the options are invalid.
+ */
+export const rangeOf = (options: RangeArguments): Range => ({
+  start: startOf(options),
+  untilMs: options.until === undefined ? undefined : parseTime('until', options.until),
+  isolationLevel: options.readCommitted ? ISOLATION.READ_COMMITTED : ISOLATION.READ_UNCOMMITTED,
+})
+
+function startOf({ offset, fromBeginning, timestamp, exit }: RangeArguments): Start {
+  if (offset !== undefined) return parseOffset(offset)
+  if (fromBeginning) return { kind: 'beginning' }
+  if (timestamp !== undefined) return { kind: 'time', timestamp: parseTime('timestamp', timestamp) }
+  return { kind: exit ? 'beginning' : 'end' }
+}
+
+/**
+ * Parses the value of --offset. As in kcat, the value may be `beginning`, `end`, an offset, `-N` for the last N
+ * offsets, or `s@` followed by a time. As in Redpanda's tool rpk, the value may also be `@` followed by a time.
+ */
+function parseOffset(text: string): Start {
+  if (/^(?:beginning|earliest|start)$/.test(text)) return { kind: 'beginning' }
+  if (/^(?:end|latest)$/.test(text)) return { kind: 'end' }
+  if (/^\d{1,15}$/.test(text)) return { kind: 'offset', offset: Number(text) }
+  if (/^-\d{1,15}$/.test(text)) return { kind: 'last', count: -Number(text) }
+  if (/^s?@/.test(text)) return { kind: 'time', timestamp: parseTime('offset', text.replace(/^s?@/, '')) }
+  throw new CommandError(`--offset ${text}: write beginning, end, an offset, or -5 for the last five records.`)
+}
+
+/**
+ * Returns the offsets at which reading starts and stops in each partition. `committed` holds a group's committed
+ * offsets, keyed by `partitionKey`. If a partition has a committed offset, that offset is used instead of `start`.
+ */
+export async function startPositions(
+  client: Client,
+  partitions: readonly LedPartition[],
+  { start, untilMs, isolationLevel }: Range,
+  committed: ReadonlyMap<string, number | undefined> = new Map(),
+): Promise<Position[]> {
+  const firsts = await offsetsAt(client, partitions, OFFSET_OF.EARLIEST)
+  const ends = await offsetsAt(client, partitions, OFFSET_OF.LATEST, isolationLevel)
+  const untils = untilMs === undefined ? undefined : await offsetsAt(client, partitions, untilMs, isolationLevel)
+  const times = start.kind === 'time' ? await offsetsAt(client, partitions, start.timestamp) : undefined
+  const positions = partitions.map((one) => {
+    const key = partitionKey(one)
+    const [first, end] = [firsts.get(key)!.offset, ends.get(key)!.offset]
+    const atTime = times?.get(key)?.offset ?? -1
+    const wanted = committed.get(key) ?? startOffset(start, { first, end, atTime: atTime < 0 ? end : atTime })
+    const until = untils?.get(key)?.offset ?? -1
+    const position = { ...one, offset: Math.min(Math.max(wanted, first), end), end: until < 0 ? end : until }
+    return { position, wanted, end }
+  })
+  if (start.kind === 'offset' && positions.length > 0 && positions.every(({ wanted, end }) => wanted > end)) {
+    const last = Math.max(...positions.map(({ end }) => end))
+    const code = errorName(ErrorCode.OFFSET_OUT_OF_RANGE)
+    throw new CommandError(`--offset ${start.offset} is beyond the end of the log, ${last} (${code}).`)
+  }
+  return positions.map(({ position }) => position)
+}
+
+function startOffset(start: Start, { first, end, atTime }: { first: number; end: number; atTime: number }): number {
+  switch (start.kind) {
+    case 'beginning':
+      return first
+    case 'end':
+      return end
+    case 'offset':
+      return start.offset
+    case 'last':
+      return end - start.count
+    case 'time':
+      return atTime
+  }
+}

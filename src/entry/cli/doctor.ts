@@ -1,0 +1,97 @@
+import type { CommandModule } from 'yargs'
+import { FINDING_KINDS, type Finding } from '../../tools/findings/finding.ts'
+import type { Report } from '../../tools/findings/report.ts'
+import { CommandError } from './common/command-error.ts'
+import { type BootstrapArguments, bootstrapServer } from './common/options.ts'
+import { parseDuration } from './common/times.ts'
+import { withClient } from './common/with-client.ts'
+
+/**
+ * The client id of `odradek doctor`. When brokers look for misbehaving clients, they skip requests with this client id,
+ * so that `odradek doctor` does not report its own requests.
+ */
+const CLIENT_ID = 'odradek-doctor'
+/**
+ * The exit code if `odradek doctor` has found problems. It differs from 1, which means that the command itself failed.
+ */
+const EXIT_WITH_FINDINGS = 2
+/**
+ * The exit code if `odradek doctor` has found no problems, but an unexpected error prevented one of its checks from
+ * running.
+ */
+const EXIT_NOT_CHECKED = 3
+/**
+ * The shortest and the longest time for which `odradek doctor` may watch the cluster. The maximum is below the ten
+ * minutes after which brokers close an idle connection.
+ */
+const WATCH_MS = { least: 1, most: 5 * 60_000 }
+
+interface DoctorArguments extends BootstrapArguments {
+  json: boolean
+  watch: string | undefined
+  ignore: Finding['kind'][]
+}
+
+/** `odradek doctor`: prints findings, which are the problems detected in a cluster and its clients. */
+export const doctorCommand: CommandModule = {
+  command: 'doctor',
+  describe:
+    'say what goes wrong in a cluster and its clients; exits with 2 if anything does, and 3 if a check has failed',
+  builder: (yargs) =>
+    yargs
+      .options(bootstrapServer)
+      .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+      .option('watch', {
+        type: 'string',
+        describe: 'look again after this time, such as 1m, to find stuck groups on brokers other than Odradek',
+      })
+      .option('ignore', {
+        type: 'string',
+        array: true,
+        nargs: 1,
+        choices: FINDING_KINDS,
+        default: [],
+        describe: 'leave out the findings of this kind; may be repeated',
+      }),
+  handler: async (args) => {
+    const { bootstrapServer, json, watch, ignore } = args as unknown as DoctorArguments
+    const watchMs = watch === undefined ? undefined : parseDuration('watch', watch)
+    if (watchMs !== undefined && (watchMs < WATCH_MS.least || watchMs > WATCH_MS.most))
+      throw new CommandError(`--watch ${watch}: must be above 0 and at most 5m.`)
+    const { examine } = await import('../../tools/findings/examine.ts')
+    const report = await withClient(
+      bootstrapServer,
+      (client) => examine(client, { isLikeApplications: true, watchMs, ignore }),
+      CLIENT_ID,
+    )
+    const { findings, unchecked, failures } = report
+    process.stdout.write(json ? `${JSON.stringify({ findings, unchecked })}\n` : reportText(report))
+    if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
+    else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
+  },
+}
+
+function reportText({ findings, unchecked, failures }: Report): string {
+  const errors = findings.filter(({ severity }) => severity === 'error').length
+  const scope = unchecked.length === 0 ? '' : ' in what could be checked'
+  const nothingFound =
+    failures.length === 0 ? `No findings${scope}.` : 'Some checks have failed, and the other checks found nothing.'
+  const lines = [
+    ...findings.flatMap(({ severity, kind, summary, evidence, advice }) => [
+      `${severity} [${kind}] ${summary}`,
+      ...evidence.map((line) => `  - ${line}`),
+      `  ${advice}`,
+      '',
+    ]),
+    ...(unchecked.length > 0 ? ['Not checked:', ...unchecked.map((line) => `  - ${line}`), ''] : []),
+    findings.length === 0 ? nothingFound : `Errors: ${errors}, warnings: ${findings.length - errors}.`,
+  ]
+  return lines.map((line) => `${printable(line)}\n`).join('')
+}
+
+/**
+ * Makes text safe to print on a terminal. Text that clients supply, such as a client id, could otherwise contain
+ * terminal control sequences.
+ */
+const printable = (text: string): string =>
+  text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -1,0 +1,77 @@
+import type { CommandModule } from 'yargs'
+import { CommandError } from '../common/command-error.ts'
+import { type BootstrapArguments, bootstrapServer } from '../common/options.ts'
+import { parseTime } from '../common/times.ts'
+import { type RegistryArguments, registryClient, registryOptions } from '../registry-options.ts'
+
+const RATE_UNITS: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 }
+
+interface DumpArguments extends BootstrapArguments, RegistryArguments {
+  output: string
+  topic: string[]
+  group: string[]
+  since: string | undefined
+  until: string | undefined
+  rate: string | undefined
+  sync: boolean
+}
+
+const repeated = { type: 'string', array: true, nargs: 1, default: [] } as const
+
+/**
+ * `odradek dump` copies the topics, groups and schemas of any Kafka-compatible cluster into a directory, which `odradek
+ * start --load` can read.
+ */
+export const dumpCommand: CommandModule = {
+  command: 'dump',
+  describe: 'copy topics, groups and schemas of any Kafka with their offsets and ids, for start --load',
+  builder: (yargs) =>
+    yargs.options(bootstrapServer).options({
+      output: { alias: 'o', type: 'string', demandOption: true, describe: 'a new or empty directory for the dump' },
+      topic: {
+        ...repeated,
+        defaultDescription: 'the topics of the groups, or else all topics that are not internal',
+        describe: 'a topic to copy; may be repeated',
+      },
+      group: {
+        ...repeated,
+        defaultDescription: 'all groups that have offsets in the topics',
+        describe: 'a group whose offsets to copy; may be repeated',
+      },
+      since: { type: 'string', describe: 'begin at the first record of this time, such as -2h or 2026-01-31T18:30' },
+      until: { type: 'string', describe: 'end before the first record of this time' },
+      rate: { type: 'string', describe: 'read at most this many bytes per second, such as 500K or 20M' },
+      sync: { type: 'boolean', default: false, describe: 'wait until the files are on the disk, as a backup needs' },
+      ...registryOptions,
+      'schema-registry': {
+        ...registryOptions['schema-registry'],
+        defaultDescription: '$ODRADEK_SCHEMA_REGISTRY_URL, or no schemas',
+      },
+    }),
+  handler: (args) => dump(args as unknown as DumpArguments),
+}
+
+async function dump(args: DumpArguments): Promise<void> {
+  const { output, topic: topics, group: groups, since, until, rate } = args
+  if (output === '') throw new CommandError('--output is empty: name a directory for the dump.')
+  const sinceMs = since === undefined ? undefined : parseTime('since', since)
+  const untilMs = until === undefined ? undefined : parseTime('until', until)
+  if (sinceMs !== undefined && untilMs !== undefined && untilMs <= sinceMs)
+    throw new CommandError(`--until ${until} must be later than --since ${since}.`)
+  const hasRegistry = args.schemaRegistry !== undefined || process.env.ODRADEK_SCHEMA_REGISTRY_URL
+  const options = {
+    selection: { topics, groups, sinceMs, untilMs },
+    bytesPerSecond: rate === undefined ? Number.POSITIVE_INFINITY : parseRate(rate),
+    sync: args.sync,
+    registry: hasRegistry ? registryClient(args) : undefined,
+  }
+  const { takeDump } = await import('./take-dump.ts')
+  process.stdout.write(`${await takeDump(args.bootstrapServer, output, options)}\n`)
+}
+
+function parseRate(text: string): number {
+  const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([kmg]?)(?:i?b)?(?:\/s)?$/.exec(text.toLowerCase()) ?? []
+  const bytesPerSecond = Number(number) * RATE_UNITS[unit]!
+  if (bytesPerSecond >= 1) return bytesPerSecond
+  throw new CommandError(`--rate ${text}: write bytes per second, such as 500K or 20M.`)
+}

@@ -1,0 +1,190 @@
+import { setImmediate as nextIteration } from 'node:timers/promises'
+import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
+import type { BatchView } from '../../../../protocol/records/batch.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { hold, release } from '../../../base/slabs.ts'
+import { type Client, check } from '../../../tools/client/client.ts'
+import { OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
+import { type CommittedBatches, fetchCommitted } from '../../../tools/client/read-batches.ts'
+import { ledPartitions, NO_LEADER, partitionKey, partitionText } from '../../../tools/client/topic-partitions.ts'
+import { CommandError } from '../common/command-error.ts'
+import { warn } from '../common/progress.ts'
+import type { PartitionCopy } from './partition-copy.ts'
+import type { PlannedTopic } from './plan.ts'
+
+// The next three constants limit the size and the number of concurrent Fetch requests, so that the memory use of
+// `odradek dump` does not grow with the size of the cluster that it copies.
+const FETCH_BYTES = 2 * 1024 * 1024
+const PARTITIONS_PER_FETCH = 64
+const LEADERS_AT_ONCE = 4
+/**
+ * In a rate-limited dump, each Fetch asks for this many seconds' worth of data: 1 MB at 10 MB/s. This avoids bursts of
+ * load on the source cluster.
+ */
+const FETCH_SECONDS = 0.1
+
+export interface CopyOptions {
+  readonly topics: readonly PlannedTopic[]
+  readonly copies: readonly PartitionCopy[]
+  readonly bytesPerSecond: number
+  /** Called after each write to a partition's files, with the batches that were written. */
+  onProgress(written: readonly BatchView[]): void
+}
+
+/**
+ * Copies the remaining records of all partitions from their current leaders. If a leader moves, this function fails,
+ * and can then be called again to continue.
+ */
+export async function copyRecords(client: Client, options: CopyOptions): Promise<void> {
+  const unfinished = options.copies.filter(({ isDone }) => !isDone)
+  const topics = await client.topics([...new Set(unfinished.map(({ topic }) => topic))])
+  const plannedIds = new Map(options.topics.map(({ name, topicId }) => [name, topicId]))
+  const replaced = topics.find(({ name, topicId }) => plannedIds.get(name) !== topicId)
+  if (replaced !== undefined)
+    throw new CommandError(`Topic ${replaced.name} was deleted and created again during the dump.`)
+  const leaders = new Map(ledPartitions(topics).map((led) => [partitionKey(led), led.leaderId]))
+  const byLeader = [...groupBy(unfinished, (copy) => leaders.get(partitionKey(copy)) ?? NO_LEADER)]
+  const fetcher = new Fetcher(client, options)
+  const work = async () => {
+    for (let next = byLeader.pop(); next !== undefined; next = byLeader.pop()) await fetcher.copyFrom(...next)
+  }
+  // If one worker fails, wait for the others before throwing. The caller may retry, and the retry must not overlap with
+  // workers that are still writing.
+  const workers = Array.from({ length: LEADERS_AT_ONCE }, () => work().catch((error) => fetcher.fail(error)))
+  await Promise.all(workers)
+  if (fetcher.failure !== undefined) throw fetcher.failure
+}
+
+/** The batches fetched for one partition, and the writer (`copy`) that saves them to the dump. */
+type Answer = CommittedBatches & { readonly copy: PartitionCopy }
+
+/**
+ * Advances a partition's fetch offset past the fetched batches. Returns false if the response has an error or no
+ * batches for that partition.
+ */
+function advance({ copy, errorCode, next }: Answer): boolean {
+  if (errorCode !== ErrorCode.NONE || next === undefined) return false
+  if (next <= copy.offset)
+    throw new CommandError(`${partitionText(copy)}: the broker sends no records from offset ${copy.offset}.`)
+  copy.offset = Math.min(next, copy.end)
+  return true
+}
+
+/**
+ * Fetches the records for `odradek dump` from the partition leaders. All fetches share one rate limit. Fetching stops
+ * if a fetch or a file write fails.
+ */
+class Fetcher {
+  failure: Error | undefined
+  readonly #client: Client
+  readonly #options: CopyOptions
+  /** The earliest time at which the next Fetch may be sent without exceeding the rate limit. */
+  #nextFetchMs = 0
+
+  constructor(client: Client, options: CopyOptions) {
+    this.#client = client
+    this.#options = options
+  }
+
+  /** Stops all fetching, and keeps the first error as the reason. */
+  fail(error: Error): void {
+    this.failure ??= error
+  }
+
+  /**
+   * Copies the given partitions from their leader. Stops early if the dump has failed, even if the failure concerns
+   * another broker.
+   */
+  async copyFrom(leaderId: number, copies: PartitionCopy[]): Promise<void> {
+    if (leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(copies[0]!))
+    const leader = await this.#client.broker(leaderId)
+    const maxBytes = Math.min(FETCH_BYTES, Math.ceil(this.#options.bytesPerSecond * FETCH_SECONDS))
+    let active: PartitionCopy[] = []
+    let writing: Promise<void> | undefined
+    try {
+      while (this.failure === undefined) {
+        active = active.filter(({ isDone }) => !isDone)
+        active.push(...copies.splice(0, PARTITIONS_PER_FETCH - active.length))
+        if (active.length === 0) return
+        const sentMs = this.#client.system.clock.monotonicMs()
+        const { partitions, throttleTimeMs } = await fetchCommitted(leader, active, maxBytes)
+        await writing
+        const byKey = new Map(active.map((copy) => [partitionKey(copy), copy]))
+        const answers = partitions.map((answer) => ({ ...answer, copy: byKey.get(partitionKey(answer))! }))
+        // The write is not awaited here. The next Fetch is sent first, so that the broker handles it while these
+        // batches are written to disk.
+        writing = this.#writeSoon(answers).catch((error) => this.#failForGood(error))
+        for (const { copy, errorCode } of answers) await this.#checkError(copy, leaderId, errorCode)
+        // There are still records to copy, so an empty response means that the high watermark is lagging. That happens
+        // briefly after a leader change, so treat it as a retriable error.
+        const isEmpty = partitions.every(({ errorCode, next }) => errorCode === ErrorCode.NONE && next === undefined)
+        if (isEmpty && throttleTimeMs === 0) check(ErrorCode.OFFSET_NOT_AVAILABLE, partitionText(active[0]!))
+        await this.#pause(partitions, sentMs, throttleTimeMs)
+      }
+    } finally {
+      await writing
+    }
+  }
+
+  /**
+   * Ends the dump after a failed file write. Any earlier error is overwritten, because it might be a retriable one,
+   * which would make the caller resume copying.
+   */
+  #failForGood(error: Error): void {
+    this.failure = error
+  }
+
+  async #checkError(copy: PartitionCopy, leaderId: number, errorCode: number): Promise<void> {
+    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && (await this.#skipDeleted(copy, leaderId))) return
+    check(errorCode, partitionText(copy))
+  }
+
+  /**
+   * Advances the fetch offsets now, and writes the batches to disk once the next Fetch has been sent. That way,
+   * fetching and writing overlap. The batches' buffers are not reused until they have been written.
+   */
+  async #writeSoon(answers: readonly Answer[]): Promise<void> {
+    const advanced = answers.filter(advance)
+    const held = advanced.flatMap(({ batches }) => batches[0]?.buffer ?? [])
+    for (const buffer of held) hold(buffer)
+    // Send the next Fetch before writing these batches to disk, so that the broker can serve the Fetch during the
+    // write. The client sends requests only at the end of an event loop iteration, so yield twice.
+    await nextIteration()
+    await nextIteration()
+    for (const answer of advanced) this.#write(answer)
+    for (const buffer of held) release(buffer)
+  }
+
+  #write({ copy, batches }: Answer): void {
+    try {
+      this.#options.onProgress(copy.write(batches))
+    } catch (error) {
+      throw error instanceof ProtocolError ? new CommandError(`${partitionText(copy)}: ${error.message}.`) : error
+    }
+  }
+
+  /**
+   * Checks whether the source cluster has deleted the records that were to be fetched next. If so, this method advances
+   * `copy` to the partition's log start offset and returns true.
+   */
+  async #skipDeleted(copy: PartitionCopy, leaderId: number): Promise<boolean> {
+    const { topic, partition } = copy
+    const [start] = (await offsetsAt(this.#client, [{ topic, partition, leaderId }], OFFSET_OF.EARLIEST)).values()
+    if (start === undefined || start.offset <= copy.offset) return false
+    warn(
+      `the offsets ${copy.offset} to ${start.offset - 1} of ${partitionKey(copy)} were deleted before they were read`,
+    )
+    copy.skipTo(start.offset)
+    return true
+  }
+
+  /**
+   * Waits after a Fetch, for as long as the limit on the transfer rate or the source broker's throttle time requires.
+   */
+  async #pause(partitions: readonly CommittedBatches[], sentMs: number, throttleTimeMs: number): Promise<void> {
+    const bytes = partitions.reduce((sum, partition) => sum + partition.bytes, 0)
+    this.#nextFetchMs = Math.max(this.#nextFetchMs, sentMs) + (1000 * bytes) / this.#options.bytesPerSecond
+    const waitMs = Math.max(this.#nextFetchMs - this.#client.system.clock.monotonicMs(), throttleTimeMs)
+    if (waitMs > 0) await this.#client.pause(waitMs)
+  }
+}

@@ -1,0 +1,56 @@
+import type { CommandModule } from 'yargs'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { checkAll, hasSucceeded } from '../../tools/client/outcomes.ts'
+import { electLeaders } from '../../tools/client/replicas.ts'
+import { ledPartitions } from '../../tools/client/topic-partitions.ts'
+import { CommandError } from './common/command-error.ts'
+import { type BootstrapArguments, bootstrapServer } from './common/options.ts'
+import { withClient } from './common/with-client.ts'
+
+interface ElectArguments extends BootstrapArguments {
+  preferred: boolean
+  unclean: boolean
+  topic: string | undefined
+  partition: number[]
+  all: boolean
+}
+
+/** `odradek elect`: elects partition leaders, as kafka-leader-election does. */
+export const electCommand: CommandModule = {
+  command: 'elect',
+  describe: 'elect partition leaders, preferred or unclean',
+  builder: (yargs) =>
+    yargs
+      .options(bootstrapServer)
+      .option('preferred', { type: 'boolean', default: false, describe: 'elect the first replica of each partition' })
+      .option('unclean', {
+        type: 'boolean',
+        default: false,
+        describe: 'elect any live replica of partitions without a leader; may lose records',
+      })
+      .option('topic', { type: 'string', describe: 'only partitions of this topic' })
+      .option('partition', {
+        type: 'number',
+        array: true,
+        nargs: 1,
+        default: [],
+        describe: 'only this partition of --topic; may be repeated',
+      })
+      .option('all', { type: 'boolean', default: false, describe: 'partitions of all topics' }),
+  handler: (args) => elect(args as unknown as ElectArguments),
+}
+
+async function elect({ bootstrapServer, preferred, unclean, topic, partition, all }: ElectArguments): Promise<void> {
+  if (preferred === unclean) throw new CommandError('Choose one kind of election: --preferred or --unclean.')
+  if ((topic === undefined) !== all) throw new CommandError('Choose the partitions: --topic NAME or --all.')
+  if (all && partition.length > 0)
+    throw new CommandError('--partition cannot be combined with --all: name its topic with --topic.')
+  const outcomes = await withClient(bootstrapServer, async (client) => {
+    const type = preferred ? 'PREFERRED' : 'UNCLEAN'
+    if (topic === undefined) return electLeaders(client, type, null)
+    const named = partition.map((index) => ({ topic, partition: index }))
+    return electLeaders(client, type, named.length > 0 ? named : ledPartitions(await client.topics([topic])))
+  })
+  process.stdout.write(`${outcomes.filter(hasSucceeded).length} leaders elected.\n`)
+  checkAll(outcomes, [ErrorCode.ELECTION_NOT_NEEDED])
+}

@@ -1,0 +1,134 @@
+import type { Argv } from 'yargs'
+import type { Client } from '../../../tools/client/client.ts'
+import { alterOffsets, offsetsOfGroup } from '../../../tools/client/group-offsets.ts'
+import { describeGroup } from '../../../tools/client/groups.ts'
+import { newOffsets, type OffsetChange, type ResetTarget } from '../../../tools/client/offset-reset.ts'
+import { ledPartitions, namedPartitions, partitionKey } from '../../../tools/client/topic-partitions.ts'
+import { CommandError } from '../common/command-error.ts'
+import { type BootstrapArguments, table } from '../common/options.ts'
+import { withClient } from '../common/with-client.ts'
+import { type FileOffset, offsetsCsv, readOffsetsCsv } from './offsets-csv.ts'
+import { targetOf } from './reset-target.ts'
+
+/** The group states in which a group has no members, so that its offsets may be reset. */
+export const INACTIVE_STATES = ['Empty', 'Dead']
+
+export interface ResetArguments extends BootstrapArguments {
+  groups: string[]
+  topic: string[]
+  allTopics: boolean
+  toEarliest: boolean
+  toLatest: boolean
+  toCurrent: boolean
+  toOffset: number | undefined
+  shiftBy: number | undefined
+  toDatetime: string | undefined
+  byDuration: string | undefined
+  fromFile: string | undefined
+  dryRun: boolean
+  execute: boolean
+  export: boolean
+  json: boolean
+}
+
+const flag = { type: 'boolean', default: false } as const
+
+/** Defines the command-line options for resetting offsets, which match kafka-consumer-groups --reset-offsets. */
+export const resetOptions = (yargs: Argv) =>
+  yargs
+    .option('topic', {
+      type: 'string',
+      array: true,
+      nargs: 1,
+      default: [],
+      describe: 'a topic, or some of its partitions such as orders:0,2; may be repeated',
+    })
+    .option('all-topics', { ...flag, describe: 'all topics for which the group has committed offsets' })
+    .option('to-earliest', { ...flag, describe: 'reset to the first offset of each partition' })
+    .option('to-latest', { ...flag, describe: 'reset to the end, to read only new records' })
+    .option('to-current', { ...flag, describe: 'keep the committed offset; use the end if there is none' })
+    .option('to-offset', { type: 'number', describe: 'reset to this offset' })
+    .option('shift-by', { type: 'number', describe: 'move this many offsets forward, or back if negative' })
+    .option('to-datetime', {
+      type: 'string',
+      describe: 'reset to the first record at or after 2026-01-31T18:30:00 (UTC)',
+    })
+    .option('by-duration', { type: 'string', describe: 'reset to the first record of the last 90s, 2h, 7d or P1DT2H' })
+    .option('from-file', { type: 'string', describe: 'reset to the offsets of a CSV file written by --export' })
+    .option('execute', { ...flag, describe: 'commit the new offsets; without it they are only printed' })
+    .option('dry-run', { ...flag, describe: 'only print the new offsets; this is the default' })
+    .option('export', { ...flag, describe: 'print the new offsets as CSV, for --from-file' })
+    .option('json', { ...flag, describe: 'print the new offsets as JSON' })
+
+interface GroupChange extends OffsetChange {
+  readonly group: string
+}
+
+/** Implements `odradek groups reset-offsets`, which changes the committed offsets of groups that have no members. */
+export async function resetOffsets(args: ResetArguments): Promise<void> {
+  const { bootstrapServer, groups, topic, allTopics, fromFile, dryRun, execute } = args
+  if (dryRun && execute) throw new CommandError('Give --dry-run or --execute, not both.')
+  if (args.export && args.json) throw new CommandError('Give --export or --json, not both.')
+  const target = targetOf(args)
+  if (fromFile === undefined && topic.length > 0 === allTopics)
+    throw new CommandError('Choose the topics: --topic NAME or --all-topics.')
+  if (fromFile !== undefined && (topic.length > 0 || allTopics))
+    throw new CommandError('--from-file names the topics: leave out --topic and --all-topics.')
+  const rows = fromFile === undefined ? undefined : readOffsetsCsv(fromFile)
+  const unnamed = rows?.find(({ group }) => group !== undefined && !groups.includes(group))?.group
+  if (unnamed !== undefined)
+    throw new CommandError(`${fromFile} has offsets of group ${unnamed}: name it as well, or remove its lines.`)
+  const changes = await withClient(bootstrapServer, async (client) => {
+    // All groups are checked before the first one is changed.
+    const plans = []
+    for (const group of groups) plans.push(await planGroup(client, group, { target, topic, allTopics, rows }))
+    if (execute)
+      for (const { info, changes } of plans) await alterOffsets(await client.coordinator(info.groupId), info, changes)
+    return plans.flatMap((plan) => plan.changes)
+  })
+  process.stdout.write(formatted(changes, args))
+  if (!execute && !args.export && !args.json)
+    process.stderr.write('Nothing was changed: add --execute to commit these offsets.\n')
+}
+
+interface Scope {
+  readonly target: ResetTarget
+  readonly topic: readonly string[]
+  readonly allTopics: boolean
+  readonly rows: readonly FileOffset[] | undefined
+}
+
+/**
+ * Computes the offsets that a reset would give a group, without committing them. Throws CommandError if the group has
+ * members.
+ */
+export async function planGroup(client: Client, group: string, { target, topic, allTopics, rows }: Scope) {
+  const coordinator = await client.coordinator(group)
+  const info = await describeGroup(coordinator, group)
+  if (!INACTIVE_STATES.includes(info.state))
+    throw new CommandError(`Group ${group} has members (${info.state}): stop its consumers, then reset its offsets.`)
+  const committed = await offsetsOfGroup(coordinator, info)
+  const ownRows = rows?.filter((row) => row.group === undefined || row.group === group)
+  const names = ownRows?.map(({ topic, partition }) => `${topic}:${partition}`) ?? topic
+  const partitions = allTopics
+    ? ledPartitions(await client.topics([...new Set(committed.map(({ topic }) => topic))])).filter((partition) =>
+        committed.some((one) => partitionKey(one) === partitionKey(partition)),
+      )
+    : await namedPartitions(client, names)
+  const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: ownRows ?? [] })
+  for (const note of notes) process.stderr.write(`${note}\n`)
+  return { info, changes: changes.map((change): GroupChange => ({ group, ...change })) }
+}
+
+function formatted(changes: readonly GroupChange[], { groups, export: asCsv, json }: ResetArguments): string {
+  if (asCsv) return offsetsCsv(changes, { withGroup: groups.length > 1 })
+  if (json) return `${JSON.stringify(changes)}\n`
+  const rows = changes.map(({ group, topic, partition, current, offset }) => [
+    group,
+    topic,
+    partition,
+    current ?? '-',
+    offset,
+  ])
+  return table(['GROUP', 'TOPIC', 'PARTITION', 'CURRENT-OFFSET', 'NEW-OFFSET'], rows)
+}

@@ -1,0 +1,8 @@
+import { reportOutputFailure } from './common/standard-output.ts'
+import { runProgram } from './run.ts'
+
+reportOutputFailure()
+
+void runProgram(process.argv.slice(2)).then((succeeded) => {
+  if (!succeeded) process.exitCode = 1
+})

@@ -1,0 +1,113 @@
+import type { Argv, CommandModule } from 'yargs'
+import { alterQuotas, DEFAULT_ENTITY, describeQuotas, entityText, type QuotaEntity } from '../../tools/client/quotas.ts'
+import { CommandError } from './common/command-error.ts'
+import { type BootstrapArguments, bootstrapServer, keyValue, table } from './common/options.ts'
+import { withClient } from './common/with-client.ts'
+
+const TYPES = ['user', 'client-id', 'ip'] as const
+const QUOTAS = [
+  'producer_byte_rate',
+  'consumer_byte_rate',
+  'request_percentage',
+  'controller_mutation_rate',
+  'connection_creation_rate',
+]
+
+type Arguments = BootstrapArguments & Record<string, unknown> & { quotas: string[]; json: boolean }
+
+/** Defines `odradek quotas list|set|remove`, which manages client quotas. */
+export const quotasCommand: CommandModule = {
+  command: 'quotas',
+  describe: 'list, set and remove quotas of clients',
+  builder: (yargs) =>
+    yargs
+      .options(bootstrapServer)
+      .command('list', 'list all quotas, or those of an entity', listOptions, (args) => list(args as never))
+      .command('set <quotas..>', 'set quotas of an entity', changeOptions('key=value'), (args) => set(args as never))
+      .command('remove [quotas..]', 'remove these or all quotas of an entity', changeOptions('key'), (args) =>
+        remove(args as never),
+      )
+      .demandCommand(1, 'Missing command: quotas list, set or remove.'),
+  handler: () => {},
+}
+
+const entityOptions = (yargs: Argv) =>
+  yargs
+    .option('user', { type: 'string', nargs: 1, describe: 'a user, such as alice' })
+    .option('client-id', { type: 'string', nargs: 1, describe: 'a client id; may be combined with a user' })
+    .option('ip', { type: 'string', nargs: 1, describe: 'an IP address' })
+    .option('user-defaults', { type: 'boolean', conflicts: 'user', describe: 'each user without own quota' })
+    .option('client-defaults', {
+      type: 'boolean',
+      conflicts: 'client-id',
+      describe: 'each client id without own quota',
+    })
+    .option('ip-defaults', { type: 'boolean', conflicts: 'ip', describe: 'each address without own quota' })
+
+const listOptions = (yargs: Argv) => entityOptions(yargs).option('json', { type: 'boolean', describe: 'print JSON' })
+
+const changeOptions = (form: string) => (yargs: Argv) =>
+  entityOptions(yargs).positional('quotas', {
+    type: 'string',
+    array: true,
+    describe: `${form}; keys: ${QUOTAS.join(', ')}`,
+  })
+
+function entityIn(args: Arguments): QuotaEntity {
+  return TYPES.flatMap((entityType) => {
+    const name = args[`${entityType.replace('-id', '')}-defaults`] ? null : args[entityType]
+    if (Array.isArray(name)) throw new CommandError(`--${entityType} can be given only once.`)
+    return name === undefined ? [] : { entityType, entityName: name as string | null }
+  })
+}
+
+async function list(args: Arguments): Promise<void> {
+  const filter = entityIn(args)
+  const entries = await withClient(args.bootstrapServer, (client) => describeQuotas(client, filter))
+  const found = entries
+    .toSorted((one, other) => entityText(one.entity).localeCompare(entityText(other.entity)))
+    .map(({ entity, values }) => ({
+      entity: Object.fromEntries(entity.map(({ entityType, entityName }) => [entityType, entityName])),
+      quotas: Object.fromEntries(values.map(({ key, value }) => [key, value])),
+    }))
+  const rows = found.flatMap(({ entity, quotas }) => {
+    const names = TYPES.map((type) => (type in entity ? (entity[type] ?? DEFAULT_ENTITY) : '-'))
+    return Object.entries(quotas).map((quota) => [...names, ...quota])
+  })
+  const header = ['USER', 'CLIENT-ID', 'IP', 'QUOTA', 'VALUE']
+  process.stdout.write(args.json ? `${JSON.stringify(found, null, 2)}\n` : table(header, rows))
+}
+
+async function set(args: Arguments): Promise<void> {
+  const ops = args.quotas.map((pair) => {
+    if (!pair.includes('=')) throw new CommandError(`${pair}: write a quota as key=value.`)
+    const [key, text] = keyValue('quotas', pair)
+    const value = Number(text)
+    if (!(value > 0 && Number.isFinite(value))) throw new CommandError(`${pair}: the value must be a number above 0.`)
+    return { key, value }
+  })
+  await alter(args, ops, 'set')
+}
+
+async function remove(args: Arguments): Promise<void> {
+  const isAddress = entityIn(args).some(({ entityType }) => entityType === 'ip')
+  const all = QUOTAS.filter((key) => key.startsWith('connection') === isAddress)
+  const keys = args.quotas?.length > 0 ? args.quotas : all
+  await alter(
+    args,
+    keys.map((key) => ({ key, value: null })),
+    'removed',
+  )
+}
+
+async function alter(args: Arguments, ops: { key: string; value: number | null }[], done: string) {
+  const entity = entityIn(args)
+  if (entity.length === 0)
+    throw new CommandError(
+      'Missing: --user, --client-id or --ip, or --user-defaults, --client-defaults or --ip-defaults.',
+    )
+  const unknown = ops.find(({ key }) => !QUOTAS.includes(key))
+  if (unknown !== undefined) throw new CommandError(`There is no quota ${unknown.key}: use ${QUOTAS.join(', ')}.`)
+  await withClient(args.bootstrapServer, (client) => alterQuotas(client, entity, ops))
+  process.stdout.write(`Quotas of ${entityText(entity)} are ${done}.\n`)
+}

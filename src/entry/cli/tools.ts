@@ -1,0 +1,58 @@
+import type { Argv } from 'yargs'
+import { aclsCommand } from './acls.ts'
+import { chaosCommand } from './chaos.ts'
+import { clusterCommand } from './cluster.ts'
+import { composeCommand } from './compose/command.ts'
+import { configsCommand } from './configs.ts'
+import { consoleCommand } from './console.ts'
+import { consumeCommand } from './consume/consume.ts'
+import { controlCommand } from './control.ts'
+import { doctorCommand } from './doctor.ts'
+import { dumpCommand } from './dump/command.ts'
+import { dumpLogCommand } from './dump-log/dump-log.ts'
+import { electCommand } from './elect.ts'
+import { featuresCommand } from './features.ts'
+import { groupsCommand } from './groups/groups.ts'
+import { healthcheckCommand } from './healthcheck.ts'
+import { imageConfigCommand } from './image-config.ts'
+import { KAFKA_TOOL_NAMES } from './kafka-tools/names.ts'
+import { produceCommand } from './produce/produce.ts'
+import { quorumCommand } from './quorum.ts'
+import { quotasCommand } from './quotas.ts'
+import { reassignCommand } from './reassign/reassign.ts'
+import { schemasCommand } from './schemas.ts'
+import { storageCommand } from './storage.ts'
+import { topicsCommand } from './topics/topics.ts'
+import { transactionsCommand } from './transactions/transactions.ts'
+import { usersCommand } from './users.ts'
+
+/** Registers all commands except `start` with the command-line parser. */
+export function addTools(program: Argv): void {
+  program
+    .command(topicsCommand)
+    .command(groupsCommand)
+    .command(transactionsCommand)
+    .command(configsCommand)
+    .command(aclsCommand)
+    .command(usersCommand)
+    .command(quotasCommand)
+    .command(produceCommand)
+    .command(consumeCommand)
+    .command(schemasCommand)
+    .command(clusterCommand)
+    .command(quorumCommand)
+    .command(featuresCommand)
+    .command(reassignCommand)
+    .command(electCommand)
+    .command(storageCommand)
+    .command(dumpCommand)
+    .command(dumpLogCommand)
+    .command(consoleCommand)
+    .command(controlCommand)
+    .command(chaosCommand)
+    .command(composeCommand)
+    .command(doctorCommand)
+    .command(healthcheckCommand)
+    .command(imageConfigCommand)
+    .epilogue(`Apache Kafka's tools are commands too: ${KAFKA_TOOL_NAMES.join(', ')}.`)
+}

@@ -1,0 +1,47 @@
+import type { Argv } from 'yargs'
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import { checkAll, hasSucceeded } from '../../../tools/client/outcomes.ts'
+import { createTopics } from '../../../tools/client/topics.ts'
+import { allowInternalOption, type BootstrapArguments, keyValue } from '../common/options.ts'
+import { withClient } from '../common/with-client.ts'
+import { parseTopics } from './topic-specs.ts'
+
+interface CreateArguments extends BootstrapArguments {
+  topics: string[]
+  partitions: number | undefined
+  replicationFactor: number | undefined
+  config: string[]
+  ifNotExists: boolean
+  allowInternal: boolean
+}
+
+export const createOptions = (yargs: Argv) =>
+  yargs
+    .positional('topics', { describe: 'topic names, or name:partitions[:replication factor]' })
+    .option('partitions', {
+      type: 'number',
+      describe: 'partitions of each topic [default: num.partitions of the broker]',
+    })
+    .option('replication-factor', {
+      type: 'number',
+      describe: 'replicas of each partition [default: default.replication.factor of the broker]',
+    })
+    .option('if-not-exists', { type: 'boolean', default: false, describe: 'succeed also if a topic exists' })
+    .option('config', {
+      type: 'string',
+      array: true,
+      nargs: 1,
+      default: [],
+      describe: 'a topic config, key=value; may be repeated',
+    })
+    .options(allowInternalOption)
+
+/** Implements `odradek topics create TOPIC`. */
+export async function create(args: unknown): Promise<void> {
+  const { bootstrapServer, topics: texts, config, ifNotExists, allowInternal, ...counts } = args as CreateArguments
+  const given = Object.fromEntries(config.map((pair) => keyValue('config', pair)))
+  const topics = parseTopics(texts, counts).map((topic) => ({ ...topic, configs: { ...topic.configs, ...given } }))
+  const outcomes = await withClient(bootstrapServer, (client) => createTopics(client, topics, { allowInternal }))
+  for (const { name } of outcomes.filter(hasSucceeded)) process.stdout.write(`Created topic ${name}.\n`)
+  checkAll(outcomes, ifNotExists ? [ErrorCode.TOPIC_ALREADY_EXISTS] : [])
+}

@@ -1,0 +1,111 @@
+import type { Argv, CommandModule } from 'yargs'
+import type { Client } from '../../../tools/client/client.ts'
+import { listTransactions, transactionInfo } from '../../../tools/client/transaction-info.ts'
+import { CommandError } from '../common/command-error.ts'
+import { type BootstrapArguments, bootstrapServer, tabbedTable } from '../common/options.ts'
+import { withClient } from '../common/with-client.ts'
+import { type AbortArguments, abort, abortOptions } from './abort-transaction.ts'
+import { type FindHangingArguments, findHanging, findHangingOptions } from './hanging-transactions.ts'
+
+/**
+ * Defines `odradek transactions list|describe|find-hanging|abort`. It has the same options and table columns as
+ * kafka-transactions.
+ */
+export const transactionsCommand: CommandModule = {
+  command: 'transactions',
+  describe: 'list and describe transactions, find hanging ones and abort them',
+  builder: (yargs) =>
+    yargs
+      .options(bootstrapServer)
+      .command('list', 'list transactional ids, their coordinators and states', listOptions, (args) =>
+        list(args as unknown as ListArguments),
+      )
+      .command('describe [transactional-ids..]', 'show the state of transactional ids', describeOptions, (args) =>
+        describe(args as unknown as DescribeArguments),
+      )
+      .command('find-hanging', 'find open transactions that no coordinator will end', findHangingOptions, (args) =>
+        findHanging(args as unknown as FindHangingArguments),
+      )
+      .command('abort', 'abort a hanging transaction in one partition', abortOptions, (args) =>
+        abort(args as unknown as AbortArguments),
+      )
+      .demandCommand(1, 'Missing command: transactions list, describe, find-hanging or abort.'),
+  handler: () => {},
+}
+
+interface ListArguments extends BootstrapArguments {
+  durationFilter: number | undefined
+  transactionalIdPattern: string | undefined
+}
+
+const listOptions = (yargs: Argv) =>
+  yargs
+    .option('duration-filter', {
+      type: 'number',
+      describe: 'only ids whose last transaction began more than this many ms ago, or that have none',
+    })
+    .option('transactional-id-pattern', {
+      type: 'string',
+      describe: 'only transactional ids that match this regular expression as a whole',
+    })
+
+async function list({ bootstrapServer, ...filters }: ListArguments): Promise<void> {
+  const { durationFilter: openForMs, transactionalIdPattern: idPattern } = filters
+  const listed = await withClient(bootstrapServer, (client) => listTransactions(client, { openForMs, idPattern }))
+  const rows = listed.map((one) => [one.transactionalId, one.coordinatorId, String(one.producerId), one.state])
+  process.stdout.write(tabbedTable(['TransactionalId', 'Coordinator', 'ProducerId', 'TransactionState'], rows))
+}
+
+type DescribeArguments = BootstrapArguments & { transactionalIds: string[] }
+
+/**
+ * Requires at least one id, as an argument or with --transactional-id. Ids are parsed as strings, so that 007 keeps its
+ * zeros.
+ */
+const describeOptions = (yargs: Argv) =>
+  yargs
+    .positional('transactional-ids', {
+      type: 'string',
+      array: true,
+      alias: 'transactional-id',
+      describe: 'transactional ids',
+    })
+    .check(
+      ({ transactionalIds }) => (transactionalIds as [] | undefined)?.length !== 0 || 'Missing: a transactional id',
+    )
+
+const DESCRIBE_COLUMNS = [
+  'CoordinatorId',
+  'TransactionalId',
+  'ProducerId',
+  'ProducerEpoch',
+  'TransactionState',
+  'TransactionTimeoutMs',
+  'CurrentTransactionStartTimeMs',
+  'TransactionDurationMs',
+  'TopicPartitions',
+]
+
+async function describe({ bootstrapServer, transactionalIds }: DescribeArguments): Promise<void> {
+  await withClient(bootstrapServer, async (client) => {
+    const rows = []
+    for (const id of transactionalIds) rows.push(await describedRow(client, id))
+    process.stdout.write(tabbedTable(DESCRIBE_COLUMNS, rows))
+  })
+}
+
+async function describedRow(client: Client, transactionalId: string): Promise<(string | number)[]> {
+  const info = await transactionInfo(client, transactionalId)
+  if (info === undefined) throw new CommandError(`Transactional id ${transactionalId} does not exist.`)
+  const { transactionStartTimeMs: startMs } = info
+  return [
+    info.coordinatorId,
+    transactionalId,
+    String(info.producerId),
+    info.producerEpoch,
+    info.transactionState,
+    info.transactionTimeoutMs,
+    ...(startMs < 0 ? ['None', 'None'] : [startMs, Date.now() - startMs]),
+    info.partitions.join(),
+  ]
+}

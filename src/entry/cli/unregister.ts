@@ -1,0 +1,41 @@
+import type { Argv } from 'yargs'
+import { clusterInfo, topicInfos, unregisterBroker, unregisterController } from '../../tools/client/cluster-info.ts'
+import { CommandError } from './common/command-error.ts'
+import type { BootstrapArguments } from './common/options.ts'
+import { withClient } from './common/with-client.ts'
+
+export const unregisterOptions = (yargs: Argv) =>
+  yargs
+    .positional('id', { type: 'number', demandOption: true, describe: 'node.id of the broker or controller' })
+    .option('controller', { type: 'boolean', default: false, describe: 'unregister a controller instead of a broker' })
+
+type UnregisterArguments = BootstrapArguments & { id: number; controller: boolean }
+
+/**
+ * Implements `odradek cluster unregister ID`, which removes a stopped node from the cluster. The node is either a
+ * controller, or a broker whose replicas have been moved to other brokers.
+ */
+export function unregister(args: unknown): Promise<void> {
+  const parsed = args as UnregisterArguments
+  return parsed.controller ? removeController(parsed) : removeBroker(parsed)
+}
+
+async function removeController({ bootstrapServer, id }: UnregisterArguments): Promise<void> {
+  await withClient(bootstrapServer, (client) => unregisterController(client, id))
+  process.stdout.write(`Controller ${id} is unregistered.\n`)
+}
+
+async function removeBroker({ bootstrapServer, id }: UnregisterArguments): Promise<void> {
+  await withClient(bootstrapServer, async (client) => {
+    const broker = (await clusterInfo(client)).brokers.find((one) => one.id === id)
+    if (broker === undefined) throw new CommandError(`Broker ${id} is not registered.`)
+    const partitions = (await topicInfos(client, null)).flatMap((topic) => topic.partitions)
+    const held = partitions.filter(({ replicaNodes }) => replicaNodes.includes(id)).length
+    const drain = held === 0 ? '' : `move its ${held} replicas with "odradek reassign start --drain ${id}"`
+    if (!broker.isFenced)
+      throw new CommandError(`Broker ${id} is alive: ${drain === '' ? '' : `${drain}, `}stop it, then unregister it.`)
+    if (held > 0) throw new CommandError(`Broker ${id} still has replicas: ${drain}, then unregister it.`)
+    await unregisterBroker(client, id)
+  })
+  process.stdout.write(`Broker ${id} is unregistered.\n`)
+}

@@ -1,0 +1,109 @@
+import type { LogLevel } from '../../base/logger.ts'
+import type { TestControls } from '../../tools/instruments/controls.ts'
+import type {
+  ClientCertificates,
+  Config,
+  SaslOptions,
+  SchemaRegistryOptions,
+  TlsOptions,
+  Topics,
+} from './option-types.ts'
+
+/** The options that `startBroker` and `startCluster` both have. */
+export interface CommonOptions {
+  /**
+   * The port for clients. In a cluster, node 1 uses `port`, node 2 uses `port + 1`, and so on. Default 0: the operating
+   * system chooses a free port for each node.
+   */
+  port?: number
+  /** A directory for data that outlives `stop`. Default: a temporary directory, which `stop` removes. */
+  dataDir?: string
+  /** Broker configs, with the same keys as in Apache Kafka. In a cluster they apply to all nodes. */
+  config?: Config
+  /**
+   * The topics to create during startup. In a cluster their default replication factor is 3, or the number of brokers
+   * if there are fewer.
+   */
+  topics?: Topics
+  /**
+   * The path of a directory written by `odradek dump`, which is loaded at startup and after each `reset`. Records keep
+   * their offsets, groups keep their committed offsets, and schemas keep their ids. Schemas are loaded only if
+   * `schemaRegistry` is set.
+   */
+  load?: string
+  /**
+   * Makes the broker offer the APIs, features and defaults of this Apache Kafka release, such as '3.9'. The default is
+   * the newest release.
+   */
+  asVersion?: string
+  /**
+   * Serves the `TestControls` API (fault injection, reset and so on) over HTTP on this loopback port, so that other
+   * processes can use it. The value 0 chooses a free port. In a cluster, node 1 uses this port, node 2 uses this port
+   * plus 1, and so on. A node's port stays open while the node is down. By default the API is not served over HTTP.
+   */
+  controls?: number
+  /**
+   * Starts a schema registry along with the broker or cluster. The registry's address is in the `schemaRegistryUrl`
+   * property of the started broker or cluster. By default there is no registry.
+   */
+  schemaRegistry?: boolean | SchemaRegistryOptions
+  /**
+   * Serves the web console on this loopback port, or on a free port if the value is true. The console's address is in
+   * the `consoleUrl` property of the started broker or cluster.
+   */
+  console?: boolean | number
+  /** Requires clients to authenticate with SASL. Default: no authentication. */
+  sasl?: SaslOptions
+  /**
+   * Creates a CA and certificates, and requires clients to use TLS. The certificates for clients are in the `tls`
+   * property of the started broker or cluster.
+   */
+  tls?: boolean | TlsOptions
+  /**
+   * The level of logging to standard error. By default you see errors, plus warnings about likely mistakes in your
+   * configuration or test (for example, an injected fault that never fired).
+   */
+  logLevel?: LogLevel
+}
+
+export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [
+  'port',
+  'dataDir',
+  'config',
+  'topics',
+  'load',
+  'asVersion',
+  'controls',
+  'schemaRegistry',
+  'console',
+  'sasl',
+  'tls',
+  'logLevel',
+]
+
+/** The properties and methods that are common to the results of `startBroker` and `startCluster`. */
+export interface Running extends TestControls, AsyncDisposable {
+  /** The bootstrap setting for clients: `host:port` of the first listener of each node, separated by commas. */
+  readonly bootstrapServers: string
+  readonly clusterId: string
+  /**
+   * The URL at which the `TestControls` API is served, such as `http://127.0.0.1:9404`. It is undefined if the
+   * `controls` option is not set.
+   */
+  readonly controlsUrl: string | undefined
+  /**
+   * The address of the schema registry, or undefined if the option `schemaRegistry` is not set. In a cluster, this is
+   * the registry's address on node 1.
+   */
+  readonly schemaRegistryUrl: string | undefined
+  /**
+   * The address of the web console, such as `http://127.0.0.1:9080`, or undefined if the `console` option is not set.
+   */
+  readonly consoleUrl: string | undefined
+  /** The certificates that a client needs, or undefined if the `tls` option is not set. */
+  readonly tls: ClientCertificates | undefined
+  /**
+   * Closes every socket, timer and file, and removes the data directory if it is temporary. A second call does nothing.
+   */
+  stop(): Promise<void>
+}

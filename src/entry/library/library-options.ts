@@ -1,0 +1,158 @@
+import { KAFKA_RELEASES } from '../../../protocol/kafka-releases.ts'
+import { LOG_LEVELS, type Logger } from '../../base/logger.ts'
+import { nearestName } from '../../base/nearest-name.ts'
+import { httpUrl } from '../../http/address.ts'
+import { ConfigError, parseTopicSpec, type TopicToCreate } from '../../node/config/config-sources.ts'
+import { maybeOpenDump } from '../../tools/instruments/load/start-load.ts'
+import { seededTopic } from '../../tools/instruments/seeds.ts'
+import type { CommonOptions } from './common.ts'
+import { refuseFakedTicks } from './faked-ticks.ts'
+import type { LocalSecurity, localSecurity } from './local-security.ts'
+import type { Config, SchemaRegistryOptions, Topics } from './option-types.ts'
+
+const MAX_PORT = 65_535
+const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
+
+/**
+ * Validates and resolves the options shared by `startBroker` and `startCluster`. Some options are converted to broker
+ * configs, which have the same precedence as command-line flags. If the `load` option names a dump, also opens and
+ * verifies that dump.
+ * @throws ConfigError for an invalid option
+ */
+export async function commonSetup(options: CommonOptions) {
+  refuseFakedTicks()
+  const { config = {}, logLevel = 'error' } = options
+  checkLogLevel(logLevel)
+  const registry = await registryOf(options.schemaRegistry, config)
+  const flags = {
+    ...configTexts('config', config),
+    ...asVersionSetting(options.asVersion),
+    ...controlsSettings(options.controls),
+    ...registry?.flags,
+    ...consoleSetting(options.console, config),
+  }
+  return { flags, schemas: registry?.schemas, dump: await maybeOpenDump(options.load), logLevel }
+}
+
+/** Throws a ConfigError unless `level` is a known log level. */
+function checkLogLevel(level: string): void {
+  if (!LOG_LEVELS.some((known) => known === level))
+    throw new ConfigError(`logLevel ${level}: choose one of ${LOG_LEVELS.join(', ')}`)
+}
+
+/**
+ * Converts the `asVersion` option to a broker setting. Throws a ConfigError if the option's value is not a known Kafka
+ * release.
+ */
+function asVersionSetting(release: string | undefined): Record<string, string> {
+  if (release === undefined) return {}
+  if (typeof release !== 'string') throw new ConfigError("asVersion must be a string, such as '3.9'")
+  if (!KAFKA_RELEASES.some((known) => known === release))
+    throw new ConfigError(`asVersion ${release}: choose one of ${KAFKA_RELEASES.join(', ')}`)
+  return { 'odradek.as.version': release }
+}
+
+/** Converts the `controls` option to broker settings. Throws a ConfigError if the option is not a port number. */
+function controlsSettings(port: number | undefined): Record<string, string> {
+  if (port === undefined) return {}
+  if (!(Number.isInteger(port) && port >= 0 && port <= MAX_PORT))
+    throw new ConfigError(`controls must be a port number, or 0 for a free port; got ${port}`)
+  return { 'odradek.admin.listener': String(port), 'odradek.controls.enable': 'true' }
+}
+
+/**
+ * Converts the `console` option to a broker setting. Throws a ConfigError if the option is neither a boolean nor a port
+ * number.
+ */
+function consoleSetting(option: boolean | number | undefined, config: Config): Record<string, string> {
+  const key = 'odradek.console.listener'
+  if (option === undefined || option === false) return {}
+  if (option === true) return { [key]: String(config[key] ?? 0) }
+  if (Number.isInteger(option) && option >= 0 && option <= MAX_PORT) return { [key]: String(option) }
+  throw new ConfigError(`console must be true, or a port; got ${option}`)
+}
+
+/**
+ * Returns the broker settings for the options `tls` and `sasl`, or undefined if neither option is set. Throws a
+ * ConfigError if one of them is invalid.
+ */
+export async function securityOf(
+  ...[options, sources]: Parameters<typeof localSecurity>
+): Promise<LocalSecurity | undefined> {
+  if (!options.tls && options.sasl === undefined) return undefined
+  return (await import('./local-security.ts')).localSecurity(options, sources)
+}
+
+/**
+ * Returns the broker settings and the schemas for the option `schemaRegistry`, or undefined if the option is not set.
+ * Throws a ConfigError if the option is invalid.
+ */
+async function registryOf(option: boolean | SchemaRegistryOptions | undefined, config: Config) {
+  if (option === undefined || option === false || option === null) return undefined
+  return (await import('./registry-options.ts')).registrySetup(option, config)
+}
+
+export const controlsUrlOf = (address: { readonly host: string; readonly port: number } | undefined) =>
+  address && httpUrl(address)
+
+/** Throws a ConfigError for an unknown option, so that a misspelt option is not silently ignored. */
+export function checkOptions(owner: string, options: object, known: readonly string[]): void {
+  for (const name of Object.keys(options)) {
+    if (known.includes(name)) continue
+    const near = nearestName(known, name, Math.max(2, Math.floor(name.length / 3)))
+    const hint = near === undefined ? `its options are ${known.join(', ')}` : `did you mean ${near}?`
+    throw new ConfigError(`${owner} has no option ${name}: ${hint}`)
+  }
+}
+
+/** Converts config values to strings. Throws a ConfigError for a value that is not a string, a number or a boolean. */
+function configTexts(owner: string, config: Config): Record<string, string> {
+  const texts: Record<string, string> = {}
+  for (const [key, value] of Object.entries(config)) {
+    if (value === undefined) continue
+    if (!['string', 'number', 'boolean'].includes(typeof value))
+      throw new ConfigError(`${owner}: ${key} must be a string, a number or a boolean`)
+    texts[key] = String(value)
+  }
+  return texts
+}
+
+/** Converts the option `topics` to a list of topics to create. Throws a ConfigError if the option is invalid. */
+export function topicsToCreate(topics: Topics): TopicToCreate[] {
+  if (isList(topics)) return topics.map(listedTopic)
+  if (typeof topics !== 'object' || topics === null)
+    throw new ConfigError(
+      "topics must be a list, such as ['orders', 'payments:3'], or an object, such as { orders: 3 }",
+    )
+  return Object.entries(topics).map(([name, value]) => {
+    const options = typeof value === 'number' ? { partitions: value } : value
+    if (typeof options !== 'object' || options === null)
+      throw new ConfigError(
+        `topics: ${name} must be a number of partitions or an object with ${TOPIC_OPTIONS.join(', ')}`,
+      )
+    checkOptions(`topic ${name}`, options, TOPIC_OPTIONS)
+    const { partitions = -1, replicationFactor = -1, config = {}, seed } = options
+    const topic = { name, partitions, replicationFactor, configs: configTexts(`topic ${name}`, config) }
+    return seed === undefined ? topic : seededTopic(topic, seed)
+  })
+}
+
+const isList = (topics: Topics): topics is readonly string[] => Array.isArray(topics)
+
+function listedTopic(spec: unknown): TopicToCreate {
+  if (typeof spec !== 'string')
+    throw new ConfigError("topics: a list must contain names, such as ['orders', 'payments:3']")
+  const topic = parseTopicSpec(spec)
+  return spec.includes(':') ? topic : { ...topic, partitions: -1 }
+}
+
+const logged = new Set<string>()
+
+/** Logs the warnings, except those that this process has logged before. */
+export function warnOnce(warnings: readonly string[], logger: Logger): void {
+  for (const warning of warnings) {
+    if (logged.has(warning)) continue
+    logged.add(warning)
+    logger.warn(warning)
+  }
+}

@@ -1,0 +1,115 @@
+import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import spawn from 'cross-spawn'
+import { ignoreWriteErrors } from '../../../base/system/output.ts'
+import { ChaosError } from '../../../tools/chaos/disrupted-cluster.ts'
+import type { KillableApplication } from '../../../tools/chaos/failures.ts'
+import { type ProcessTree, processTree } from './process-tree.ts'
+
+const LOOK_AGAIN_MS = 50
+/**
+ * How long to wait for processes to disappear after SIGKILL. The wait needs a limit, because a process that belongs to
+ * another user, such as root, cannot be killed.
+ */
+const KILLED_WITHIN_MS = 5000
+/** The report of `odradek chaos` includes the most recent output of the user's command, up to this many characters. */
+const KEPT_OUTPUT = 10_000
+
+/** Describes how the user's command ended, when it exited without being killed by `odradek chaos`. */
+export interface Exit {
+  readonly code: number | null
+  readonly signal: string | null
+  readonly command: string
+  /** The last part of the command's output, which is kept for the report. */
+  readonly output: string
+}
+
+/** Runs the user's command. Its output goes to standard error, so that standard output holds only the report. */
+export class Application implements KillableApplication {
+  readonly name: string
+  readonly #command: readonly string[]
+  readonly #variables: Readonly<Record<string, string>>
+  readonly #onExit: (exit: Exit) => void
+  #tree: ProcessTree | undefined
+  /** Whether the running command was sent a signal, so that its exit is expected. */
+  #isSignalled = false
+
+  /**
+   * Sets up the command without starting it. `onExit` is called when the command exits by itself, but not when `stop`
+   * or `kill` ends it.
+   */
+  constructor(command: readonly string[], variables: Readonly<Record<string, string>>, onExit: (exit: Exit) => void) {
+    this.name = command.join(' ')
+    this.#command = command
+    this.#variables = variables
+    this.#onExit = onExit
+  }
+
+  /** Starts the command. @throws ChaosError if it cannot be started */
+  async start(): Promise<void> {
+    const [program = '', ...words] = this.#command
+    // This `spawn` comes from the package cross-spawn. Unlike Node's own `spawn`, it can find and start Windows batch
+    // files such as npm.cmd and mvn.cmd.
+    const child = spawn(program, words, {
+      env: { ...process.env, ...this.#variables },
+      stdio: ['ignore', 'pipe', 'pipe'],
+      detached: process.platform !== 'win32',
+    })
+    let output = ''
+    for (const stream of [child.stdout!, child.stderr!])
+      stream.on('data', (chunk: Buffer) => {
+        ignoreWriteErrors(process.stderr).write(chunk)
+        output = (output + chunk.toString()).slice(-KEPT_OUTPUT)
+      })
+    const hasExited = () => child.exitCode !== null || child.signalCode !== null
+    const tree = child.pid === undefined ? undefined : processTree(child.pid, hasExited)
+    this.#tree = tree
+    this.#isSignalled = false
+    await once(child, 'spawn').catch((error: NodeJS.ErrnoException) => {
+      throw new ChaosError(`The command ${program} ${whyNotStarted(error)}`, { cause: error })
+    })
+    const exited = (code: number | null, signal: string | null) => {
+      if (this.#tree === tree && !this.#isSignalled) this.#onExit({ code, signal, command: this.name, output })
+    }
+    child.on('exit', exited)
+    // On Windows, cross-spawn detects a missing program only after cmd.exe has exited. It then emits an 'error' event
+    // in place of the 'exit' event, so the error is handled as an exit.
+    child.on('error', () => exited(1, null))
+    // The command may leave a daemon behind that holds these pipes open. Unref them, so that this process can still
+    // exit.
+    for (const stream of [child.stdout, child.stderr]) (stream as unknown as { unref(): void }).unref()
+  }
+
+  /**
+   * Sends SIGTERM to the command and its child processes, and SIGKILL to any that still run after `graceMs`. Resolves
+   * with false if SIGKILL was needed.
+   */
+  async stop(graceMs: number): Promise<boolean> {
+    if (await this.#end('SIGTERM', graceMs)) return true
+    await this.kill()
+    return false
+  }
+
+  async kill(): Promise<void> {
+    await this.#end('SIGKILL', KILLED_WITHIN_MS)
+  }
+
+  /** Kills the command and its child processes, without waiting for them to end. Called when this process exits. */
+  readonly killNow = (): void => this.#tree?.signal('SIGKILL')
+
+  async #end(signal: 'SIGTERM' | 'SIGKILL', withinMs: number): Promise<boolean> {
+    const tree = this.#tree
+    this.#isSignalled = true
+    tree?.signal(signal)
+    for (let waitedMs = 0; tree?.isAlive; waitedMs += LOOK_AGAIN_MS) {
+      if (waitedMs >= withinMs) return false
+      await sleep(LOOK_AGAIN_MS)
+    }
+    return true
+  }
+}
+
+function whyNotStarted({ code, message }: NodeJS.ErrnoException): string {
+  if (code === 'ENOENT') return 'does not exist: check its name and PATH. A command line with pipes or && needs sh -c.'
+  return code === 'EACCES' ? 'is not executable: check its permissions.' : `could not be started: ${message}.`
+}

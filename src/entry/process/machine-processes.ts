@@ -1,0 +1,65 @@
+import { once } from 'node:events'
+import { createLogger } from '../../base/system/logger.ts'
+import { machineNodes } from '../../node/config/machine-nodes.ts'
+import { type NodeSetup, setUp } from '../../node/config/options.ts'
+import { refuseUnfinishedLoad } from '../../tools/instruments/load/start-load.ts'
+import { withContainerDefaults } from '../docker/container/defaults.ts'
+import { noteListener } from '../docker/container/readiness.ts'
+import { banner } from './banner.ts'
+import { ChildNodes, type ChildOrder, type ChildReport } from './child-nodes.ts'
+import { announce, type ProcessOptions, runNode } from './process.ts'
+import { ProcessShutdown } from './process-shutdown.ts'
+import { nodeAddresses, readyLine } from './ready-line.ts'
+import { loadWhileServing, warnOfOtherTopics } from './start-topics.ts'
+
+const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
+  createLogger({ level: logLevel, format: logFormat }).child({ node: config.values['node.id'] })
+
+/**
+ * Runs the configured node in this process, and further brokers in child processes. If any of the processes ends, all
+ * of them stop, so that they behave as one service. The child processes stop first, because their brokers may need to
+ * reach the controller in this process in order to shut down.
+ */
+export async function startProcesses(options: ProcessOptions, count: number): Promise<void> {
+  const end = new ProcessShutdown(options)
+  const { first, others, unused } = machineNodes(withContainerDefaults(options, false), count)
+  const { clientDir, dump } = options
+  refuseUnfinishedLoad(first.dataDirs[0]!, dump)
+  const logger = loggerOf(first)
+  for (const warning of first.config.warnings) logger.warn(warning)
+  for (const name of unused) logger.warn(`no process uses the directory ${name}: the replicas in it are offline`)
+  const children = new ChildNodes(logger, (hasFailed) => {
+    if (hasFailed) process.exitCode = 1
+    end.begin()
+  })
+  end.beforeStop = () => children.stop()
+  const { node, openConsole } = await runNode({ ...first, topics: [] }, logger, end)
+  const reports = await Promise.all(
+    others.map((other) => children.start({ options: other, clusterId: node.clusterId })),
+  )
+  noteListener(node, logger, clientDir)
+  await node.createTopics(first.topics).catch((error) => {
+    end.begin()
+    throw error
+  })
+  await loadWhileServing(node, { ...first, dump }, logger, end)
+  warnOfOtherTopics(node, first.topics, logger)
+  const own = nodeAddresses(node, first.config.values, await openConsole())
+  const all = [own, ...reports.map(({ addresses }) => addresses)]
+  announce(
+    options.owned ? readyLine(node.clusterId, all, clientDir) : banner(node, own, { ...first, clientDir }, reports),
+  )
+}
+
+/** Runs a node as a child of `start --processes`, with the options that the parent sends. */
+export async function startChildProcess(): Promise<void> {
+  const end = new ProcessShutdown()
+  process.once('disconnect', () => end.begin())
+  const [{ options, clusterId }] = (await once(process, 'message')) as [ChildOrder]
+  // The IPC channel to the parent process must not keep this process alive after a failed start.
+  process.channel?.unref()
+  const setup = { ...setUp(options), clusterId, topics: [] }
+  const { node } = await runNode(setup, loggerOf(setup), end)
+  const addresses = nodeAddresses(node, setup.config.values)
+  process.send!({ addresses, pid: process.pid } satisfies ChildReport, (error: Error | null) => error && end.begin())
+}

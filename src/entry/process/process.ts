@@ -1,0 +1,217 @@
+import { lookup } from 'node:dns'
+import { DiskError } from '../../base/disk.ts'
+import type { Logger } from '../../base/logger.ts'
+import { isLoopback } from '../../base/loopback.ts'
+import { createSystem } from '../../base/system/create-system.ts'
+import { createLogger } from '../../base/system/logger.ts'
+import { ignoreWriteErrors } from '../../base/system/output.ts'
+import { formatShifted } from '../../net/listener.ts'
+import { resolveConfig } from '../../node/config/config.ts'
+import { DEFAULT_PORT, type NodeSetup, type StartOptions, setUp, setUpCluster } from '../../node/config/options.ts'
+import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
+import { Node } from '../../node/node.ts'
+import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
+import { QuorumError } from '../../quorum/quorum-error.ts'
+import { maybeOpenConsole } from '../../tools/console/open.ts'
+import { withInitialData } from '../../tools/instruments/initial-data.ts'
+import { instrumentedNode } from '../../tools/instruments/instrumented-node.ts'
+import { refuseUnfinishedLoad } from '../../tools/instruments/load/start-load.ts'
+import { withContainerDefaults } from '../docker/container/defaults.ts'
+import { inContainer, withExtraPorts } from '../docker/container/network.ts'
+import { awaitedLogLines, noteListener } from '../docker/container/readiness.ts'
+import { Cluster } from '../library/cluster.ts'
+import { banner, clusterBanner } from './banner.ts'
+import { ProcessShutdown } from './process-shutdown.ts'
+import { type NodeAddresses, nodeAddresses, readyLine } from './ready-line.ts'
+import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
+
+export interface ProcessOptions extends StartOptions {
+  /**
+   * True if a parent program manages this process. The parent gets one line of JSON on stdout when the node is ready,
+   * and stops the node by closing its stdin.
+   */
+  readonly owned?: boolean
+  /**
+   * The options --tls and --sasl generate files that clients need in order to connect. This is the directory that holds
+   * those files.
+   */
+  readonly clientDir?: string
+}
+
+/**
+ * How long a single-node cluster gets to shut down cleanly before the process exits anyway. The limit is extended while
+ * the node is making progress in flushing its logs.
+ */
+const STOP_WITHIN_MS = 2000
+
+/** The time limit for a controlled shutdown, in which a node hands its leaderships to other nodes. */
+const HAND_OVER_WITHIN_MS = 35_000
+
+/** Runs one node as this process. Writes the banner to standard output and the log to standard error. */
+export async function startProcess(options: ProcessOptions): Promise<void> {
+  const end = new ProcessShutdown(options)
+  const completed = withContainerDefaults(options, false)
+  const setup = setUp(completed)
+  refuseRemoteSeeds(setup)
+  refuseUnfinishedLoad(setup.dataDirs[0]!, setup.dump)
+  const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
+  for (const warning of setup.config.warnings) logger.warn(warning)
+  const ofNode = isWholeCluster(setup) ? setup : { ...setup, dump: undefined }
+  const { node, openConsole } = await runNode(ofNode, logger, end, completed.extraPorts)
+  if (ofNode !== setup) await loadWhileServing(node, setup, logger, end)
+  noteListener(node, logger, options.clientDir)
+  warnOfOtherTopics(node, setup.topics, logger)
+  const addresses = nodeAddresses(node, setup.config.values, await openConsole())
+  const { owned, clientDir } = options
+  announce(owned ? readyLine(node.clusterId, [addresses], clientDir) : banner(node, addresses, { ...setup, clientDir }))
+  const awaited = awaitedLogLines(setup.config.values['node.id'])
+  if (awaited !== '') announce(awaited)
+}
+
+export function announce(text: string): void {
+  ignoreWriteErrors(process.stdout).write(text)
+}
+
+interface RunningNode {
+  readonly node: Node
+  /** Starts the web console if it is enabled in the configuration, and returns its URL. */
+  openConsole(): Promise<string | undefined>
+}
+
+/**
+ * Starts a node and resolves when it is ready. If the node fails, the process exits.
+ *
+ * @param end the shutdown handler, which will stop the node when the process is told to exit
+ * @param extraPorts the ports on which the broker listens in addition to 9092. Only the Docker image uses them.
+ */
+export async function runNode(
+  setup: NodeSetup,
+  logger: Logger,
+  end: ProcessShutdown,
+  extraPorts: readonly number[] = [],
+): Promise<RunningNode> {
+  await awaitDataDirs(setup.dataDirs, logger)
+
+  const fail = (error: Error) => {
+    if (error instanceof DiskError && error.code === 'ELOCKED') logger.error(`the broker stops: ${error.message}`)
+    else if (error instanceof DiskError)
+      logger.error('the broker stops: its disk has failed', { reason: error.message })
+    else if (error instanceof QuorumError) logger.error(`the broker stops: ${error.message}`)
+    else logger.error('the broker stops: unexpected error', { error: error.stack ?? error.message })
+    process.exit(1)
+  }
+  process.on('uncaughtException', fail)
+  const system = inContainer(withExtraPorts(createSystem(), extraPorts, logger), setup.config.values, logger)
+  const { node: broker, controls } = setup.config.values['odradek.controls.enable']
+    ? instrumentedNode(system, setup, { logger, onFatal: fail })
+    : { node: new Node(system, withInitialData(setup, system, logger), logger, fail), controls: undefined }
+  const starting = broker.start()
+  const withinMs = broker.hasOtherNodes ? HAND_OVER_WITHIN_MS : STOP_WITHIN_MS
+  end.stopWith(
+    starting,
+    () => {
+      controls?.faults.clear()
+      return broker.stop()
+    },
+    withinMs,
+    () => broker.flushedLogs,
+  )
+  await starting
+  for (const { advertised } of broker.listeners) {
+    if (!isLoopback(advertised.host)) warnIfUnresolvable(advertised.host, logger)
+  }
+  const openConsole = async () => {
+    try {
+      return (await maybeOpenConsole(setup.config.values, () => [broker], controls && { controls, members: undefined }))
+        ?.url
+    } catch (error) {
+      end.begin()
+      throw error
+    }
+  }
+  return { node: broker, openConsole }
+}
+
+/** Runs all nodes of a cluster in this process. Each node has its own subdirectory of the data directory. */
+export async function startClusterProcess(options: ProcessOptions & { brokers: number }): Promise<void> {
+  const end = new ProcessShutdown(options)
+  const { cluster, data, start } = await prepareCluster(options)
+  const starting = start()
+  end.stopWith(
+    starting,
+    () => cluster.stop(),
+    HAND_OVER_WITHIN_MS,
+    () => cluster.flushedLogs,
+  )
+  const nodes = await starting
+  const { clusterId } = cluster
+  announce(options.owned ? readyLine(clusterId, nodes, options.clientDir) : clusterBanner(clusterId, nodes, data))
+}
+
+/** A cluster that has been set up to run inside this process, but has not been started yet. */
+export interface PreparedCluster {
+  readonly cluster: Cluster
+  readonly data: { readonly dataDirs: string[]; readonly temporary: boolean; readonly clientDir: string | undefined }
+  /** Starts the nodes. Resolves with their addresses once they are ready to serve clients. */
+  start(): Promise<NodeAddresses[]>
+}
+
+/** Creates a cluster from the options of the command line. A failure of one of its nodes ends the process. */
+export async function prepareCluster(
+  given: ProcessOptions & { brokers: number },
+  maxTailBytes?: number,
+): Promise<PreparedCluster> {
+  const options = withContainerDefaults(given, true)
+  const { dataDir, temporary, warnings, clusterId, topics, logLevel, logFormat } = setUpCluster(options)
+  const logger = createLogger({ level: logLevel, format: logFormat })
+  for (const warning of warnings) logger.warn(warning)
+  const { brokers, port = DEFAULT_PORT, host, environment = {}, file = {}, flags = {}, scramUsers, clientDir } = options
+  const setup = {
+    brokers,
+    port,
+    dataDir,
+    logLevel,
+    clusterId,
+    schemas: options.schemas,
+    dump: options.dump,
+    maxTailBytes,
+    options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
+    ...(host === undefined ? {} : { host }),
+  }
+  const fail = (error: Error, node: string) => {
+    logger.error(`${node} stops`, { error: error.stack ?? error.message })
+    process.exit(1)
+  }
+  // The handler for uncaught exceptions is installed only once, because `odradek chaos` runs several clusters in a row
+  // in one process.
+  if (process.listenerCount('uncaughtException') === 0)
+    process.on('uncaughtException', (error) => fail(error, 'the cluster'))
+  const { values } = resolveConfig(setup.options)
+  const system = inContainer(createSystem(), values, logger)
+  const cluster = new Cluster(system, setup, logger, (error, nodeId) => fail(error, `node ${nodeId}`))
+  await awaitDataDirs(cluster.dataDirs, logger)
+  const start = async () => {
+    await cluster.start(topics)
+    noteListener(cluster.nodes[0]!.broker!, logger, clientDir)
+    warnOfOtherTopics(cluster.nodes[0]!.broker!, topics, logger)
+    return cluster.nodes.map(({ broker }, place) =>
+      nodeAddresses(
+        broker!,
+        { ...values, ...movedAdminListeners(values, (first) => formatShifted(first, place)) },
+        cluster.consoleUrl,
+      ),
+    )
+  }
+  return { cluster, data: { dataDirs: [dataDir], temporary, clientDir }, start }
+}
+
+/** Warns if an advertised host cannot be resolved: clients would connect to the bootstrap address and then fail. */
+function warnIfUnresolvable(host: string, logger: Logger): void {
+  lookup(host, (error) => {
+    if (!error) return
+    logger.warn(
+      `this machine cannot resolve the advertised host ${host}: set advertised.listeners if clients cannot resolve it either`,
+      { code: error.code },
+    )
+  })
+}

@@ -1,0 +1,75 @@
+import type { Logger } from '../../base/logger.ts'
+import { createSystem } from '../../base/system/create-system.ts'
+import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
+import type { NodeSetup } from '../../node/config/options.ts'
+import type { Node } from '../../node/node.ts'
+import { startView, writeInitialData } from '../../tools/instruments/initial-data.ts'
+import type { ProcessShutdown } from './process-shutdown.ts'
+
+/** Returns whether the node is the only broker and the only controller of its cluster. */
+export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
+  const quorum = Math.max(
+    values['controller.quorum.voters'].length,
+    values['controller.quorum.bootstrap.servers'].length,
+  )
+  return quorum <= 1 && values['process.roles'].length === 2
+}
+
+/**
+ * Imports the dump given with --load, if any, into a cluster that spans several processes. Call this function only
+ * after the node has begun to serve requests, so that the followers can replicate the imported records. If the import
+ * fails, the process stops.
+ */
+export async function loadWhileServing(node: Node, setup: NodeSetup, logger: Logger, end: ProcessShutdown) {
+  if (setup.dump === undefined) return
+  const system = createSystem()
+  const view = startView(system, () => (node.components ? [node.components] : []))
+  try {
+    if (!node.components?.broker) throw new ConfigError('--load needs a broker, but process.roles lacks broker.')
+    await writeInitialData(view, system, { topics: [], dump: setup.dump, dataDir: setup.dataDirs[0] }, logger)
+  } catch (error) {
+    end.begin()
+    throw error
+  }
+}
+
+/**
+ * Refuses --seed (initial records for a topic) if the cluster has nodes in other processes. The records are written
+ * straight into the local logs, so this process must lead every partition.
+ */
+export function refuseRemoteSeeds(setup: NodeSetup): void {
+  if (setup.topics.some((topic) => 'seed' in topic) && !isWholeCluster(setup))
+    throw new ConfigError(
+      '--seed needs all nodes in this process: write the records with odradek produce --json instead.',
+    )
+}
+
+/**
+ * Warns if a topic that was to be created at startup already exists with a different partition count or replication
+ * factor.
+ */
+export function warnOfOtherTopics(node: Node, topics: readonly TopicToCreate[], logger: Logger): void {
+  for (const wanted of topics) {
+    const partitions = node.components?.quorum.loader.image.topics.byName.get(wanted.name)?.partitions
+    if (partitions === undefined) continue
+    for (const text of differences(wanted, partitions.size, partitions.get(0)?.replicas.length)) logger.warn(text)
+  }
+}
+
+function differences(wanted: TopicToCreate, partitions: number, replicas: number | undefined): string[] {
+  const counts = [
+    ['partitions', wanted.partitions, partitions],
+    ['replication-factor', wanted.replicationFactor, replicas],
+  ] as const
+  return counts.flatMap(([option, asked, found]) => {
+    // A negative number of partitions or replicas means "use the default", so it never conflicts with the existing
+    // topic.
+    if (asked < 0 || found === undefined || asked === found) return []
+    const what = option === 'partitions' ? 'partition count' : 'replication factor'
+    const remedy =
+      option === 'partitions' && asked < found
+        ? 'partitions cannot be removed'
+        : `to change it, run: odradek topics alter ${wanted.name} --${option} ${asked}`
+    return [`topic ${wanted.name} exists and keeps its ${what} of ${found}, not ${asked}; ${remedy}`]
+  })
+}

@@ -1,0 +1,246 @@
+import type { Disk } from '../../base/disk.ts'
+import { IndexMemory, type Releasable } from './index-memory.ts'
+
+/**
+ * The memory limit for the indexes of all closed segments. An offset index entry and a time index entry take 20 bytes
+ * together. So with batches of 16 KiB, the limit is enough to index about 100 GiB of records.
+ */
+const memory = new IndexMemory(128 * 1024 * 1024)
+/** Number of entries that are read from a file at once. */
+const BLOCK_ENTRIES = 4096
+
+/**
+ * The base class of a segment's indexes. It reads and writes the index file, while a subclass holds the entries in
+ * memory. Entries have a fixed size, and are added and removed only at the end.
+ */
+export abstract class IndexFile implements Releasable {
+  path: string
+  readonly baseOffset: number
+  protected readonly disk: Disk
+  readonly #entryBytes: number
+  readonly #maxBytes: number
+  #count: number | undefined
+  /** The first `#persisted` entries in memory are already in the index file. */
+  #persisted = 0
+  #unsynced = false
+  /** True if the index file holds exactly the entries that are in memory. */
+  #isStored = false
+
+  /** Creates the index object. With `fresh`, the index starts empty and any existing file content is ignored. */
+  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number, entryBytes: number, fresh: boolean) {
+    this.disk = disk
+    this.path = path
+    this.baseOffset = baseOffset
+    this.#entryBytes = entryBytes
+    this.#maxBytes = Math.floor(maxBytes / entryBytes) * entryBytes
+    if (fresh) this.#count = 0
+  }
+
+  /** Frees the memory of all entries. */
+  protected abstract free(): void
+  /** Ensures capacity for `count` entries in memory. */
+  protected abstract reserve(count: number): void
+  protected abstract encode(entry: number, into: Buffer, at: number): void
+  protected abstract decode(entry: number, from: Buffer, at: number): void
+  /**
+   * Returns whether the slot at position `entry` holds a real index entry, as opposed to the zero padding of a
+   * preallocated file.
+   */
+  protected abstract isEntry(entry: number): boolean
+
+  /**
+   * The number of entries in the index. If the entries are not in memory, this getter first reads them from the file.
+   */
+  get count(): number {
+    return this.#count ?? this.#load()
+  }
+
+  get maxEntries(): number {
+    return this.#maxBytes / this.#entryBytes
+  }
+
+  /** The size in bytes of a closed segment's index file. Getting the size does not load the entries. */
+  get sizeBytes(): number {
+    if (this.#count === undefined) return this.disk.stat(this.path)?.size ?? 0
+    return this.#count * this.#entryBytes
+  }
+
+  protected grow(): number {
+    const entry = this.count
+    this.#changed()
+    this.reserve(entry + 1)
+    this.#count = entry + 1
+    return entry
+  }
+
+  protected cut(count: number): void {
+    this.#count = Math.min(this.count, count)
+    this.#changed()
+    this.#persisted = Math.min(this.#persisted, count)
+  }
+
+  clear(): void {
+    this.#count = 0
+    this.#persisted = 0
+    this.#changed()
+  }
+
+  #changed(): void {
+    if (!this.#isStored) return
+    this.#isStored = false
+    memory.remove(this)
+  }
+
+  #stored(): void {
+    this.#isStored = true
+    memory.add(this, this.sizeBytes)
+  }
+
+  /** Frees the memory of a closed segment's index. The entries are read from the file again when they are needed. */
+  release(): void {
+    if (!this.#isStored) return
+    this.#changed()
+    this.#count = undefined
+    this.#persisted = 0
+    this.free()
+  }
+
+  /** Extends the active segment's index file to its maximum size, as a sparse file. Apache Kafka does the same. */
+  preallocate(): void {
+    this.#changed()
+    this.#write((file) => file.truncate(this.#maxBytes))
+  }
+
+  /**
+   * Writes the buffered entries to the file, and cuts off the unused space. This can safely wait until the segment is
+   * closed, because crash recovery rebuilds the active segment's indexes.
+   */
+  trim(): void {
+    const { count } = this
+    this.#write((file) => {
+      this.#writeEntries(file)
+      file.truncate(count * this.#entryBytes)
+    })
+    this.#stored()
+  }
+
+  /**
+   * Removes the index file, so that the index is rebuilt from the segment when the broker restarts. The entries stay in
+   * memory.
+   */
+  discard(): void {
+    this.#changed()
+    this.disk.remove(this.path)
+    this.#persisted = 0
+  }
+
+  /**
+   * Syncs the file to disk if the file has changed since the last sync. An empty index needs no sync, because a lost
+   * index file is also read as an empty index.
+   */
+  async sync(): Promise<void> {
+    if (!this.#unsynced || this.count === 0) return
+    this.#unsynced = false
+    const file = this.disk.open(this.path)
+    try {
+      await file.syncAsync()
+    } finally {
+      file.close()
+    }
+  }
+
+  #write(action: (file: ReturnType<Disk['open']>) => void): void {
+    const file = this.disk.open(this.path, { create: true })
+    try {
+      action(file)
+      this.#unsynced = true
+    } finally {
+      file.close()
+    }
+  }
+
+  #writeEntries(file: ReturnType<Disk['open']>): void {
+    const { count } = this
+    if (this.#persisted === count) return
+    const bytes = Buffer.allocUnsafe((count - this.#persisted) * this.#entryBytes)
+    for (let entry = this.#persisted, at = 0; entry < count; entry++, at += this.#entryBytes)
+      this.encode(entry, bytes, at)
+    file.write(this.#persisted * this.#entryBytes, [bytes])
+    this.#persisted = count
+  }
+
+  /**
+   * Reads only the last entry of the index file, or returns undefined if the file is empty. Use it only for a closed
+   * segment, because the active segment's index file ends in unused, preallocated space.
+   */
+  protected readLastSlot(): Buffer | undefined {
+    const file = this.disk.open(this.path, { readOnly: true })
+    try {
+      const slots = Math.floor(file.size() / this.#entryBytes)
+      if (slots === 0) return undefined
+      const slot = Buffer.alloc(this.#entryBytes)
+      file.read((slots - 1) * this.#entryBytes, slot)
+      return slot
+    } finally {
+      file.close()
+    }
+  }
+
+  /** Whether the entries are in memory. */
+  protected get isLoaded(): boolean {
+    return this.#count !== undefined
+  }
+
+  #load(): number {
+    let count = this.#readEntries()
+    while (count > 0 && !this.isEntry(count - 1)) count--
+    this.#persisted = count
+    this.#count = count
+    this.#stored()
+    return count
+  }
+
+  /**
+   * Reads the index file into memory, and returns the number of entries read. A preallocated file ends in zero padding,
+   * so the count may include all-zero entries, which the caller must drop.
+   */
+  #readEntries(): number {
+    const size = this.disk.stat(this.path)?.size ?? 0
+    const slots = Math.floor(size / this.#entryBytes)
+    if (slots === 0) return 0
+    const block = Buffer.allocUnsafe(Math.min(slots, BLOCK_ENTRIES) * this.#entryBytes)
+    const file = this.disk.open(this.path, { readOnly: true })
+    try {
+      let count = 0
+      while (count < slots) {
+        const read = Math.floor(file.read(count * this.#entryBytes, block) / this.#entryBytes)
+        this.reserve(count + read)
+        for (let slot = 0; slot < read; slot++) this.decode(count + slot, block, slot * this.#entryBytes)
+        count += read
+        if (read === 0 || !this.isEntry(count - 1)) break
+      }
+      return count
+    } finally {
+      file.close()
+    }
+  }
+}
+
+/** Counts the leading entries that satisfy `before`, by binary search. All entries that satisfy it must come first. */
+export function countWhile(count: number, before: (entry: number) => boolean): number {
+  let [low, high] = [0, count]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (before(middle)) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/**
+ * Returns the new capacity of an array that must hold `count` entries. The capacity at least doubles, so that appends
+ * stay cheap.
+ */
+export function grownCapacity(present: number, count: number): number {
+  return Math.max(count, present * 2, 16)
+}

@@ -1,0 +1,109 @@
+import { assert } from '../../base/assert.ts'
+import type { Disk } from '../../base/disk.ts'
+import { countWhile, grownCapacity, IndexFile } from './index-file.ts'
+
+const ENTRY_BYTES = 8
+
+/**
+ * An entry of the offset index. It maps the last offset of a batch to the position in the segment file where that batch
+ * begins.
+ */
+export interface OffsetPosition {
+  offset: number
+  position: number
+}
+
+/**
+ * The sparse `.index` file of a segment, which maps offsets to file positions. Each entry is an int32 offset relative
+ * to the base offset, and an int32 position. Both increase from entry to entry.
+ */
+export class OffsetIndex extends IndexFile {
+  #entries = new Int32Array(0)
+
+  constructor(disk: Disk, path: string, baseOffset: number, maxBytes: number, fresh: boolean) {
+    super(disk, path, baseOffset, maxBytes, ENTRY_BYTES, fresh)
+  }
+
+  get isFull(): boolean {
+    return this.count >= this.maxEntries
+  }
+
+  append(offset: number, position: number): void {
+    const last = this.last()
+    assert(this.count === 0 || offset > last.offset, () => `${this.path}: offset ${offset} is not above ${last.offset}`)
+    const entry = this.grow()
+    this.#entries[2 * entry] = offset - this.baseOffset
+    this.#entries[2 * entry + 1] = position
+  }
+
+  entry(entry: number): OffsetPosition {
+    return { offset: this.baseOffset + this.#entries[2 * entry]!, position: this.#entries[2 * entry + 1]! }
+  }
+
+  /** Returns the last entry. If the index is empty, returns the offset and position at which the segment starts. */
+  last(): OffsetPosition {
+    return this.count === 0 ? { offset: this.baseOffset, position: 0 } : this.entry(this.count - 1)
+  }
+
+  /** Returns the last entry without loading the whole index. Use this method only for the index of a closed segment. */
+  peekLast(): OffsetPosition {
+    if (this.isLoaded) return this.last()
+    const slot = this.readLastSlot()
+    return { offset: this.baseOffset + (slot?.readInt32BE(0) ?? 0), position: slot?.readInt32BE(4) ?? 0 }
+  }
+
+  /**
+   * Returns the last entry at or below `offset`. If there is none, returns the offset and position at which the segment
+   * starts.
+   */
+  lookup(offset: number): OffsetPosition {
+    const found = this.#firstFrom(offset + 1) - 1
+    return found < 0 ? { offset: this.baseOffset, position: 0 } : this.entry(found)
+  }
+
+  /** Returns the first index entry whose file position is at least `position`, or undefined if there is none. */
+  firstAtPosition(position: number): OffsetPosition | undefined {
+    const { count } = this
+    const found = countWhile(count, (entry) => this.#entries[2 * entry + 1]! < position)
+    return found === count ? undefined : this.entry(found)
+  }
+
+  /** Removes the entries at or above `offset`. */
+  truncateTo(offset: number): void {
+    this.cut(this.#firstFrom(offset))
+  }
+
+  #firstFrom(offset: number): number {
+    const relative = offset - this.baseOffset
+    return countWhile(this.count, (entry) => this.#entries[2 * entry]! < relative)
+  }
+
+  protected free(): void {
+    this.#entries = new Int32Array(0)
+  }
+
+  protected reserve(count: number): void {
+    if (2 * count <= this.#entries.length) return
+    const grown = new Int32Array(2 * grownCapacity(this.#entries.length / 2, count))
+    grown.set(this.#entries)
+    this.#entries = grown
+  }
+
+  protected encode(entry: number, into: Buffer, at: number): void {
+    into.writeInt32BE(this.#entries[2 * entry]!, at)
+    into.writeInt32BE(this.#entries[2 * entry + 1]!, at + 4)
+  }
+
+  protected decode(entry: number, from: Buffer, at: number): void {
+    this.#entries[2 * entry] = from.readInt32BE(at)
+    this.#entries[2 * entry + 1] = from.readInt32BE(at + 4)
+  }
+
+  /**
+   * Returns whether a slot holds a real entry, as opposed to the zero padding of a preallocated file. No real entry has
+   * position 0, since a segment's first batch is never indexed.
+   */
+  protected isEntry(entry: number): boolean {
+    return this.#entries[2 * entry + 1]! > 0
+  }
+}

@@ -1,0 +1,380 @@
+import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
+import { DecodeError, ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import { MAX_SEQUENCE, NO_PRODUCER_EPOCH } from '../../../protocol/records/batch.ts'
+import { parseMarker } from '../../../protocol/records/control.ts'
+import { readRecords } from '../../../protocol/records/record.ts'
+import type { Steps } from '../../../protocol/steps.ts'
+import { assert } from '../../base/assert.ts'
+import type { Logger } from '../../base/logger.ts'
+import type { AbortedTxn } from '../indexes/txn-index.ts'
+import { JavaHashOrder } from '../java-hash-order.ts'
+import { SlicedSnapshot } from '../sliced-snapshot.ts'
+import { type Verification, Verifications } from '../verifications.ts'
+import { type ProducerBatch, ProducerEntry, toSnapshot } from './producer-entry.ts'
+import type { SnapshotFiles } from './producer-snapshots.ts'
+
+/**
+ * Where an appended batch comes from. This decides which producer checks apply:
+ * - `client`: the producer epoch and the sequence numbers.
+ * - `coordinator` and `raft`: the producer epoch, but not the sequence numbers.
+ * - `replication` (fetched from a leader, or reread in recovery): none, since the batch was accepted once already.
+ */
+export type AppendOrigin = 'client' | 'coordinator' | 'raft' | 'replication'
+
+/** The largest producer epoch. It cannot be bumped any further, even by a transaction marker. */
+const MAX_PRODUCER_EPOCH = 32767
+
+/** A transaction whose marker has been appended. */
+export interface CompletedTxn extends AbortedTxn {
+  isAborted: boolean
+}
+
+export interface ProducerStateOptions {
+  snapshots: SnapshotFiles
+  logger: Logger
+  /** The time after which an idle producer is forgotten (`producer.id.expiration.ms`). */
+  expirationMs: number
+}
+
+/**
+ * Tracks the producers of one partition: their recent sequence numbers, epochs and open transactions. The state
+ * reflects all batches below `endOffset`. Open transactions are kept in the order of their first offsets.
+ */
+export class ProducerState {
+  readonly snapshots: SnapshotFiles
+  verifications = new Verifications()
+  readonly #logger: Logger
+  /** Time after which an idle producer is forgotten. */
+  expirationMs: number
+  #producers = new Map<number, ProducerEntry>()
+  readonly #hashOrder = new JavaHashOrder()
+  /** Maps the first offset of each open transaction to the id of its producer. */
+  readonly #ongoing = new Map<number, number>()
+  /**
+   * The transactions that have ended, but whose markers are not yet below the high watermark. They still hold back the
+   * last stable offset. Maps each transaction's first offset to the offset of its marker.
+   */
+  readonly #unreplicated = new Map<number, number>()
+  #endOffset = 0
+  #sliced: SlicedSnapshot | undefined
+
+  constructor(options: ProducerStateOptions) {
+    this.snapshots = options.snapshots
+    this.#logger = options.logger
+    this.expirationMs = options.expirationMs
+  }
+
+  get endOffset(): number {
+    return this.#endOffset
+  }
+
+  get producers(): ReadonlyMap<number, ProducerEntry> {
+    return this.#producers
+  }
+
+  get isEmpty(): boolean {
+    return this.#producers.size === 0 && this.#unreplicated.size === 0
+  }
+
+  /** Returns the earlier batch of which this batch is a duplicate, or undefined if there is none. */
+  findDuplicate(batch: BatchView): ProducerBatch | undefined {
+    return this.#producers
+      .get(batch.producerId)
+      ?.findDuplicate(batch.producerEpoch, batch.baseSequence, batch.lastSequence)
+  }
+
+  /**
+   * Validates a batch against its producer's earlier batches in this log, and throws if the batch must be refused. The
+   * producer state is not changed.
+   */
+  check(batch: BatchView, origin: AppendOrigin): void {
+    const entry = this.#producers.get(batch.producerId)
+    if (origin === 'client') this.#checkPending(entry, batch)
+    if (entry === undefined) return
+    this.#checkEpoch(entry, batch, origin)
+    if (batch.isControl) return
+    if (origin === 'client') checkSequence(entry, batch)
+    if (entry.txnFirstOffset !== undefined && !batch.isTransactional && origin !== 'replication') {
+      throw new ProtocolError(
+        ErrorCode.INVALID_TXN_STATE,
+        `producer ${batch.producerId} sent a non-transactional batch while its transaction is open`,
+      )
+    }
+  }
+
+  /**
+   * Throws OUT_OF_ORDER_SEQUENCE_NUMBER if `batch` would overtake an earlier batch of its producer. That can happen
+   * while the earlier batch waits for the coordinator to verify the transaction.
+   */
+  #checkPending(entry: ProducerEntry | undefined, batch: BatchView): void {
+    const pending = this.verifications.get(batch.producerId)
+    if (pending === undefined) return
+    const isUnknown = entry === undefined || entry.epoch === NO_PRODUCER_EPOCH
+    const least = pending.supportsEpochBump && isUnknown ? 0 : pending.lowestSequence
+    if (batch.baseSequence > least) {
+      throw new ProtocolError(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+        `producer ${batch.producerId} sent sequence ${batch.baseSequence}, expected ${least} first`,
+      )
+    }
+  }
+
+  /**
+   * Marks a transaction as awaiting verification by the coordinator (KIP-890). Returns undefined if the transaction is
+   * already open in this partition, and so needs no verification.
+   *
+   * @throws ProtocolError INVALID_PRODUCER_EPOCH if the producer epoch is stale
+   */
+  startVerification(wanted: Verification): Verification | undefined {
+    const entry = this.#producers.get(wanted.producerId)
+    if (entry !== undefined && wanted.epoch < entry.epoch)
+      throw staleEpoch(wanted.producerId, wanted.epoch, entry.epoch)
+    if (this.hasOngoingTxn(wanted.producerId, wanted.epoch)) return undefined
+    return this.verifications.start(wanted)
+  }
+
+  /**
+   * Throws if the batch would begin a transaction that the coordinator has not verified. Call `check` before this
+   * method, so that a stale producer epoch is reported first.
+   * @param given the value that `startVerification` returned for this transaction
+   */
+  checkVerified(batch: BatchView, given: Verification | undefined): void {
+    if (!batch.isTransactional || this.hasOngoingTxn(batch.producerId, batch.producerEpoch)) return
+    if (given !== undefined && given === this.verifications.get(batch.producerId)) return
+    throw new ProtocolError(
+      ErrorCode.INVALID_TXN_STATE,
+      `the coordinator has not verified the transaction of producer ${batch.producerId} for this partition`,
+    )
+  }
+
+  /**
+   * Throws if a transaction marker is stale. There are two cases:
+   * - The marker comes from a former coordinator.
+   * - The marker uses transaction version 2, but does not bump the open transaction's producer epoch. That version
+   *   requires a bump, unless the epoch is already at its maximum.
+   */
+  checkMarker(batch: BatchView, coordinatorEpoch: number, transactionVersion: number): void {
+    const entry = this.#producers.get(batch.producerId)
+    if (entry === undefined) return
+    const isOpen = entry.txnFirstOffset !== undefined
+    if (transactionVersion >= 2 && batch.producerEpoch === entry.epoch && isOpen && entry.epoch < MAX_PRODUCER_EPOCH) {
+      throw staleEpoch(batch.producerId, batch.producerEpoch, entry.epoch)
+    }
+    if (coordinatorEpoch < entry.coordinatorEpoch) {
+      throw new ProtocolError(
+        ErrorCode.TRANSACTION_COORDINATOR_FENCED,
+        `the marker's coordinator epoch ${coordinatorEpoch} is older than the current epoch ${entry.coordinatorEpoch}`,
+      )
+    }
+  }
+
+  #checkEpoch(entry: ProducerEntry, batch: BatchView, origin: AppendOrigin): void {
+    if (batch.producerEpoch >= entry.epoch) return
+    if (origin !== 'replication') throw staleEpoch(batch.producerId, batch.producerEpoch, entry.epoch)
+    this.#logger.warn('the log has a batch of a stale producer epoch', {
+      producerId: batch.producerId,
+      epoch: batch.producerEpoch,
+      known: entry.epoch,
+      offset: batch.baseOffset,
+    })
+  }
+
+  /**
+   * Updates the producer state with an appended batch that has a producer id.
+   *
+   * @returns the completed transaction if the batch is a transaction marker that ends one, and otherwise undefined
+   */
+  update(batch: BatchView): CompletedTxn | undefined {
+    this.#sliced?.beforeChange(batch.producerId)
+    const entry = this.#entryFor(batch.producerId)
+    if (batch.isControl) return this.#applyMarker(entry, batch)
+    entry.add(batch.producerEpoch, {
+      lastSequence: batch.lastSequence,
+      lastOffset: batch.lastOffset,
+      offsetDelta: batch.lastOffset - batch.baseOffset,
+      timestamp: batch.maxTimestamp,
+    })
+    if (!batch.isTransactional) return undefined
+    this.verifications.finish(batch.producerId)
+    if (entry.txnFirstOffset === undefined) {
+      entry.txnFirstOffset = batch.baseOffset
+      this.#ongoing.set(batch.baseOffset, batch.producerId)
+    }
+    return undefined
+  }
+
+  #applyMarker(entry: ProducerEntry, batch: BatchView): CompletedTxn | undefined {
+    const record = batch.recordCount > 0 ? readRecords(batch).next().value : undefined
+    const marker = record ? parseMarker(record) : null
+    if (marker === null) return undefined
+    this.verifications.finish(batch.producerId)
+    entry.moveToEpoch(batch.producerEpoch)
+    entry.coordinatorEpoch = marker.coordinatorEpoch
+    entry.lastTimestamp = batch.maxTimestamp
+    const firstOffset = entry.txnFirstOffset
+    if (firstOffset === undefined) return undefined
+    entry.txnFirstOffset = undefined
+    const lastOffset = batch.baseOffset
+    this.#ongoing.delete(firstOffset)
+    this.#unreplicated.set(firstOffset, lastOffset)
+    const [nextOpen] = this.#ongoing.keys()
+    const lastStableOffset = nextOpen ?? lastOffset + 1
+    return { producerId: entry.producerId, firstOffset, lastOffset, lastStableOffset, isAborted: !marker.isCommit }
+  }
+
+  #entryFor(producerId: number): ProducerEntry {
+    let entry = this.#producers.get(producerId)
+    if (entry === undefined) {
+      entry = new ProducerEntry(producerId)
+      this.#producers.set(producerId, entry)
+      this.#hashOrder.grewTo(this.#producers.size)
+    }
+    return entry
+  }
+
+  /** Records that the producer state now reflects all batches below `endOffset`. */
+  advanceTo(endOffset: number): void {
+    this.#endOffset = endOffset
+  }
+
+  /**
+   * The first offset of the oldest unstable transaction. A transaction is unstable while it is open, and until the high
+   * watermark has passed its marker.
+   */
+  get firstUnstableOffset(): number | undefined {
+    if (this.#ongoing.size + this.#unreplicated.size === 0) return undefined
+    let [first] = this.#ongoing.keys()
+    for (const decided of this.#unreplicated.keys()) if (first === undefined || decided < first) first = decided
+    return first
+  }
+
+  /** Stops tracking the completed transactions whose markers are now below the high watermark. */
+  onHighWatermark(highWatermark: number): void {
+    for (const [firstOffset, lastOffset] of this.#unreplicated) {
+      if (lastOffset >= highWatermark) continue
+      this.#unreplicated.delete(firstOffset)
+    }
+  }
+
+  /** Returns whether the producer has a transaction open in exactly this epoch. */
+  hasOngoingTxn(producerId: number, epoch: number): boolean {
+    const entry = this.#producers.get(producerId)
+    return entry?.txnFirstOffset !== undefined && entry.epoch === epoch
+  }
+
+  /** Removes producers that have been idle for too long and have no transaction open. */
+  removeExpired(nowMs: number): void {
+    this.verifications.removeOlderThan(nowMs - this.expirationMs)
+    for (const entry of this.#producers.values()) {
+      if (!this.#isExpired(entry.lastTimestamp, entry.txnFirstOffset, nowMs)) continue
+      this.#sliced?.expired(entry.producerId)
+      this.#producers.delete(entry.producerId)
+    }
+  }
+
+  #isExpired(timestamp: number, txnFirstOffset: number | undefined, nowMs: number): boolean {
+    return txnFirstOffset === undefined && nowMs - timestamp >= this.expirationMs
+  }
+
+  clear(endOffset: number): void {
+    this.#cancelSliced()
+    this.#producers = new Map()
+    this.#ongoing.clear()
+    this.#unreplicated.clear()
+    this.#endOffset = endOffset
+  }
+
+  /** Writes a producer snapshot file if the log has grown since the previous snapshot. */
+  takeSnapshot(): void {
+    if (this.#endOffset <= (this.snapshots.latest() ?? 0)) return
+    this.#cancelSliced()
+    const entries = this.#hashOrder.order([...this.#producers.keys()]).map((id) => toSnapshot(this.#producers.get(id)!))
+    this.snapshots.write(this.#endOffset, encodeProducerSnapshot(entries))
+  }
+
+  /**
+   * Writes a producer snapshot in small steps, so that appends can continue in between. The snapshot is dropped if
+   * another one is already being written, or if the log is truncated meanwhile. Dropping it is safe, since recovery can
+   * start from an older snapshot.
+   */
+  *takeSnapshotInSteps(): Steps<void> {
+    if (this.#sliced !== undefined || this.#endOffset <= (this.snapshots.latest() ?? 0)) return
+    const sliced = new SlicedSnapshot(this.#endOffset, this.#producers)
+    this.#sliced = sliced
+    for (const bytes of sliced.write(this.snapshots)) {
+      yield bytes
+      if (this.#sliced !== sliced) return
+    }
+    this.#sliced = undefined
+  }
+
+  #cancelSliced(): void {
+    if (this.#sliced !== undefined) this.snapshots.removeIncomplete(this.#sliced.offset)
+    this.#sliced = undefined
+  }
+
+  /**
+   * Loads the newest producer snapshot at or below `endOffset`. An unreadable snapshot is deleted, and the previous
+   * snapshot is tried instead.
+   * @returns the offset from which the caller must replay the log to bring the producer state up to date
+   */
+  loadSnapshot(logStartOffset: number, endOffset: number, nowMs: number): number {
+    for (;;) {
+      const offset = this.snapshots.latest(endOffset)
+      if (offset === undefined) {
+        this.clear(logStartOffset)
+        return logStartOffset
+      }
+      try {
+        this.#restore(offset, nowMs)
+        return offset
+      } catch (error) {
+        if (!(error instanceof DecodeError)) throw error
+        const file = this.snapshots.path(offset)
+        this.#logger.warn('removing an unreadable producer snapshot', { file, reason: error.message })
+        this.snapshots.remove(offset)
+      }
+    }
+  }
+
+  #restore(offset: number, nowMs: number): void {
+    const entries = decodeProducerSnapshot(this.snapshots.read(offset))
+    this.clear(offset)
+    for (const row of [...entries].sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset)) {
+      const txnFirstOffset = row.currentTxnFirstOffset >= 0 ? row.currentTxnFirstOffset : undefined
+      if (this.#isExpired(row.timestamp, txnFirstOffset, nowMs)) continue
+      const entry = this.#entryFor(row.producerId)
+      const { lastSequence, lastOffset, offsetDelta, timestamp } = row
+      entry.epoch = row.epoch
+      if (lastOffset >= 0) entry.batches.push({ lastSequence, lastOffset, offsetDelta, timestamp })
+      entry.lastTimestamp = timestamp
+      entry.coordinatorEpoch = row.coordinatorEpoch
+      entry.txnFirstOffset = txnFirstOffset
+      if (txnFirstOffset !== undefined) this.#ongoing.set(txnFirstOffset, row.producerId)
+    }
+    assert(this.#endOffset === offset, 'the restored producer state does not end at its snapshot')
+  }
+}
+
+/**
+ * Throws unless the batch begins with the producer's next sequence number. That number is 0 in a new epoch, and wraps
+ * around to 0 after the largest sequence number.
+ */
+function checkSequence(entry: ProducerEntry, batch: BatchView): void {
+  const first = batch.baseSequence
+  if (entry.epoch === NO_PRODUCER_EPOCH) return
+  const last = batch.producerEpoch === entry.epoch ? entry.lastSequence : -1
+  if (first === last + 1 || (first === 0 && last === MAX_SEQUENCE)) return
+  throw new ProtocolError(
+    ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+    `producer ${batch.producerId} epoch ${batch.producerEpoch} sent sequence ${first} after ${last}`,
+  )
+}
+
+function staleEpoch(producerId: number, epoch: number, known: number): ProtocolError {
+  return new ProtocolError(
+    ErrorCode.INVALID_PRODUCER_EPOCH,
+    `epoch ${epoch} of producer ${producerId} is older than its current epoch ${known}`,
+  )
+}

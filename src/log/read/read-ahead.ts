@@ -1,0 +1,110 @@
+import { type Disk, DiskError } from '../../base/disk.ts'
+import { release, type SlabPool } from '../../base/slabs.ts'
+import type { Clock } from '../../base/time.ts'
+import type { Segment } from '../segment.ts'
+import type { ReadStep } from './disk-reader.ts'
+
+/**
+ * The memory limit for data that has been prefetched for consumers, across all logs of a node. At the limit no new
+ * prefetch starts. Older data is not evicted to make room, because it would then have to be read twice.
+ */
+export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
+/** The minimum size of a prefetch. It keeps the prefetch memory from being divided among many tiny reads. */
+export const MIN_AHEAD_BYTES = 128 * 1024
+/** The maximum size of a single prefetch. */
+const MAX_READ_BYTES = 4 * 1024 * 1024
+
+interface Ahead extends ReadStep {
+  readonly segment: Segment
+  readonly truncations: number
+  readonly startedMs: number
+  /**
+   * Resolves to the prefetched bytes, or to undefined if the prefetch failed. The failure is then reported by the
+   * regular read for the consumer's fetch.
+   */
+  readonly bytes: Promise<Buffer | undefined>
+}
+
+/**
+ * Prefetches the next bytes of a segment while a sequential consumer is still receiving its previous response. A
+ * consumer has only one Fetch in flight, so it would otherwise wait for every disk read. The operating system's
+ * read-ahead is not enough, because it only fills the page cache.
+ */
+export class ReadAhead {
+  readonly #slabs: SlabPool
+  readonly #clock: Clock
+  readonly #disk: Disk
+  /** The prefetches whose bytes no reader has requested yet, oldest first. */
+  readonly #waiting = new Set<Ahead>()
+  #bytes = 0
+
+  constructor(slabs: SlabPool, clock: Clock, disk: Disk) {
+    this.#slabs = slabs
+    this.#clock = clock
+    this.#disk = disk
+  }
+
+  /** The number of prefetched bytes that no reader has requested yet. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /**
+   * Starts to prefetch a byte range of a segment, provided that the whole range is already in the file and the prefetch
+   * limits allow it.
+   */
+  maybeStart(segment: Segment, { position, length }: ReadStep): void {
+    if (length < MIN_AHEAD_BYTES || length > MAX_READ_BYTES || position + length > segment.writtenBytes) return
+    // Do not prefetch beyond the memory limit, or while large disk reads are throttled (`isPacing`). Throttling frees
+    // CPU time for other clients, and a prefetch would take that time away again.
+    if (this.#bytes + length > MAX_AHEAD_BYTES || this.#disk.isPacing?.()) return
+    const into = this.#slabs.take(length)
+    const bytes = segment.readInto(position, into).then(
+      (read) => into.subarray(0, read),
+      (error) => {
+        if (error instanceof DiskError) return undefined
+        throw error
+      },
+    )
+    const { truncations } = segment
+    this.#waiting.add({ segment, truncations, position, length, bytes, startedMs: this.#clock.monotonicMs() })
+    this.#bytes += length
+  }
+
+  /**
+   * Returns the requested bytes if a prefetch for them has been started. The caller must release the returned buffer.
+   */
+  take(segment: Segment, { position, length }: ReadStep): Promise<Buffer | undefined> | undefined {
+    for (const ahead of this.#waiting) {
+      if (ahead.segment !== segment || ahead.position !== position) continue
+      if (ahead.length < length || ahead.truncations !== segment.truncations) {
+        this.#discard(ahead)
+      } else {
+        this.#remove(ahead)
+        return ahead.bytes.then((bytes) => bytes?.subarray(0, length))
+      }
+    }
+    return undefined
+  }
+
+  /**
+   * Discards stale prefetched data that no consumer has asked for. A prefetch is stale if it started before `beforeMs`.
+   */
+  evictIdle(beforeMs: number): void {
+    for (const ahead of this.#waiting) {
+      if (ahead.startedMs >= beforeMs) return
+      this.#discard(ahead)
+    }
+  }
+
+  #discard(ahead: Ahead): void {
+    this.#remove(ahead)
+    // Release the buffer only after the read has finished, since the operating system may still be writing to it.
+    void ahead.bytes.then((bytes) => bytes && release(bytes))
+  }
+
+  #remove(ahead: Ahead): void {
+    this.#waiting.delete(ahead)
+    this.#bytes -= ahead.length
+  }
+}

@@ -1,0 +1,177 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { Timer } from '../../base/time.ts'
+import { PeerError } from '../../net/peer.ts'
+import { type Client, type Connection, check } from './client.ts'
+import { ClientError } from './client-error.ts'
+import { partitionsOf } from './consumer-protocol.ts'
+import { type CommittedOffset, commitOffsets, offsetsOfGroup } from './group-offsets.ts'
+import { removeMembers } from './groups.ts'
+import { assignRanges, encodeSubscription } from './range-assignor.ts'
+
+const PROTOCOL_TYPE = 'consumer'
+/**
+ * The assignor names that this client offers in JoinGroup. The client offers several, because it must have a name in
+ * common with the other members (kafkajs knows only `RoundRobinAssigner`). As group leader, the client ignores the
+ * chosen name and always assigns by range, which the protocol allows.
+ */
+const ASSIGNORS = ['range', 'roundrobin', 'RoundRobinAssigner']
+const SESSION_TIMEOUT_MS = 30_000
+const REBALANCE_TIMEOUT_MS = 60_000
+const HEARTBEAT_MS = 3_000
+
+/**
+ * The errors after which the member must join again. They mean that the member's generation has ended, that the
+ * coordinator has moved, or that the member has been removed from the group.
+ */
+const REJOIN: ReadonlySet<number> = new Set([
+  ErrorCode.REBALANCE_IN_PROGRESS,
+  ErrorCode.ILLEGAL_GENERATION,
+  ErrorCode.UNKNOWN_MEMBER_ID,
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+])
+
+/** Member of a classic consumer group. */
+export class GroupConsumer {
+  readonly #client: Client
+  readonly #groupId: string
+  readonly #topics: string[]
+  #coordinator: Connection | undefined
+  #memberId = ''
+  #generationId = -1
+  #heartbeat: Timer | undefined
+  #mustRejoin = false
+
+  constructor(client: Client, groupId: string, topics: string[]) {
+    this.#client = client
+    this.#groupId = groupId
+    this.#topics = topics
+  }
+
+  /** True if this member must call `join` again, because its partitions may have been assigned to another member. */
+  get mustRejoin(): boolean {
+    return this.#mustRejoin
+  }
+
+  /** Joins the group and returns the assigned partitions with their committed offsets. */
+  async join(): Promise<{ topic: string; partition: number; committed: number | undefined }[]> {
+    this.#heartbeat?.cancel()
+    for (;;) {
+      this.#coordinator = await this.#client.coordinator(this.#groupId)
+      const assignment = await this.#joinOnce(this.#coordinator)
+      if (assignment === undefined) continue
+      this.#mustRejoin = false
+      this.#scheduleHeartbeat()
+      const committed = await offsetsOfGroup(this.#coordinator, { groupId: this.#groupId, type: 'classic' })
+      return partitionsOf({ memberAssignment: assignment })
+        .filter(({ topic }) => this.#topics.includes(topic))
+        .map(({ topic, partition }) => ({
+          topic,
+          partition,
+          committed: committed.find((one) => one.topic === topic && one.partition === partition)?.offset,
+        }))
+    }
+  }
+
+  /**
+   * Tries once to join the group. Returns the member's assignment, or undefined if the member must send JoinGroup
+   * again.
+   */
+  async #joinOnce(coordinator: Connection): Promise<Buffer | undefined> {
+    const metadata = encodeSubscription(this.#topics)
+    const joined = await coordinator.send(
+      API_KEY.JOIN_GROUP,
+      {
+        groupId: this.#groupId,
+        sessionTimeoutMs: SESSION_TIMEOUT_MS,
+        rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+        memberId: this.#memberId,
+        protocolType: PROTOCOL_TYPE,
+        protocols: ASSIGNORS.map((name) => ({ name, metadata })),
+      },
+      { timeoutMs: REBALANCE_TIMEOUT_MS + this.#client.timeoutMs },
+    )
+    if (joined.errorCode === ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+      throw new ClientError(
+        `Cannot join group ${this.#groupId}: its members use none of ${ASSIGNORS.join(', ')}. A share or streams group takes no consumers.`,
+      )
+    if (joined.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
+      this.#memberId = joined.memberId
+      return undefined
+    }
+    if (this.#needsRejoin(joined.errorCode)) return undefined
+    this.#memberId = joined.memberId
+    this.#generationId = joined.generationId
+    const isLeader = joined.leader === joined.memberId && !joined.skipAssignment
+    const synced = await coordinator.send(API_KEY.SYNC_GROUP, {
+      ...this.#identity(),
+      protocolType: PROTOCOL_TYPE,
+      protocolName: joined.protocolName,
+      assignments: isLeader ? assignRanges(joined.members, await this.#partitions()) : [],
+    })
+    return this.#needsRejoin(synced.errorCode) ? undefined : synced.assignment
+  }
+
+  async commit(offsets: readonly CommittedOffset[]): Promise<void> {
+    if (offsets.length === 0) return
+    for (const { errorCode } of await commitOffsets(this.#coordinator!, this.#groupId, offsets, this.#identity())) {
+      if (this.#needsRejoin(errorCode)) this.#mustRejoin = true
+    }
+  }
+
+  /**
+   * Leaves the group, so that the other members can take over the partitions without waiting for the session timeout.
+   */
+  async leave(): Promise<void> {
+    this.#heartbeat?.cancel()
+    this.#mustRejoin = true
+    if (this.#coordinator === undefined || this.#memberId === '') return
+    try {
+      await removeMembers(this.#coordinator, this.#groupId, [this.#memberId])
+    } catch (error) {
+      // A connection error can be ignored: if LeaveGroup is not delivered, the coordinator removes the member after the
+      // session timeout.
+      if (!(error instanceof PeerError)) throw error
+    }
+  }
+
+  #scheduleHeartbeat(): void {
+    this.#heartbeat = this.#client.system.timers.after(HEARTBEAT_MS, async () => {
+      try {
+        const { errorCode } = await this.#coordinator!.send(API_KEY.HEARTBEAT, this.#identity())
+        if (this.#needsRejoin(errorCode)) this.#mustRejoin = true
+      } catch {
+        // The heartbeat failed, so rejoin: `join` either finds the new coordinator or reports why it cannot.
+        this.#mustRejoin = true
+      }
+      if (!this.#mustRejoin) this.#scheduleHeartbeat()
+    })
+  }
+
+  /**
+   * Returns true if the error code means that the member must rejoin the group, and false if there is no error. Throws
+   * ClientError for every other error code.
+   */
+  #needsRejoin(errorCode: number): boolean {
+    if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID) this.#memberId = ''
+    if (REJOIN.has(errorCode)) return true
+    check(errorCode, `Group ${this.#groupId}`)
+    return false
+  }
+
+  #identity() {
+    return { groupId: this.#groupId, generationId: this.#generationId, memberId: this.#memberId }
+  }
+
+  async #partitions(): Promise<Map<string, number[]>> {
+    const topics = await this.#client.topics(null)
+    return new Map(
+      topics.map(({ name, partitions }) => [
+        name,
+        partitions.map(({ partitionIndex }) => partitionIndex).sort((one, other) => one - other),
+      ]),
+    )
+  }
+}

@@ -1,0 +1,67 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { type Client, check } from './client.ts'
+import { offsetsOfGroup } from './group-offsets.ts'
+import { describeGroup } from './groups.ts'
+import { OFFSET_OF, tryOffsetsAt } from './offsets.ts'
+import { byTopicAndPartition, ledPartitions, partitionKey } from './topic-partitions.ts'
+
+interface GroupRow {
+  readonly topic: string | null
+  readonly partition: number | null
+  /** The group's committed offset, or null if it has none. */
+  readonly currentOffset: number | null
+  /** The partition's end offset, or null if the topic was deleted or the partition has no leader. */
+  readonly logEndOffset: number | null
+  readonly lag: number | null
+  readonly consumerId: string | null
+  readonly host: string | null
+  readonly clientId: string | null
+}
+
+export interface DescribedGroup {
+  readonly group: string
+  readonly state: string
+  readonly members: number
+  readonly partitions: readonly GroupRow[]
+}
+
+/**
+ * Describes a group as a table. Each partition has a row with its offsets and its owner. A member without partitions
+ * gets a row with no offsets. In a share group a partition can have several owners: each gets a row, but the offsets
+ * are shown only once.
+ */
+export async function describedGroup(client: Client, group: string): Promise<DescribedGroup> {
+  const coordinator = await client.coordinator(group)
+  const { state, members, type } = await describeGroup(coordinator, group)
+  const committed = await offsetsOfGroup(coordinator, { groupId: group, type })
+  const shareLags = type === 'share' && new Map(committed.map((one) => [partitionKey(one), one.lag]))
+  if (state === 'Dead' && committed.length === 0) check(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${group}`)
+  const assigned = members.flatMap((member) => member.partitions.map((partition) => ({ ...partition, member })))
+  const owners = new Map(assigned.map((one) => [partitionKey(one), one.member]))
+  const offsets = new Map(committed.map((one) => [partitionKey(one), one.offset]))
+  const shown = new Map([...committed, ...assigned].map((one) => [partitionKey(one), one]))
+  const led = ledPartitions(await client.topics(null)).filter((partition) => shown.has(partitionKey(partition)))
+  const { found: ends } = await tryOffsetsAt(client, led, OFFSET_OF.LATEST)
+  const rows = [...shown.values()].sort(byTopicAndPartition).map((one): GroupRow => {
+    const key = partitionKey(one)
+    const currentOffset = offsets.get(key) ?? null
+    const logEndOffset = ends.get(key)?.offset ?? null
+    const behind = currentOffset === null || logEndOffset === null ? null : Math.max(0, logEndOffset - currentOffset)
+    const lag = shareLags ? (shareLags.get(key) ?? null) : behind
+    const { topic, partition } = one
+    return { topic, partition, currentOffset, logEndOffset, lag, ...ownerOf(owners.get(key)) }
+  })
+  const idle = members.filter((member) => member.partitions.length === 0)
+  const nothing = { topic: null, partition: null, currentOffset: null, logEndOffset: null, lag: null }
+  const sharing = assigned
+    .filter((one) => owners.get(partitionKey(one)) !== one.member)
+    .map(({ topic, partition, member }) => ({ ...nothing, topic, partition, ...ownerOf(member) }))
+  const partitions = [...rows, ...sharing, ...idle.map((member) => ({ ...nothing, ...ownerOf(member) }))]
+  return { group, state, members: members.length, partitions }
+}
+
+const ownerOf = (member?: { memberId: string; clientHost: string; clientId: string }) => ({
+  consumerId: member?.memberId ?? null,
+  host: member?.clientHost ?? null,
+  clientId: member?.clientId ?? null,
+})

@@ -1,0 +1,26 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { nearestName } from '../../base/nearest-name.ts'
+import type { Client } from './client.ts'
+import { ClientError } from './client-error.ts'
+
+/** Matches the sentence with which `errorText` reports a missing topic. */
+const MISSING = /There is no topic (\S+)\.(?= \()/g
+/** The maximum number of "Did you mean ...?" suggestions in one error message about missing topics. */
+const MAX_SUGGESTIONS = 10
+
+/**
+ * Extends an error about a missing topic with a suggestion: the existing topic with the most similar name. Any other
+ * error is returned unchanged. This function fetches the list of all topics, so call it only for an error that a user
+ * will read.
+ */
+export async function withNearestTopic(client: Client, error: unknown): Promise<unknown> {
+  if (!(error instanceof ClientError) || error.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return error
+  const topics = await client.topics(null).catch(() => [])
+  const names = new Map(topics.map(({ name }) => [name.toLowerCase(), name]))
+  let suggestions = 0
+  const message = error.message.replace(MISSING, (sentence, missing: string) => {
+    const nearest = suggestions++ < MAX_SUGGESTIONS && names.get(nearestName(names.keys(), missing) ?? '')
+    return nearest && nearest !== missing ? `${sentence} Did you mean ${nearest}?` : sentence
+  })
+  return new ClientError(message, error.errorCode, error.brokerMessage)
+}

@@ -1,0 +1,79 @@
+import { groupBy } from '../../base/group-by.ts'
+import type { Client, TopicMetadata } from './client.ts'
+import { ClientError } from './client-error.ts'
+
+export const NO_LEADER = -1
+
+export interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}
+
+/** A partition together with the id of its leader. The id is NO_LEADER if the partition has no leader. */
+export interface LedPartition extends TopicPartition {
+  readonly leaderId: number
+}
+
+export const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
+
+export const partitionText = ({ topic, partition }: TopicPartition): string => `Topic ${topic}, partition ${partition}`
+
+/**
+ * Returns the partitions named by texts such as `orders` or `orders:0,2`, sorted by topic and partition. Throws
+ * ClientError if a topic or a partition does not exist.
+ */
+export async function namedPartitions(client: Client, texts: readonly string[]): Promise<LedPartition[]> {
+  const wanted = new Map<string, Set<number> | 'all'>()
+  for (const text of texts) {
+    const { topic, partitions } = parseTopicPartitions(text)
+    const before = wanted.get(topic) ?? new Set()
+    wanted.set(topic, partitions === 'all' || before === 'all' ? 'all' : new Set([...before, ...partitions]))
+  }
+  const topics = await client.topics([...wanted.keys()])
+  for (const { name, partitions } of topics) {
+    const chosen = wanted.get(name) ?? 'all'
+    const missing = chosen === 'all' ? [] : [...chosen].filter((index) => !partitions.some(isPartition(index)))
+    if (missing.length > 0)
+      throw new ClientError(`Topic ${name} has no partition ${missing.join()}; it has ${partitions.length}.`)
+  }
+  return ledPartitions(topics).filter(({ topic, partition }) => {
+    const chosen = wanted.get(topic)
+    return chosen === 'all' || chosen?.has(partition)
+  })
+}
+
+const isPartition =
+  (index: number) =>
+  ({ partitionIndex }: { partitionIndex: number }): boolean =>
+    partitionIndex === index
+
+export function ledPartitions(topics: readonly TopicMetadata[]): LedPartition[] {
+  return topics
+    .flatMap(({ name: topic, partitions }) =>
+      partitions.map(({ partitionIndex: partition, leaderId }) => ({ topic, partition, leaderId })),
+    )
+    .sort(byTopicAndPartition)
+}
+
+export function byTopicAndPartition(one: TopicPartition, other: TopicPartition): number {
+  if (one.topic !== other.topic) return one.topic < other.topic ? -1 : 1
+  return one.partition - other.partition
+}
+
+/** Groups partitions by topic, which is the layout that most Kafka requests use. */
+export const nestedInTopics = <T extends { readonly topic: string }, P>(
+  items: readonly T[],
+  partitionOf: (item: T) => P,
+): { name: string; partitions: P[] }[] =>
+  [...groupBy(items, ({ topic }) => topic)].map(([name, ofTopic]) => ({ name, partitions: ofTopic.map(partitionOf) }))
+
+/**
+ * Parses a topic name with an optional list of partitions, such as `orders` or `orders:0,2`. Throws ClientError if the
+ * text is malformed.
+ */
+export function parseTopicPartitions(text: string): { topic: string; partitions: number[] | 'all' } {
+  const [, topic, list] = /^([^:]+)(?::(\d+(?:,\d+)*))?$/.exec(text) ?? []
+  if (topic === undefined)
+    throw new ClientError(`${text}: write a topic, or some of its partitions such as orders:0,2.`)
+  return { topic, partitions: list === undefined ? 'all' : list.split(',').map(Number) }
+}

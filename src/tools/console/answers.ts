@@ -1,0 +1,361 @@
+// The response types of the console's routes. A numeric field is null if the broker that would supply the value does
+// not answer, or if the user is not authorized to see the value.
+import { boolean, doc, integer, list, number, object, oneOf, orNull, type TypeOf, text } from '../../http/shape.ts'
+
+const count = orNull(integer)
+const timeMs = doc(integer, 'Milliseconds since 1970.')
+const PARTITION = { topic: text, partition: integer }
+
+const unchecked = doc(list(text), 'What the cluster or the login could not tell, in sentences.')
+
+export const Done = object({})
+
+export const About = object({
+  version: text,
+  bootstrapServers: text,
+  user: orNull(text),
+  isReadOnly: boolean,
+  hasControls: boolean,
+  hasNodeControls: boolean,
+  hasRegistry: boolean,
+  registryUrl: orNull(text),
+  isInBroker: doc(
+    boolean,
+    "Whether the console runs in a broker's process, so that `version` is the broker's version.",
+  ),
+  usesTls: boolean,
+  saslMechanism: orNull(text),
+  faults: doc(list(text), 'The injected faults. A user who may not use the controls gets no details.'),
+  clockAheadMs: doc(integer, "How far the controls have set the brokers' clock forward."),
+})
+export type About = TypeOf<typeof About>
+
+const Severity = oneOf('error', 'warning')
+
+export const State = object({
+  brokers: doc(list(integer), 'The ids of all registered brokers.'),
+  down: doc(list(integer), 'The ids of the brokers and controllers that are down or cut off.'),
+  voters: list(integer),
+  controllerId: count,
+  troubles: doc(
+    list(object({ kind: text, severity: Severity, summary: text })),
+    'The findings about the cluster itself.',
+  ),
+  unchecked,
+})
+export type State = TypeOf<typeof State>
+
+export const Past = list(
+  object({
+    agoMs: integer,
+    written: doc(integer, 'Sum of the high watermarks.'),
+    committed: doc(integer, 'Sum of the committed offsets.'),
+    lag: integer,
+  }),
+)
+export type Past = TypeOf<typeof Past>
+
+const Health = oneOf('offline', 'under-min-isr', 'under-replicated', 'healthy')
+export type Health = TypeOf<typeof Health>
+
+export const Cluster = object({
+  clusterId: text,
+  metadataVersion: doc(count, 'The level of the feature metadata.version.'),
+  nodes: list(
+    object({
+      id: integer,
+      address: orNull(text),
+      rack: orNull(text),
+      isBroker: boolean,
+      isLive: boolean,
+      leaders: integer,
+      replicas: integer,
+      bytes: count,
+    }),
+  ),
+  quorum: orNull(
+    object({
+      leaderId: integer,
+      epoch: integer,
+      highWatermark: integer,
+      members: list(object({ id: integer, isVoter: boolean, logEnd: count, lastFetchMs: orNull(timeMs) })),
+    }),
+  ),
+  topics: integer,
+  partitions: integer,
+  written: doc(count, 'Sum of the high watermarks of all topics that are not internal.'),
+  unhealthy: doc(
+    list(
+      object({
+        ...PARTITION,
+        isInternal: boolean,
+        health: Health,
+        leader: count,
+        replicas: list(integer),
+        isr: list(integer),
+      }),
+    ),
+    'Offline partitions first. A replica whose broker does not answer counts neither as leader nor as in sync.',
+  ),
+  reassignments: list(
+    object({ ...PARTITION, adding: list(integer), removing: list(integer), copiedBytes: count, totalBytes: count }),
+  ),
+})
+export type Cluster = TypeOf<typeof Cluster>
+
+const offsets = doc(count, 'Offsets between log start and high watermark; compaction and markers leave fewer records.')
+
+export const TopicSummary = object({
+  name: text,
+  isInternal: boolean,
+  partitions: integer,
+  replicationFactor: integer,
+  health: Health,
+  records: offsets,
+  bytes: doc(count, 'Size on the leaders.'),
+  written: doc(count, 'Sum of the high watermarks.'),
+})
+export type TopicSummary = TypeOf<typeof TopicSummary>
+
+export const TopicUse = object({
+  name: text,
+  lastWriteMs: doc(count, 'The highest timestamp of a record, or -1 if the topic has no records.'),
+  cleanupPolicy: orNull(text),
+  retentionMs: count,
+  retentionBytes: count,
+})
+export type TopicUse = TypeOf<typeof TopicUse>
+
+export const Topic = object({
+  name: text,
+  isInternal: boolean,
+  minIsr: count,
+  partitions: list(
+    object({
+      partition: integer,
+      health: Health,
+      leader: count,
+      logStart: count,
+      highWatermark: count,
+      replicas: list(object({ nodeId: integer, isInSync: boolean, logEnd: count, bytes: count })),
+    }),
+  ),
+})
+export type Topic = TypeOf<typeof Topic>
+
+export const Config = object({ name: text, value: orNull(text), isOwn: boolean, doc: orNull(text) })
+export type Config = TypeOf<typeof Config>
+
+const Data = object({
+  bytes: doc(integer, 'Size of the whole.'),
+  base64: doc(text, 'The first bytes.'),
+  decoded: orNull(
+    object({
+      schemaId: count,
+      type: text,
+      json: text,
+      isCut: boolean,
+      subjects: doc(list(text), 'The subjects that have the schema; none in a search.'),
+      message: doc(orNull(text), 'The Protobuf message, unless it is the first message of the schema.'),
+    }),
+  ),
+  problem: doc(orNull(text), 'Why data that names a schema was not decoded.'),
+})
+export type Data = TypeOf<typeof Data>
+
+const Mark = object({
+  part: oneOf('key', 'value', 'header'),
+  header: doc(orNull(text), 'The name of the header.'),
+  pieces: doc(list(text), 'The text around the matches. The second, fourth and so on are the matches.'),
+})
+export type Mark = TypeOf<typeof Mark>
+
+export const ShownRecord = object({
+  partition: integer,
+  offset: integer,
+  timestamp: timeMs,
+  transaction: doc(
+    orNull(oneOf('committed', 'aborted', 'unstable')),
+    'Unstable: at or after the first open transaction of the partition.',
+  ),
+  key: orNull(Data),
+  value: orNull(Data),
+  headerCount: integer,
+  headers: doc(
+    list(object({ key: text, value: orNull(Data) })),
+    'The first headers; in a search, the requested headers.',
+  ),
+  marks: doc(list(Mark), 'The places where a search has matched.'),
+})
+export type ShownRecord = TypeOf<typeof ShownRecord>
+
+export const Found = object({
+  records: list(ShownRecord),
+  cursor: doc(orNull(text), 'Continues the search; null when all offsets were searched.'),
+  ends: doc(orNull(text), 'For `after`, to get only later records. Null in the answer to a cursor.'),
+  searched: doc(integer, 'Offsets that this request has searched.'),
+  remaining: integer,
+  problems: doc(list(text), 'Partitions that were left out, with the reason.'),
+  leftOut: doc(list(integer), 'The partitions that could not be searched to their end.'),
+  undecoded: doc(
+    object({ count: integer, example: orNull(object({ partition: integer, offset: integer, reason: text })) }),
+    'Records that may match, but could not be decoded.',
+  ),
+  fields: doc(
+    list(object({ name: text, isFound: boolean })),
+    'The fields that `where` has looked up in this request, and whether any record had them.',
+  ),
+  headerNames: doc(list(text), 'Names of the headers of the returned records.'),
+})
+export type Found = TypeOf<typeof Found>
+
+export const Written = object({ ...PARTITION, offset: integer })
+export type Written = TypeOf<typeof Written>
+
+const GROUP = {
+  id: text,
+  type: doc(text, 'Such as classic, consumer, share or streams.'),
+  state: text,
+  lag: count,
+  isLagMissing: doc(boolean, 'Whether `lag` is null because an offset could not be read, and not for lack of commits.'),
+}
+
+export const GroupSummary = object({ ...GROUP, members: count, topics: list(text) })
+export type GroupSummary = TypeOf<typeof GroupSummary>
+
+export const Groups = object({ groups: list(GroupSummary), problems: list(text) })
+export type Groups = TypeOf<typeof Groups>
+
+export const Group = object({
+  ...GROUP,
+  assignor: text,
+  members: list(object({ id: text, clientId: text, host: text, partitions: list(object(PARTITION)) })),
+  partitions: list(object({ ...PARTITION, committed: count, end: count, lag: count })),
+})
+export type Group = TypeOf<typeof Group>
+
+export const NextRecord = object({
+  ...PARTITION,
+  offset: doc(integer, 'The offset of the first record at or after the committed offset, without transaction markers.'),
+  timestamp: timeMs,
+  ageMs: integer,
+})
+export type NextRecord = TypeOf<typeof NextRecord>
+
+export const NextRecords = object({ records: list(NextRecord), unchecked })
+export type NextRecords = TypeOf<typeof NextRecords>
+
+export const Reset = object({
+  changes: list(object({ ...PARTITION, current: count, offset: integer })),
+  notes: list(text),
+})
+export type Reset = TypeOf<typeof Reset>
+
+export const Transaction = object({
+  id: text,
+  state: text,
+  producerId: text,
+  ageMs: integer,
+  timeoutMs: integer,
+  partitions: list(
+    object({
+      ...PARTITION,
+      firstOffset: count,
+      heldUp: doc(count, 'Offsets that read_committed consumers cannot read yet.'),
+    }),
+  ),
+})
+export type Transaction = TypeOf<typeof Transaction>
+
+export const Transactions = object({ transactions: list(Transaction), unchecked })
+export type Transactions = TypeOf<typeof Transactions>
+
+export const Subject = object({ name: text, compatibility: orNull(text), versions: list(integer) })
+export type Subject = TypeOf<typeof Subject>
+
+export const Subjects = object({
+  subjects: list(object({ name: text, type: text, version: integer, id: integer, compatibility: orNull(text) })),
+  total: doc(integer, 'The number of matching subjects, including the subjects beyond the limit.'),
+})
+export type Subjects = TypeOf<typeof Subjects>
+
+export const Sample = object({ json: text })
+export type Sample = TypeOf<typeof Sample>
+
+export const Registered = object({ version: integer, id: integer, isNew: boolean })
+export type Registered = TypeOf<typeof Registered>
+
+export const SchemaVersion = object({ version: integer, id: integer, type: text, schema: text })
+export type SchemaVersion = TypeOf<typeof SchemaVersion>
+
+export const Acl = object({
+  principal: text,
+  permission: text,
+  operation: text,
+  resourceType: text,
+  patternType: text,
+  resourceName: text,
+  host: text,
+})
+export type Acl = TypeOf<typeof Acl>
+
+export const User = object({ name: text, mechanisms: list(text) })
+export type User = TypeOf<typeof User>
+
+const entity = doc(orNull(text), 'A name, or <default>.')
+export const Quota = object({ user: entity, clientId: entity, ip: entity, key: text, value: number })
+export type Quota = TypeOf<typeof Quota>
+
+export const Findings = object({
+  findings: list(
+    object({
+      kind: text,
+      severity: Severity,
+      summary: text,
+      evidence: list(text),
+      advice: text,
+      topic: orNull(text),
+      partition: count,
+      groupId: orNull(text),
+      clientId: orNull(text),
+    }),
+  ),
+  unchecked,
+})
+export type Findings = TypeOf<typeof Findings>
+
+export const GroupEvents = object({ events: list(object({ atMs: timeMs, event: text, reason: text })), unchecked })
+export type GroupEvents = TypeOf<typeof GroupEvents>
+
+export const Clients = object({
+  clients: list(
+    object({
+      clientId: text,
+      software: list(text),
+      hosts: list(text),
+      users: list(text),
+      writes: doc(list(text), 'The topics to which the client has written.'),
+      reads: doc(list(text), 'The topics that the client has fetched.'),
+      connections: doc(integer, '0 for a client that has gone.'),
+      lastMs: timeMs,
+      requests: integer,
+      errors: integer,
+    }),
+  ),
+  unchecked,
+})
+export type Clients = TypeOf<typeof Clients>
+
+const REQUEST = { api: text, version: integer }
+
+export const Requests = object({
+  apis: list(object({ ...REQUEST, count: integer, errors: integer, bytes: integer, lastMs: timeMs })),
+  failures: doc(
+    list(
+      object({ ...REQUEST, atMs: timeMs, nodeId: integer, error: text, topic: orNull(text), message: orNull(text) }),
+    ),
+    'The newest first.',
+  ),
+  unchecked,
+})
+export type Requests = TypeOf<typeof Requests>

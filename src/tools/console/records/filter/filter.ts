@@ -1,0 +1,114 @@
+// Combines the criteria of a search. A record matches if it meets all criteria.
+import type { LazyRecord } from '../../../../../protocol/records/lazy-record.ts'
+import { ValueError } from '../../../../registry/formats/schema.ts'
+import { FieldSearch, type Verdict } from './by-field.ts'
+import { TextSearch } from './by-text.ts'
+import { type Content, type Contents, type Steps, shownInteger, textOf } from './contents.ts'
+import type { Hit } from './marks.ts'
+import { parseFilter } from './parse.ts'
+
+const UNREAD: Content = { bytes: null }
+
+export interface Criteria {
+  /** A record matches if its whole key, either as stored or as shown on the page, equals this text. */
+  readonly key?: string | undefined
+  /** A record matches if its key, its value or a header contains this text. The search ignores case. */
+  readonly text?: string | undefined
+  /** A filter expression that compares fields of the record, such as `status = SHIPPED`. */
+  readonly where?: string | undefined
+}
+
+/** Tests a record against the search criteria, and adds the location of each match to `hits`. */
+export type RecordTest = (record: LazyRecord, hits: Hit[]) => Steps<Verdict>
+
+/** Returns a filter for records, or undefined if no criterion is given. @throws HttpError for an invalid criterion */
+export function filterOf({ key, text, where }: Criteria, contents: Contents): Filter | undefined {
+  const byText = text ? new TextSearch(text) : undefined
+  const byField = where?.trim() ? new FieldSearch(parseFilter(where)) : undefined
+  return key === undefined && !byText && !byField ? undefined : new Filter(key, byText, byField, contents)
+}
+
+export class Filter {
+  readonly #key: { readonly text: string; readonly bytes: Buffer } | undefined
+  readonly #byText: TextSearch | undefined
+  readonly #byField: FieldSearch | undefined
+  readonly #contents: Contents
+
+  constructor(
+    key: string | undefined,
+    byText: TextSearch | undefined,
+    byField: FieldSearch | undefined,
+    contents: Contents,
+  ) {
+    this.#key = key === undefined ? undefined : { text: key, bytes: Buffer.from(key) }
+    this.#byText = byText
+    this.#byField = byField
+    this.#contents = contents
+  }
+
+  /** The fields that the filter has looked up so far, and whether any record had them. */
+  get fields(): { name: string; isFound: boolean }[] {
+    return Array.from(this.#byField?.found ?? [], ([name, isFound]) => ({ name, isFound }))
+  }
+
+  /**
+   * Returns a function that tests each record of a batch against the filter. Returns undefined if a scan of the batch's
+   * decompressed bytes shows that no record can match.
+   */
+  *testOf(records: Buffer): Steps<RecordTest | undefined> {
+    const [key, byText] = [this.#key, this.#byText]
+    const { hasSchemas } = this.#contents
+    const isKeyStored = key && !hasSchemas && !/^-?\d+$/.test(key.text) && key.bytes.length <= 256
+    if (isKeyStored && !records.includes(key.bytes)) return undefined
+    const isInBatch = byText !== undefined && (yield* byText.inBytes(records)) !== undefined
+    if (byText && !isInBatch && !hasSchemas && !byText.readsBinary) return undefined
+    return (record, hits) => this.#test(record, hits, isInBatch)
+  }
+
+  *#test(record: LazyRecord, hits: Hit[], isInBatch: boolean): Steps<Verdict> {
+    const [byText, byField] = [this.#byText, this.#byField]
+    try {
+      const needsKey = this.#key || byText || byField?.sources.has('key')
+      const key = needsKey ? yield* this.#contents.read(record, 'key') : UNREAD
+      const ofKey = this.#hasKey(key)
+      if (ofKey === false) return false
+      const value = byText || byField?.sources.has('value') ? yield* this.#contents.read(record, 'value') : UNREAD
+      if (byField) this.#contents.checkTime()
+      const ofFields = byField?.test({ record, key, value, hits, parsed: {} }) ?? true
+      if (ofFields === false) return false
+      const ofText = byText ? yield* findText(byText, { record, key, value }, hits, isInBatch) : true
+      if (ofText === false) return false
+      return ofKey !== true ? ofKey : ofFields !== true ? ofFields : ofText
+    } catch (error) {
+      if (error instanceof ValueError) return error.message
+      throw error
+    }
+  }
+
+  #hasKey(key: Content): Verdict {
+    if (this.#key === undefined || key.bytes?.equals(this.#key.bytes)) return true
+    const { text } = this.#key
+    if (key.decoded !== undefined) return key.decoded === text || textOf(key) === text
+    return key.problem ?? (key.bytes !== null && shownInteger(key.bytes)?.toString() === text)
+  }
+}
+
+function* findText(
+  byText: TextSearch,
+  parts: { readonly record: LazyRecord; readonly key: Content; readonly value: Content },
+  hits: Hit[],
+  isInBatch: boolean,
+): Steps<Verdict> {
+  const earlierHits = hits.length
+  for (const part of ['key', 'value'] as const) {
+    const content = parts[part]
+    if (!isInBatch && content.decoded === undefined && !byText.readsBinary) continue
+    const locate = yield* byText.inContent(content, isInBatch)
+    if (locate) hits.push({ part, header: null, locate })
+  }
+  if (hits.length > earlierHits) return true
+  const inHeader = yield* byText.inHeaders(parts.record, isInBatch)
+  if (inHeader === undefined) return parts.value.problem ?? parts.key.problem ?? false
+  hits.push(inHeader)
+  return true
+}

@@ -1,0 +1,129 @@
+import { headersOf, type LazyRecord } from '../../../../protocol/records/lazy-record.ts'
+import type { RecordHeader } from '../../../../protocol/records/record.ts'
+import type { RecordPart } from '../../../registry/records/framing.ts'
+import type { Data, Mark, ShownRecord } from '../answers.ts'
+import type { Registry } from '../registry.ts'
+
+/** A key or value above this size is neither decoded with its schema nor parsed as JSON. */
+export const MAX_DECODED_BYTES = 512 * 1024
+export const TOO_LARGE = `it has more than ${MAX_DECODED_BYTES / 1024} KiB`
+export const MAX_HEADERS = 100
+export const MAX_HEADER_BYTES = 1024
+
+export interface View {
+  /** The maximum number of bytes to show for each key or value. */
+  readonly bytes: number
+  readonly headerBytes: number
+  readonly headers: number
+}
+
+/**
+ * The limits on how much of a record is shown. `line` applies to a record in a list, `record` to a record that the user
+ * has opened, and `all` to a record that the user has asked to see in full.
+ */
+export const VIEWS = {
+  line: { bytes: 300, headerBytes: MAX_HEADER_BYTES, headers: MAX_HEADERS },
+  record: { bytes: 64 * 1024, headerBytes: MAX_HEADER_BYTES, headers: MAX_HEADERS },
+  all: { bytes: 1024 * 1024, headerBytes: 1024 * 1024, headers: 1000 },
+} as const satisfies Record<string, View>
+
+interface Part {
+  readonly bytes: number
+  readonly head: Buffer
+}
+
+/**
+ * A copy of a record, truncated to a size limit. It shares no memory with the Fetch response, so the response can be
+ * freed.
+ */
+export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers'> {
+  readonly key: Part | null
+  readonly value: Part | null
+  readonly headers: readonly { readonly key: string; readonly value: Part | null }[]
+}
+
+/**
+ * Guesses whether a key or value that failed to decode is just a binary int32 or int64. Small integers get mistaken for
+ * schema-encoded data, because both begin with a zero byte. The guess is normally based on the length alone. An 8-byte
+ * record value must also have zeros where the schema id would be, since no schema has the id 0.
+ */
+export const isPlainInteger = (bytes: Buffer, part: RecordPart): boolean =>
+  bytes.length === 4 || (bytes.length === 8 && (part === 'key' || bytes.readInt32BE(1) === 0))
+
+const partOf = (whole: Buffer | null, maxBytes: number): Part | null =>
+  whole && { bytes: whole.length, head: Buffer.from(whole.subarray(0, maxBytes)) }
+
+export function kept(
+  { partition, record, transaction }: Pick<ShownRecord, 'partition' | 'transaction'> & { readonly record: LazyRecord },
+  view: View,
+  marks: readonly Mark[] = [],
+): KeptRecord {
+  const { offset, timestamp, headerCount } = record
+  const [key = null, value = null] = [record.key, record.value].map((whole) =>
+    partOf(whole, (whole?.length ?? 0) > MAX_DECODED_BYTES ? view.bytes : MAX_DECODED_BYTES),
+  )
+  const headers: KeptRecord['headers'][number][] = []
+  for (const header of headersOf(record)) {
+    const name = header.key.toString('utf8', 0, view.headerBytes)
+    if (headers.push({ key: name, value: partOf(header.value, view.headerBytes) }) === view.headers) break
+  }
+  return { partition, offset, timestamp, transaction, key, value, headerCount, headers, marks }
+}
+
+const undecoded = ({ bytes, head }: Part, maxBytes: number): Data => ({
+  bytes,
+  base64: head.toString('base64', 0, maxBytes),
+  decoded: null,
+  problem: null,
+})
+
+async function decoding(
+  { codec, lookup }: Registry,
+  { head, bytes }: Part,
+  which: RecordPart,
+  headers: readonly RecordHeader[],
+  view: View,
+): Promise<Partial<Data>> {
+  if (bytes > MAX_DECODED_BYTES) return head[0] === 0 ? { problem: TOO_LARGE } : {}
+  try {
+    const decoded = await codec.decode(head, headers, which)
+    if (decoded === undefined) return {}
+    const { id, guid, type, text, message = null } = decoded
+    const name = id === undefined ? { guid: guid! } : { id }
+    const subjects = view === VIEWS.line ? [] : ((await lookup.subjectsOf(name)) ?? [])
+    const json = text.slice(0, view.bytes)
+    return { decoded: { schemaId: id ?? null, type, json, isCut: json !== text, subjects, message } }
+  } catch (error) {
+    return isPlainInteger(head, which) ? {} : { problem: (error as Error).message }
+  }
+}
+
+/**
+ * Prepares a record for display in the web console, decoding its key and value with their schemas.
+ * @param headerNames the headers to include. If a name occurs more than once in the record, the last header wins.
+ */
+export async function shown(
+  record: KeptRecord,
+  registry: Registry | undefined,
+  view: View,
+  headerNames?: readonly string[],
+): Promise<ShownRecord> {
+  const headers = record.headers.map(({ key, value }): RecordHeader => ({ key, value: value?.head ?? null }))
+  const dataOf = async (which: RecordPart): Promise<Data | null> => {
+    const part = record[which]
+    return (
+      part && {
+        ...undecoded(part, view.bytes),
+        ...(registry && (await decoding(registry, part, which, headers, view))),
+      }
+    )
+  }
+  const shownHeaders =
+    headerNames?.flatMap((name) => record.headers.findLast(({ key }) => key === name) ?? []) ?? record.headers
+  return {
+    ...record,
+    key: await dataOf('key'),
+    value: await dataOf('value'),
+    headers: shownHeaders.map(({ key, value }) => ({ key, value: value && undecoded(value, view.bytes) })),
+  }
+}

@@ -1,0 +1,31 @@
+import type { System } from '../../../base/ports.ts'
+import { Slices } from '../../../base/slices.ts'
+
+/** The number of records or headers that a loop processes before it calls `rest` to let the event loop run. */
+export const RECORDS_PER_STEP = 256
+
+/**
+ * Splits the reading of records into time slices, so that other tasks on the event loop are not kept waiting for long.
+ */
+export interface Pace {
+  /** True if the loop that reads records has run for its allowed time, and should call `rest` to yield. */
+  readonly isDue: boolean
+  /** Lets the event loop do other work if the current slice of time is used up. */
+  rest(): Promise<void>
+}
+
+/**
+ * Returns a Pace, which tells a long loop when to yield to the event loop. The loop yields after 0.2 ms if a broker
+ * serves its clients on the same event loop (`isOnBrokerLoop`), and otherwise after 10 ms.
+ */
+export function paceOf(system: System, isOnBrokerLoop: boolean): Pace {
+  const slices = new Slices(system, isOnBrokerLoop ? 0.2 : 10)
+  return {
+    get isDue() {
+      return slices.isOver
+    },
+    async rest() {
+      if (slices.isOver) await slices.rest()
+    },
+  }
+}

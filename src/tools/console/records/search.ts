@@ -1,0 +1,197 @@
+import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
+import { HttpError } from '../../../http/routes.ts'
+import { ClientError } from '../../client/client-error.ts'
+import { OFFSET_OF } from '../../client/offsets.ts'
+import { type LedPartition, partitionKey, partitionText } from '../../client/topic-partitions.ts'
+import type { Found } from '../answers.ts'
+import type { Call } from '../endpoint.ts'
+import { knownOffsets } from '../partitions.ts'
+import { BatchReader } from './batch-reader.ts'
+import { packed, unpacked } from './cursor.ts'
+import type { Filter } from './filter/filter.ts'
+import { type KeptRecord, shown, VIEWS } from './kept.ts'
+import { paceOf } from './pace.ts'
+import { Page } from './page.ts'
+import { PartitionScan } from './partition-scan.ts'
+
+/**
+ * A filtered search responds after this long with the matches so far, so that the browser can show progress or cancel.
+ */
+const FILTERED_MS = 250
+/**
+ * The time limit for a search without a filter. The limit is generous: if a search ended before it had read every
+ * partition, its results would not be in timestamp order.
+ */
+const UNFILTERED_MS = 3000
+const MAX_PROBLEMS = 10
+/**
+ * A client that polls for new records sends a list with one offset per partition, and may include partitions that are
+ * not being searched. The list may exceed the number of searched partitions by this many entries. Any further entries
+ * are ignored.
+ */
+const MAX_OTHER_ENDS = 10_000
+const MAX_HEADER_NAMES = 50
+
+/**
+ * How many partitions a search reads at once, and how many bytes each Fetch asks for. If the broker runs in this
+ * process, the search makes small reads one at a time, so that the broker's clients are not delayed. For remote
+ * brokers, reading in parallel hides the network latency.
+ */
+const READING = {
+  besideBroker: { readers: 1, fetchBytes: 128 * 1024 },
+  remote: { readers: 8, fetchBytes: 1024 * 1024 },
+}
+
+export interface Search {
+  readonly from: 'newest' | 'oldest' | 'offset' | 'time'
+  /** The offset or the timestamp at which the search starts. */
+  readonly at: number
+  readonly filter: Filter | undefined
+  readonly limit: number
+  readonly cursor: string | undefined
+  readonly after: string | undefined
+  /** The names of the headers to return with each record. */
+  readonly headers: readonly string[]
+}
+
+interface Start {
+  /** The ranges to search, each as [partition, first offset, end offset]. */
+  readonly ranges: readonly (readonly number[])[]
+  readonly ends: string | null
+  readonly problems: string[]
+  readonly leftOut: number[]
+}
+
+/**
+ * Returns the next page of records that match a search. Records from different partitions are interleaved by timestamp,
+ * while those of one partition stay in offset order. Searches never run on a broker's event loop.
+ */
+export const search = (call: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Found> =>
+  BatchReader.use(paceOf(call.client.system, false), (reader) => searchWith(reader, call, partitions, wanted))
+
+async function searchWith(
+  reader: BatchReader,
+  call: Call,
+  partitions: readonly LedPartition[],
+  wanted: Search,
+): Promise<Found> {
+  const { client, registry } = call
+  const { from, filter, limit, cursor } = wanted
+  const { ranges, ends, problems, leftOut } =
+    cursor === undefined ? await startOf(call, partitions, wanted) : resumed(cursor, partitions)
+  const { readers, fetchBytes } = client.isBesideBroker ? READING.besideBroker : READING.remote
+  const options = { client, filter, limit, isBackward: from === 'newest', reader, fetchBytes }
+  const byIndex = new Map(partitions.map((partition) => [partition.partition, partition]))
+  const scans = ranges.map(([partition, low, high]) => {
+    const led = byIndex.get(partition!)
+    if (led === undefined || !byIndex.delete(partition!)) throw new HttpError(400, 'The cursor is of another search.')
+    return new PartitionScan(led, low!, high!, options)
+  })
+  const { clock } = client.system
+  const deadlineMs = clock.monotonicMs() + (filter ? FILTERED_MS : UNFILTERED_MS)
+  const page = new Page(limit, options.isBackward)
+  const waiting = scans.filter(({ remaining }) => remaining > 0)
+  const unread = new Map(scans.map((scan) => [scan, scan.remaining]))
+  const read = async () => {
+    while (waiting.length > 0 && clock.monotonicMs() < deadlineMs) {
+      const scan = waiting.shift()!
+      if (page.isClosedTo(scan)) continue
+      try {
+        page.add(scan, await scan.step())
+        if (scan.remaining > 0) waiting.push(scan)
+      } catch (error) {
+        problems.push(problemOf(scan.from, error))
+        leftOut.push(scan.from.partition)
+        unread.delete(scan)
+      }
+    }
+  }
+  await Promise.all(Array.from({ length: readers }, read))
+  const records = page.finish()
+  // If time ran out, some partitions are still waiting to be read. Put them first in the cursor, so that the next
+  // request begins with them.
+  const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)
+  return {
+    records: await Promise.all(records.map((record) => shown(record, registry, VIEWS.line, wanted.headers))),
+    cursor: packed(unfinished.map(({ from, low, high }) => [from.partition, low, high])) || null,
+    ends,
+    searched: [...unread].reduce((total, [scan, before]) => total + before - scan.remaining, 0),
+    remaining: unfinished.reduce((total, { remaining }) => total + remaining, 0),
+    problems: shortened(problems),
+    leftOut,
+    undecoded: undecodedOf(scans),
+    fields: filter?.fields ?? [],
+    headerNames: headerNamesOf(records),
+  }
+}
+
+function undecodedOf(scans: readonly PartitionScan[]): Found['undecoded'] {
+  let count = 0
+  let example: Found['undecoded']['example'] = null
+  for (const scan of scans) {
+    const records = scan.undecoded()
+    count += records.length
+    if (records[0]) example ??= { partition: scan.from.partition, offset: records[0][0], reason: records[0][1] }
+  }
+  return { count, example }
+}
+
+const headerNamesOf = (records: readonly KeptRecord[]): string[] =>
+  [...new Set(records.flatMap(({ headers }) => headers.map(({ key }) => key)))].slice(0, MAX_HEADER_NAMES)
+
+/**
+ * Turns a partition's read error into a message for the user, so that the search can go on without that partition.
+ * Throws for errors that should fail the whole request: a lost connection, an exceeded quota or a missing permission.
+ */
+function problemOf(partition: LedPartition, error: unknown): string {
+  if (error instanceof ClientError && error.errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+    throw new HttpError(503, error.message)
+  if (error instanceof ClientError && error.errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) return error.message
+  if (error instanceof ProtocolError) return `${partitionText(partition)}: ${error.message}.`
+  throw error
+}
+
+const shortened = (problems: readonly string[]): readonly string[] =>
+  problems.length > MAX_PROBLEMS
+    ? [...problems.slice(0, MAX_PROBLEMS), `And ${problems.length - MAX_PROBLEMS} more partitions.`]
+    : problems
+
+/**
+ * Decodes the cursor that a client sends to continue a search. The cursor lists the offset ranges still to be searched.
+ */
+const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => ({
+  // A valid cursor has at most one offset range per partition. Decode up to one extra range, so that a cursor with too
+  // many ranges can be detected and rejected later.
+  ranges: unpacked('cursor', cursor, 3, partitions.length + 1),
+  ends: null,
+  problems: [],
+  leftOut: [],
+})
+
+async function startOf({ client }: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Start> {
+  const { from, at, after = '' } = wanted
+  const ends = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
+  const starts = await knownOffsets(client, partitions, from === 'time' ? at : OFFSET_OF.EARLIEST)
+  const seen = new Map(
+    unpacked('after', after, 2, partitions.length + MAX_OTHER_ENDS).map(([partition, offset]) => [partition!, offset!]),
+  )
+  const leftOut: number[] = []
+  const ranges = partitions.flatMap((partition) => {
+    const [start, end] = [starts, ends].map(({ offsets }) => offsets.get(partitionKey(partition)))
+    if (start === undefined || end === undefined) {
+      leftOut.push(partition.partition)
+      return []
+    }
+    // A client that polls for new records has already seen everything before `last`. If `last` is beyond the end of the
+    // log, the topic has been recreated, and `last` is ignored.
+    const last = seen.get(partition.partition) ?? 0
+    seen.set(partition.partition, end)
+    // A search by timestamp gives a `start` of -1 if all records are older than the timestamp. Using `end` instead
+    // makes the search range empty.
+    const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
+    return [[partition.partition, Math.min(low, end), end]]
+  })
+  // For each partition, `ends` holds the offset from which the client's next poll continues. Partitions that were not
+  // searched keep the offset that the client sent.
+  return { ranges, ends: packed([...seen]), problems: [...new Set([...ends.problems, ...starts.problems])], leftOut }
+}

@@ -1,0 +1,41 @@
+import { EncodeError, ErrorCode, errorName } from '../../../protocol/errors.ts'
+import { ExpectedError } from '../../../protocol/expected-error.ts'
+import { longJsonReply } from '../../http/long-reply.ts'
+import { HttpError, jsonReply, type Reply } from '../../http/routes.ts'
+import { PeerError } from '../../net/peer.ts'
+import { ClientError } from '../client/client-error.ts'
+import { InternalTopicError } from '../client/internal-topics.ts'
+import { sentence } from './sentence.ts'
+
+/** Returns a JSON reply that browsers must not cache, since records may be confidential. */
+export const answer = async (json: unknown): Promise<Reply> => ({
+  ...(await longJsonReply(json)),
+  headers: { 'cache-control': 'no-store' },
+})
+
+const NOT_FOUND: readonly number[] = [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.GROUP_ID_NOT_FOUND]
+const UNAVAILABLE: readonly number[] = [
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  ErrorCode.NETWORK_EXCEPTION,
+]
+
+function statusOf(error: Error, otherwise: number): number {
+  if (error instanceof HttpError) return error.status
+  if (error instanceof PeerError) return error.code === 'EVERSION' ? 501 : 503
+  if (error instanceof ClientError && error.errorCode !== undefined) {
+    if (NOT_FOUND.includes(error.errorCode)) return 404
+    if (UNAVAILABLE.includes(error.errorCode)) return 503
+    if (errorName(error.errorCode).endsWith('_AUTHORIZATION_FAILED')) return 403
+  }
+  // An EncodeError means input that the Kafka protocol cannot carry, such as a name of more than 32,767 bytes.
+  return error instanceof ExpectedError || error instanceof EncodeError ? 400 : otherwise
+}
+
+export function failure(error: Error, otherwise: number): Reply {
+  const message =
+    error instanceof InternalTopicError
+      ? `${error.topic} is an internal topic, which the console does not change.`
+      : sentence(error.message)
+  return jsonReply({ error: message }, statusOf(error, otherwise))
+}

@@ -1,0 +1,232 @@
+import { groupBy } from '../../../base/group-by.ts'
+import { oneOfTexts, optional, required } from '../../../http/fields.ts'
+import { HttpError } from '../../../http/routes.ts'
+import type { Client, Connection } from '../../client/client.ts'
+import { alterOffsets, type CommittedOffset, offsetsOfGroups } from '../../client/group-offsets.ts'
+import { GROUP_TYPES, type GroupInfo } from '../../client/group-types.ts'
+import { deleteGroups, describeGroup, describeGroups, listGroupsAt } from '../../client/groups.ts'
+import { inParts, partSize } from '../../client/in-parts.ts'
+import { newOffsets, type ResetTarget } from '../../client/offset-reset.ts'
+import { OFFSET_OF } from '../../client/offsets.ts'
+import { checkAll, hasSucceeded } from '../../client/outcomes.ts'
+import { byTopicAndPartition, ledPartitions, namedPartitions, partitionKey } from '../../client/topic-partitions.ts'
+import { Done, Group, Groups, NextRecords, Reset } from '../answers.ts'
+import { fromCoordinators } from '../coordinators.ts'
+import { byName, endpoint } from '../endpoint.ts'
+import { nextRecords } from '../next-records.ts'
+import { knownOffsets } from '../partitions.ts'
+import { sum } from '../sum.ts'
+
+const ID = required('string', 'Id of the group.')
+
+interface Found extends Pick<GroupInfo, 'groupId' | 'type' | 'state' | 'assignor' | 'members'> {
+  /** False if the group is known only from ListGroups. Its members are then unknown. */
+  readonly isDescribed: boolean
+  /** False if the coordinator has not returned the offsets of the group. */
+  readonly hasOffsets: boolean
+  readonly offsets: readonly CommittedOffset[]
+}
+
+async function groupsAt(client: Client, broker: Connection): Promise<Found[]> {
+  const listed = await listGroupsAt(broker)
+  const active = listed.filter(({ state }) => state !== 'Empty')
+  const described = await describeGroups(client, broker, active)
+  const offsets = new Map<string, CommittedOffset[]>()
+  for (const [type, ofType] of groupBy(listed, (group) => group.type)) {
+    const groupIds = GROUP_TYPES.has(type) ? ofType.map(({ groupId }) => groupId) : []
+    for await (const part of inParts(client, groupIds))
+      for (const group of await offsetsOfGroups(broker, type, part))
+        if (hasSucceeded(group)) offsets.set(group.groupId, group.offsets)
+  }
+  return listed.map((group) => {
+    const info = described.get(group.groupId)
+    const { assignor = '', members = [] } = info ?? {}
+    const isDescribed = info === undefined ? group.state === 'Empty' : hasSucceeded(info)
+    const hasOffsets = offsets.has(group.groupId) || !GROUP_TYPES.has(group.type)
+    return { ...group, assignor, members, isDescribed, hasOffsets, offsets: offsets.get(group.groupId) ?? [] }
+  })
+}
+
+async function oneGroup(client: Client, id: string): Promise<Found> {
+  const coordinator = await client.coordinator(id)
+  const group = await describeGroup(coordinator, id)
+  if (group.state === 'Dead') throw new HttpError(404, `There is no group ${id}.`)
+  const [found] = await offsetsOfGroups(coordinator, group.type, [id])
+  return {
+    ...group,
+    isDescribed: true,
+    hasOffsets: found === undefined || hasSucceeded(found),
+    offsets: found?.offsets ?? [],
+  }
+}
+
+/**
+ * Returns a group's committed offset for each of its partitions. An assigned partition without a commit is listed with
+ * offset -1.
+ */
+function partitionsOf({ members, offsets }: Found): CommittedOffset[] {
+  const assigned = members.flatMap(({ partitions }) => partitions.map((partition) => ({ ...partition, offset: -1 })))
+  return [...new Map([...assigned, ...offsets].map((one) => [partitionKey(one), one])).values()]
+}
+
+/** Returns the partitions with their leaders, and leaves out the partitions that do not exist. */
+async function withLeaders(client: Client, partitions: readonly CommittedOffset[]) {
+  const wanted = new Set(partitions.map(partitionKey))
+  const topics = [...new Set(partitions.map(({ topic }) => topic))]
+  const all = () => client.topics(null)
+  // Asking for topics by name fails if one of them has been deleted, so fall back to asking for all topics.
+  const found = await (topics.length > partSize(client) ? all() : client.topics(topics).catch(all))
+  return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
+}
+
+async function withLag(client: Client, groups: readonly Found[]): Promise<Group[]> {
+  const ofGroups = groups.map(partitionsOf)
+  const led = await withLeaders(client, ofGroups.flat())
+  const existing = new Set(led.map(partitionKey))
+  const { offsets: ends } = await knownOffsets(client, led, OFFSET_OF.LATEST)
+  return groups.map(({ groupId: id, type, state, assignor, members: all, hasOffsets }, at) => {
+    const members = all.map(({ memberId, clientId, clientHost: host, partitions }) => ({
+      id: memberId,
+      clientId,
+      host,
+      partitions,
+    }))
+    const partitions = ofGroups[at]!.sort(byTopicAndPartition).map(({ topic, partition, offset, lag }) => {
+      const [committed, end] = [offset < 0 ? null : offset, ends.get(partitionKey({ topic, partition })) ?? null]
+      const behind = committed === null || end === null ? null : Math.max(0, end - committed)
+      return { topic, partition, committed, end, lag: lag ?? behind }
+    })
+    const lags = partitions.flatMap(({ lag }) => lag ?? [])
+    const isLagMissing =
+      !hasOffsets ||
+      partitions.some((one) => one.committed !== null && one.lag === null && existing.has(partitionKey(one)))
+    const lag = isLagMissing || lags.length === 0 ? null : sum(lags)
+    return { id, type, state, assignor, members, partitions, lag, isLagMissing }
+  })
+}
+
+function targetOf(to: string, text: string | undefined): ResetTarget {
+  const kind = oneOfTexts('to', to, ['earliest', 'latest', 'offset', 'shift', 'time'])
+  if (kind === 'earliest' || kind === 'latest') return { kind }
+  const value = Number(text || Number.NaN)
+  if (!Number.isSafeInteger(value) || (value < 0 && kind !== 'shift'))
+    throw new HttpError(400, `The ${kind} must be a whole number${kind === 'shift' ? '' : ', 0 or more'}.`)
+  return kind === 'offset'
+    ? { kind, offset: value }
+    : kind === 'shift'
+      ? { kind, by: value }
+      : { kind, timestamp: value }
+}
+
+function offsetOf(given: unknown): CommittedOffset {
+  const { topic, partition, offset } = Object(given)
+  const areWhole = [partition, offset].every((value) => Number.isSafeInteger(value) && value >= 0)
+  if (typeof topic === 'string' && areWhole && partition < 2 ** 31) return { topic, partition, offset }
+  throw new HttpError(400, 'Each of the offsets must be like {"topic":"orders","partition":0,"offset":42}.')
+}
+
+export const GROUPS = [
+  endpoint({
+    method: 'GET',
+    path: '/api/groups',
+    doc: 'Lists the groups of all kinds with their lag.',
+    readsAll: true,
+    returns: Groups,
+    run: async ({ client }) => {
+      const { items, unchecked: problems } = await fromCoordinators(client, 'groups', (at) => groupsAt(client, at))
+      // Removes duplicates, because two brokers may list the same group while its coordinator moves.
+      const found = [...new Map(items.map((group) => [group.groupId, group])).values()]
+      const groups = (await withLag(client, found)).map(({ assignor: _, members, partitions, ...group }, at) => {
+        const topics = [...new Set(partitions.map(({ topic }) => topic))]
+        return { ...group, topics, members: found[at]!.isDescribed ? members.length : null }
+      })
+      return { groups: groups.sort((one, other) => byName(one.id, other.id)), problems }
+    },
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/group',
+    doc: 'Returns the members of a group, their assignment, and the lag in each partition.',
+    fields: { id: ID },
+    returns: Group,
+    run: async ({ client }, { id }) => (await withLag(client, [await oneGroup(client, id)]))[0]!,
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/group/next-records',
+    doc: 'Returns the record that a group reads next in the partitions with the most lag, and the age of that record.',
+    fields: {
+      id: ID,
+      topic: optional('string', 'Default: all topics of the group.'),
+      partition: optional('integer', 'Default: all partitions.'),
+    },
+    returns: NextRecords,
+    run: async (call, { id, topic, partition }) => {
+      const [group] = await withLag(call.client, [await oneGroup(call.client, id)])
+      const lagging = group!.partitions
+        .filter(
+          (one) => one.lag && one.topic === (topic ?? one.topic) && one.partition === (partition ?? one.partition),
+        )
+        .sort((one, other) => other.lag! - one.lag!)
+        .flatMap(({ committed, ...place }) => (committed === null ? [] : { ...place, offset: committed }))
+      return nextRecords(call, lagging, await withLeaders(call.client, lagging))
+    },
+  }),
+  endpoint({
+    method: 'DELETE',
+    path: '/api/group',
+    doc: 'Deletes a group without members.',
+    fields: { id: ID },
+    returns: Done,
+    run: async ({ client }, { id }) => {
+      checkAll(await deleteGroups(await client.coordinator(id), [id]))
+      return {}
+    },
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/group/reset-preview',
+    doc: 'Returns the offsets that a reset would give a group, and changes nothing.',
+    fields: {
+      id: ID,
+      topic: optional('string', 'Default: all topics of the group.'),
+      partition: optional('integer', 'Default: all partitions of the topic.'),
+      to: required('string', 'earliest, latest, offset, shift or time.'),
+      value: optional('string', 'The offset, the number of offsets to shift by, or milliseconds since 1970.'),
+    },
+    returns: Reset,
+    run: async ({ client }, { id, topic, partition, to, value }) => {
+      if (partition !== undefined && topic === undefined) throw new HttpError(400, 'A partition needs its topic.')
+      const target = targetOf(to, value)
+      const own = partitionsOf(await oneGroup(client, id))
+      const committed = own.filter(({ offset }) => offset >= 0)
+      const topics = new Set(topic === undefined ? own.map((one) => one.topic) : [topic])
+      const all =
+        partition === undefined
+          ? ledPartitions((await client.topics(null)).filter(({ name }) => topics.has(name)))
+          : await namedPartitions(client, [`${topic}:${partition}`])
+      // Shifting by N records works only for partitions that have a committed offset. Every other kind of reset applies
+      // to all partitions, so that consumers do not fall back to auto.offset.reset.
+      const hasOffset = new Set(committed.map(partitionKey))
+      const partitions = all.filter((partition) => target.kind !== 'shift' || hasOffset.has(partitionKey(partition)))
+      const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: [] })
+      return { changes: changes.map((change) => ({ ...change, current: change.current ?? null })), notes }
+    },
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/group/offsets',
+    doc: 'Commits offsets for a group without members.',
+    fields: { id: ID, offsets: required('array', 'Objects with topic, partition and offset, as in the preview.') },
+    maxBodyBytes: 16 * 1024 * 1024,
+    returns: Done,
+    run: async ({ client }, { id, offsets }) => {
+      const checked = offsets.map(offsetOf)
+      const group = await oneGroup(client, id)
+      if (group.members.length > 0)
+        throw new HttpError(400, `Group ${id} has members: stop its consumers, then reset its offsets.`)
+      await alterOffsets(await client.coordinator(id), group, checked)
+      return {}
+    },
+  }),
+]

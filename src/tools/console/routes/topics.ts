@@ -1,0 +1,198 @@
+import { optional, required } from '../../../http/fields.ts'
+import { HttpError } from '../../../http/routes.ts'
+import { list } from '../../../http/shape.ts'
+import type { TopicMetadata } from '../../client/client.ts'
+import { alterConfigs, topicResource } from '../../client/configs.ts'
+import { guardInternalTopics, isInternal } from '../../client/internal-topics.ts'
+import { OFFSET_OF } from '../../client/offsets.ts'
+import { checkAll } from '../../client/outcomes.ts'
+import { logEnds, replicaSizes } from '../../client/replicas.ts'
+import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
+import { ALL_RECORDS, addPartitions, createTopics, deleteRecords, deleteTopics } from '../../client/topics.ts'
+import { Config, Done, Topic, TopicSummary, TopicUse } from '../answers.ts'
+import { shownConfigs } from '../configs.ts'
+import { byName, type Call, endpoint } from '../endpoint.ts'
+import { HEALTH_ORDER, judgeHealth, knownOffsets, withoutDeadBrokers } from '../partitions.ts'
+import { sum } from '../sum.ts'
+import { topicUses } from '../topic-use.ts'
+
+/** Returns the metadata of a topic. Throws a ClientError if the topic does not exist. */
+export const topicOf = async ({ client, topic }: Pick<Call, 'client' | 'topic'>): Promise<TopicMetadata> =>
+  (await client.topics([topic]))[0]!
+
+async function rangesOf({ client }: Call, topics: readonly TopicMetadata[]) {
+  const partitions = ledPartitions(topics)
+  const { offsets: starts } = await knownOffsets(client, partitions, OFFSET_OF.EARLIEST)
+  const { offsets: ends } = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
+  return { partitions, starts, ends }
+}
+
+async function summaries(call: Call): Promise<TopicSummary[]> {
+  const topics = await withoutDeadBrokers(call.client, await call.client.topics(null))
+  topics.sort((one, other) => byName(one.name, other.name))
+  const { starts, ends } = await rangesOf(call, topics)
+  const sizes = await replicaSizes(call.client, null)
+  const { healthOf } = await judgeHealth(call, topics)
+  return topics.map((topic) => {
+    const { name, partitions } = topic
+    const keys = partitions.map(({ partitionIndex: partition }) => partitionKey({ topic: name, partition }))
+    const healths = partitions.map((partition) => healthOf(name, partition))
+    const [start, end] = [starts, ends].map((offsets) => sum(keys.map((key) => offsets.get(key))))
+    return {
+      name,
+      isInternal: isInternal(topic),
+      partitions: partitions.length,
+      replicationFactor: partitions[0]?.replicaNodes.length ?? 0,
+      health: HEALTH_ORDER.find((health) => healths.includes(health)) ?? 'healthy',
+      written: end ?? null,
+      records: start == null || end == null ? null : end - start,
+      bytes: sum(partitions.map(({ leaderId }, at) => sizes.get(leaderId)?.get(keys[at]!))),
+    }
+  })
+}
+
+async function details(call: Call): Promise<Topic> {
+  const topic = (await withoutDeadBrokers(call.client, [await topicOf(call)]))[0]!
+  const { name } = topic
+  const { partitions: led, starts, ends } = await rangesOf(call, [topic])
+  // Log end offsets are read after the high watermarks, so that a log end never appears to be below its high watermark.
+  const [replicaEnds, sizes] = await Promise.all([logEnds(call.client, topic), replicaSizes(call.client, led)])
+  const { healthOf, minIsrOf } = await judgeHealth(call, [topic])
+  const partitions = topic.partitions.map((each) => {
+    const { partitionIndex: partition, leaderId, replicaNodes, isrNodes } = each
+    const key = partitionKey({ topic: name, partition })
+    return {
+      partition,
+      health: healthOf(name, each),
+      leader: leaderId === NO_LEADER ? null : leaderId,
+      logStart: starts.get(key) ?? null,
+      highWatermark: ends.get(key) ?? null,
+      replicas: replicaNodes.map((nodeId) => ({
+        nodeId,
+        isInSync: isrNodes.includes(nodeId),
+        logEnd: replicaEnds.get(nodeId)?.get(key) ?? null,
+        bytes: sizes.get(nodeId)?.get(key) ?? null,
+      })),
+    }
+  })
+  partitions.sort((one, other) => one.partition - other.partition)
+  return { name, isInternal: isInternal(topic), minIsr: minIsrOf(name), partitions }
+}
+
+async function empty(call: Call): Promise<object> {
+  const truncations = ledPartitions([await topicOf(call)]).map((partition) => ({ ...partition, offset: ALL_RECORDS }))
+  checkAll(await deleteRecords(call.client, truncations))
+  return {}
+}
+
+/**
+ * Waits until a newly created topic appears in the bootstrap server's metadata, so that the browser can open the
+ * topic's page without an error.
+ */
+async function untilKnown(call: Pick<Call, 'client' | 'topic'>): Promise<void> {
+  for (let tries = 0; tries < 20 && !(await topicOf(call).catch(() => false)); tries++) await call.client.pause(50)
+}
+
+/** Returns `value` unchanged, or throws an HttpError with status 400 if `value` exceeds the upper limit `most`. */
+function atMost<Value extends number | undefined>(most: number, name: string, value: Value): Value {
+  if (value !== undefined && value > most) throw new HttpError(400, `${name} must be at most ${most}.`)
+  return value
+}
+
+export const TOPICS = [
+  endpoint({
+    method: 'GET',
+    path: '/api/topics',
+    doc: 'Lists the topics.',
+    readsAll: true,
+    returns: list(TopicSummary),
+    run: summaries,
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/topic-uses',
+    doc: 'Lists the last write, the retention and the cleanup policy of each topic.',
+    readsAll: true,
+    returns: list(TopicUse),
+    run: ({ client }) => topicUses(client),
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/topics',
+    doc: 'Creates a topic.',
+    fields: {
+      name: required('string', 'Name of the topic.'),
+      partitions: optional('integer', 'Default: num.partitions of the broker.'),
+      replicationFactor: optional('integer', 'Default: default.replication.factor of the broker.'),
+      configs: optional('object', 'Values by key.'),
+    },
+    returns: Done,
+    run: async ({ client }, { name, partitions, replicationFactor, configs = {} }) => {
+      const topic = {
+        name,
+        partitions: atMost(2 ** 31 - 1, 'partitions', partitions),
+        replicationFactor: atMost(2 ** 15 - 1, 'replicationFactor', replicationFactor),
+        configs: Object.fromEntries(Object.entries(configs).map(([key, value]) => [key, String(value)])),
+      }
+      checkAll(await createTopics(client, [topic]))
+      await untilKnown({ client, topic: name })
+      return {}
+    },
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/topics/{topic}',
+    doc: 'Returns the partitions of a topic with their replicas, offsets and sizes.',
+    returns: Topic,
+    run: details,
+  }),
+  endpoint({
+    method: 'DELETE',
+    path: '/api/topics/{topic}',
+    doc: 'Deletes a topic.',
+    returns: Done,
+    run: async ({ client, topic }) => {
+      checkAll(await deleteTopics(client, [topic]))
+      return {}
+    },
+  }),
+  endpoint({
+    method: 'DELETE',
+    path: '/api/topics/{topic}/records',
+    doc: 'Deletes all records of a topic.',
+    returns: Done,
+    run: empty,
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/topics/{topic}/partitions',
+    doc: 'Adds partitions to a topic.',
+    fields: { count: required('integer', 'New number of partitions.') },
+    returns: Done,
+    run: async ({ client, topic }, { count }) => {
+      await addPartitions(client, topic, atMost(2 ** 31 - 1, 'count', count))
+      return {}
+    },
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/topics/{topic}/configs',
+    doc: 'Returns the configuration of a topic. Overrides are listed before defaults.',
+    returns: list(Config),
+    run: ({ client, topic }) => shownConfigs(client, topicResource(topic)),
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/topics/{topic}/configs',
+    doc: 'Sets one key of the configuration of a topic.',
+    fields: { name: required('string', 'The key.'), value: optional('string', 'Default: the value of the broker.') },
+    returns: Done,
+    run: async ({ client, topic }, { name, value = null }) => {
+      // The console refuses every config change to an internal topic. The command-line tool is less strict, and allows
+      // changes to some of these configs.
+      guardInternalTopics('configure', [topic])
+      checkAll(await alterConfigs(client, [{ ...topicResource(topic), configs: [{ name, value }] }]))
+      return {}
+    },
+  }),
+]

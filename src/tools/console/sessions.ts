@@ -1,0 +1,160 @@
+import { createHash } from 'node:crypto'
+import type { HostPort } from '../../base/network.ts'
+import type { System } from '../../base/ports.ts'
+import { CONSOLE_CLIENT_ID } from '../../base/request.ts'
+import type { Timer } from '../../base/time.ts'
+import type { Login } from '../../http/guards.ts'
+import { HttpError } from '../../http/routes.ts'
+import { isScram } from '../../metadata/scram.ts'
+import type { ClientSecurity } from '../../net/connector.ts'
+import { formatHostPort } from '../../net/listener.ts'
+import { VERSION } from '../../node/version.ts'
+import { saslClient } from '../../security/sasl-client.ts'
+import { Client, type ClientOptions } from '../client/client.ts'
+
+const MAX_SESSIONS = 200
+/**
+ * The lifetime of the console's Kafka clients. After this time the console must connect and log in again. That makes
+ * password changes take effect, and keeps an idle console from holding connections.
+ */
+const SESSION_MS = 60_000
+const TIMEOUT_MS = 10_000
+
+/** The settings with which the console connects to its cluster. */
+export interface Target {
+  readonly system: System
+  readonly servers: readonly HostPort[]
+  /**
+   * The TLS and SASL settings for connecting to the cluster. If console users log in with their own Kafka credentials,
+   * those replace the credentials given here.
+   */
+  readonly security: ClientSecurity
+  /**
+   * The SASL mechanisms to try, in order, with the name and password that a console user enters. An empty list turns
+   * off per-user logins, and everyone shares the console's own credentials.
+   */
+  readonly mechanisms: readonly string[]
+  readonly timeoutMs?: number | undefined
+  /** Whether a broker shares the process with the console. */
+  readonly isBesideBroker?: boolean
+  readonly metadataVersion?: ClientOptions['metadataVersion']
+}
+
+export const isPasswordMechanism = (mechanism: string): boolean => mechanism === 'PLAIN' || isScram(mechanism)
+
+export const isWrongLogin = (error: unknown): boolean => error instanceof HttpError && error.status === 401
+
+/**
+ * Returns whether a login failed because the console has reached its session limit. The brokers are not at fault in
+ * that case.
+ */
+export const isOverloaded = (error: unknown): boolean => error instanceof HttpError && error.status === 429
+
+/** Returns a key that identifies a login without containing its password. */
+export const keyOf = (login: Login | undefined): string =>
+  login === undefined ? '' : createHash('sha256').update(`${login.user}:${login.password}`).digest('hex')
+
+/**
+ * Caches the console's Kafka clients. Each login has one client for requests to brokers, and a separate client for
+ * requests to the controller. A client is replaced when its connection ends.
+ */
+export class Sessions {
+  readonly #target: Target
+  readonly #current = new Map<string, Promise<Client>>()
+  /** All open Kafka clients. When a client is replaced, it stays open for a while so that its requests can finish. */
+  readonly #open = new Map<Client, Timer>()
+  /**
+   * The broker addresses last learned from metadata. They are the fallback if the bootstrap servers are unreachable.
+   */
+  #brokers: readonly HostPort[] = []
+  #isClosed = false
+
+  constructor(target: Target) {
+    this.#target = target
+  }
+
+  /**
+   * Returns the Kafka client for a login.
+   *
+   * @param version identifies the current state of the user's access rights. When the rights change, the caller passes
+   *   a different value, and gets a newly logged-in client instead of the cached one.
+   * @throws HttpError if the credentials are wrong, if too many users are logged in, or if no broker answers
+   */
+  async clientOf(
+    login: Login | undefined,
+    purpose: 'brokers' | 'controller' = 'brokers',
+    version = '',
+  ): Promise<Client> {
+    const key = purpose + keyOf(login) + version
+    const known = this.#current.get(key)
+    if (known !== undefined) return known
+    if (this.#current.size >= MAX_SESSIONS) throw new HttpError(429, 'The console has too many logins at a time.')
+    const session = this.#connect(login)
+    this.#current.set(key, session)
+    const forget = () => this.#current.get(key) === session && this.#current.delete(key)
+    try {
+      const client = await session
+      this.#keep(client, forget)
+      return client
+    } catch (error) {
+      forget()
+      throw error
+    }
+  }
+
+  #keep(client: Client, forget: () => void): void {
+    const { timers } = this.#target.system
+    if (this.#isClosed) return void client.close()
+    const retire = () => {
+      if (!this.#open.has(client)) return
+      forget()
+      if (client.brokers.size > 0) this.#brokers = [...client.brokers.values()]
+      this.#open.get(client)!.cancel()
+      this.#open.set(
+        client,
+        timers.after(client.timeoutMs, () => this.#end(client)),
+      )
+    }
+    this.#open.set(client, timers.after(SESSION_MS, retire))
+    client.onClose(retire)
+  }
+
+  #end(client: Client): Promise<void> {
+    this.#open.get(client)?.cancel()
+    this.#open.delete(client)
+    return client.close()
+  }
+
+  async #connect(login: Login | undefined): Promise<Client> {
+    const { system, security, mechanisms, isBesideBroker, metadataVersion, timeoutMs = TIMEOUT_MS } = this.#target
+    const all = [...this.#target.servers, ...this.#brokers]
+    const servers = [...new Map(all.map((server) => [formatHostPort(server), server])).values()]
+    const logins = login ? mechanisms.map((mechanism) => saslClient({ mechanism, ...login }, system.random)) : []
+    const options = {
+      clientId: CONSOLE_CLIENT_ID,
+      software: { name: 'odradek', version: VERSION },
+      timeoutMs,
+      isBesideBroker,
+      metadataVersion,
+    }
+    for (const each of login ? logins : [security.login]) {
+      let isRefused = false
+      // This callback is called not only when the broker refuses the login, but also when a TLS handshake fails. A
+      // failed handshake must not be reported as wrong credentials.
+      const onRefused = (reason: string) => {
+        isRefused ||= reason.startsWith('cannot authenticate')
+      }
+      try {
+        return await Client.connect(system, servers, { ...options, security: { ...security, login: each, onRefused } })
+      } catch (error) {
+        if (!login || !isRefused) throw new HttpError(503, (error as Error).message)
+      }
+    }
+    throw new HttpError(401, 'The user or the password is wrong.')
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all([...this.#open.keys()].map((client) => this.#end(client)))
+  }
+}

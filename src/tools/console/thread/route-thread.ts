@@ -1,0 +1,59 @@
+import type { TlsClient } from '../../../base/network.ts'
+import { Thread } from '../../../base/system/thread.ts'
+import { HttpError, type Reply } from '../../../http/routes.ts'
+import type { SchemaLookup } from '../../../registry/records/lookup.ts'
+import type { OwnListener } from '../own-target.ts'
+import type { RouteRequest, SchemaQuestion, ThreadData, ToThread } from './messages.ts'
+
+export interface RouteThreadOptions {
+  readonly listener: OwnListener
+  readonly tls: TlsClient | undefined
+  /** Gives access to the schema registry of a running node. Omit this option if the nodes have no schema registry. */
+  readonly schemas?: (() => SchemaLookup) | undefined
+  metadataVersion(): number
+}
+
+/**
+ * Runs the console's expensive routes on a worker thread, so that listing thousands of topics or searching records does
+ * not delay a broker's clients. The thread starts at once, so that the first page need not wait for it. If the thread
+ * fails, the next request starts a new thread.
+ */
+export class RouteThread {
+  readonly #options: RouteThreadOptions
+  readonly #thread: Thread<ToThread, Reply>
+  #isClosed = false
+
+  /** Starts the worker thread. Throws an ExpectedError if the thread's script has not been built. */
+  constructor(options: RouteThreadOptions) {
+    this.#options = options
+    const { listener, tls, schemas } = options
+    const data: ThreadData = { listener, hasTls: tls !== undefined, hasRegistry: schemas !== undefined }
+    const answer = ({ method, args }: SchemaQuestion) => {
+      const lookup = schemas!()
+      return Reflect.apply(lookup[method], lookup, args)
+    }
+    this.#thread = new Thread({ name: 'console', unbundled: 'tools/console/thread/main.js', data, answer })
+    this.#thread.start()
+  }
+
+  /**
+   * Runs a route on the thread, and resolves with the route's reply, even if that reply reports an error. Rejects if
+   * the thread ends before it replies.
+   */
+  async run(request: RouteRequest): Promise<Reply> {
+    if (this.#isClosed) throw closed()
+    const { tls, metadataVersion } = this.#options
+    return this.#thread.call({
+      ...request,
+      tls: tls && { context: tls.context(), checksHostName: tls.checksHostName },
+      metadataVersion: metadataVersion(),
+    })
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true
+    return this.#thread.end(closed())
+  }
+}
+
+const closed = (): HttpError => new HttpError(503, 'The console has closed.')

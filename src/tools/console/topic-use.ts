@@ -1,0 +1,47 @@
+import { groupBy } from '../../base/group-by.ts'
+import type { Client } from '../client/client.ts'
+import { topicConfigs } from '../client/configs.ts'
+import { OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
+import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
+import type { TopicUse } from './answers.ts'
+import { knownOffsets } from './partitions.ts'
+
+const KEYS = ['cleanup.policy', 'retention.ms', 'retention.bytes']
+const NO_RECORD = -1
+
+type Newest = ReadonlyMap<string, { readonly end: number; readonly timestamp: number }>
+
+/**
+ * Caches each partition's highest record timestamp, because finding that timestamp makes the broker read the log. An
+ * entry stays valid until the partition's end offset changes.
+ */
+const lastNewest = new WeakMap<Client, Newest>()
+
+async function newestTimestamps(client: Client, partitions: readonly LedPartition[]): Promise<Newest> {
+  const { offsets: ends } = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
+  const newest = new Map([...(lastNewest.get(client) ?? [])].filter(([key, { end }]) => ends.get(key) === end))
+  for (const [key, end] of ends) if (end === 0) newest.set(key, { end, timestamp: NO_RECORD })
+  const changed = partitions.filter((each) => ends.has(partitionKey(each)) && !newest.has(partitionKey(each)))
+  const answer = await tryOffsetsAt(client, changed, OFFSET_OF.MAX_TIMESTAMP).catch(() => undefined)
+  for (const [key, { timestamp }] of answer?.found ?? []) newest.set(key, { end: ends.get(key)!, timestamp })
+  lastNewest.set(client, newest)
+  return newest
+}
+
+/** Returns, for each topic, the time of its most recent write and its retention settings. */
+export async function topicUses(client: Client): Promise<TopicUse[]> {
+  const partitions = ledPartitions(await client.topics(null))
+  const byTopic = groupBy(partitions, ({ topic }) => topic)
+  const newest = await newestTimestamps(client, partitions)
+  const configs = await topicConfigs(client, [...byTopic.keys()], KEYS)
+  return Array.from(byTopic, ([name, ofTopic]) => {
+    const textOf = (key: string) => configs.get(name)?.find((config) => config.name === key)?.value ?? null
+    const numberOf = (key: string) => (textOf(key) === null ? null : Number(textOf(key)))
+    const lastWriteMs = ofTopic.reduce<number | null>((last, partition) => {
+      const found = newest.get(partitionKey(partition))
+      return last === null || found === undefined ? null : Math.max(last, found.timestamp)
+    }, NO_RECORD)
+    const retention = { retentionMs: numberOf('retention.ms'), retentionBytes: numberOf('retention.bytes') }
+    return { name, lastWriteMs, cleanupPolicy: textOf('cleanup.policy'), ...retention }
+  })
+}

@@ -1,0 +1,110 @@
+import { groupBy } from '../../../base/group-by.ts'
+import { type OpenTransaction, openTransactions } from '../../client/open-transactions.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
+import { listTransactions, transactionInfo } from '../../client/transaction-info.ts'
+import type { Finding } from '../finding.ts'
+import type { Span, Survey } from '../survey.ts'
+import { count, duration, listed } from '../words.ts'
+
+/**
+ * A transaction counts as long-running once it has been open for this long. The value is twice the default of
+ * transaction.timeout.ms, and also twice Kafka Connect's default commit interval.
+ */
+const LONG_MS = 2 * 60_000
+/**
+ * An open transaction that no coordinator knows about is reported as hanging after this long without a new record. 15
+ * minutes is the default of transaction.max.timeout.ms, so a normal transaction would have been aborted by then.
+ */
+const HANGING_MS = 15 * 60_000
+/** This check asks the transaction coordinators for the details of at most this many transactions. */
+const MAX_ASKED = 200
+
+/** Finds transactions that have been open for a long time in a partition that has consumers. */
+export async function openTransactionsOf(survey: Survey): Promise<Finding[]> {
+  const { client, spans } = survey
+  const heldUp = [...spans.values()].filter((span) => span.stable < span.end && readersOf(survey, span).length > 0)
+  if (heldUp.length === 0) return []
+  const firstOpen = (await openTransactions(client, heldUp)).filter(
+    (one) => one.startOffset === spans.get(partitionKey(one))?.stable,
+  )
+  const open = groupBy(firstOpen, ({ producerId }) => producerId)
+  if (open.size === 0) return []
+  const producerIds = survey.firstOf([...open.keys()], MAX_ASKED, 'open transaction')
+  const ids = new Map(
+    (await listTransactions(client, { producerIds })).map((one) => [one.producerId, one.transactionalId]),
+  )
+  const findings: Finding[] = []
+  for (const producerId of producerIds) {
+    const id = ids.get(producerId)
+    const parts = open.get(producerId)!
+    findings.push(...(id === undefined ? hanging(survey, parts) : await longRunning(survey, id, parts)))
+  }
+  return findings
+}
+
+/**
+ * Returns the consumers that an open transaction in this partition may be blocking. If a client is known to read the
+ * partition with read_committed, the result is that client. If the brokers do not report isolation levels, the result
+ * is all groups that read the topic.
+ */
+function readersOf(survey: Survey, span: Span): string[] {
+  const reader = survey.partitionHistory.get(partitionKey(span))?.committedReader
+  if (reader !== undefined) return [`client ${reader}`]
+  return survey.hasAllHistory ? [] : survey.groupsOf(span.topic).map((groupId) => `group ${groupId}`)
+}
+
+const heldUpText = (survey: Survey, parts: readonly OpenTransaction[]): string[] =>
+  parts.slice(0, 3).map((part) => {
+    const span = survey.spans.get(partitionKey(part))!
+    const waiting = count(span.end - span.stable, 'record')
+    return `${partitionKey(span)}: read_committed ends at offset ${span.stable}, before ${waiting}; read by ${listed(readersOf(survey, span))}.`
+  })
+
+async function longRunning(
+  survey: Survey,
+  transactionalId: string,
+  parts: readonly OpenTransaction[],
+): Promise<Finding[]> {
+  const info = await transactionInfo(survey.client, transactionalId)
+  if (info?.transactionState !== 'Ongoing') return []
+  const openMs = survey.nowMs - info.transactionStartTimeMs
+  if (openMs < LONG_MS) return []
+  const { topic, partition } = parts[0]!
+  return [
+    {
+      kind: 'open-transaction',
+      severity: 'error',
+      summary: `The transaction of ${transactionalId} has been open for ${duration(openMs)}, and holds up the readers of ${listed(parts.map((part) => part.topic))}.`,
+      evidence: [
+        ...heldUpText(survey, parts),
+        `Its coordinator aborts it after ${duration(info.transactionTimeoutMs)}.`,
+      ],
+      advice:
+        'Let the producer commit or abort on every path, and lower its transaction.timeout.ms. ' +
+        'A producer that starts with the same transactional id aborts the transaction at once.',
+      transactionalId,
+      topic,
+      partition,
+    },
+  ]
+}
+
+function hanging(survey: Survey, parts: readonly OpenTransaction[]): Finding[] {
+  const { topic, partition, producerId, lastTimestamp, startOffset } = parts[0]!
+  const idleMs = survey.client.system.clock.wallMs() - lastTimestamp
+  if (idleMs < HANGING_MS) return []
+  return [
+    {
+      kind: 'open-transaction',
+      severity: 'error',
+      summary: `A transaction of producer ${producerId} hangs, and holds up the readers of ${topic}.`,
+      evidence: [
+        ...heldUpText(survey, parts),
+        `No coordinator lists the transaction, and its last record is ${duration(idleMs)} old.`,
+      ],
+      advice: `Abort it: odradek transactions abort --topic ${topic} --partition ${partition} --start-offset ${startOffset}`,
+      topic,
+      partition,
+    },
+  ]
+}

@@ -1,0 +1,120 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { BrokerPart } from '../../node/broker/broker-part.ts'
+import type { TopicToCreate } from '../../node/config/config-sources.ts'
+import type { StartSchema } from '../../registry/schema-files.ts'
+import { ClientError } from '../client/client-error.ts'
+import { electLeaders, reassignPartitions } from '../client/replicas.ts'
+import { deleteTopics } from '../client/topics.ts'
+import { type ClusterView, expectNone, transactionsOf } from './cluster-view.ts'
+import { deleteAllGroups } from './groups.ts'
+import { connectionTo } from './local-connection.ts'
+
+/** The time limit for a request to the controller, and for the resulting metadata change to reach all nodes. */
+const WITHIN_MS = 5000
+const CONTROLLER_ATTEMPTS = 5
+const MARKERS_WITHIN_MS = 1000
+
+/** Deletes all topics, groups and open transactions, and creates the given topics. */
+export async function replaceTopics(view: ClusterView, topics: readonly TopicToCreate[]): Promise<void> {
+  const before = topics.map(({ name }) => view.findTopic(name)?.id)
+  await Promise.all(view.brokers.map(abortTransactions))
+  // Wait for the abort markers to be written before recreating the topics, or a late marker could land in a new topic.
+  // Use a timeout, because a marker for a leaderless partition may never be written.
+  await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
+  await withController(view, async (broker) => {
+    for (const { registry } of view.nodes()) registry?.expectDeletion()
+    await Promise.all([deleteAllTopics(view, broker), ...view.brokers.map(deleteAllGroups)])
+    await broker.createTopics(topics)
+  })
+  const { offset } = view.image
+  const isNew = (image: MetadataImage) =>
+    topics.every(({ name }, i) => ![undefined, before[i]].includes(image.topics.byName.get(name)?.id))
+  await applied(view, (image) => image.offset >= offset && isNew(image))
+}
+
+/**
+ * Sets up the schema registry, if the cluster has one: creates the `_schemas` topic and registers the initial schemas.
+ */
+export async function prepareRegistry(view: ClusterView, schemas: readonly StartSchema[]): Promise<void> {
+  if (view.nodes().every(({ registry }) => registry === undefined)) return
+  const { registry } = await view.controller()
+  await registry!.prepare(schemas, true)
+  const { offset } = view.image
+  await applied(view, (image) => image.offset >= offset)
+}
+
+/** Moves the leadership of a partition to the node `nodeId`, and makes that node the partition's preferred leader. */
+export async function moveLeader(view: ClusterView, topic: string, index: number, nodeId: number): Promise<void> {
+  const { partitions } = view.topic(topic)
+  const current = partitions.get(index)
+  if (current === undefined)
+    throw new RangeError(`there is no partition ${topic}-${index}: ${topic} has ${[...partitions.keys()].join(', ')}`)
+  if (!current.replicas.includes(nodeId))
+    throw new RangeError(
+      `${topic}-${index} has its replicas on the nodes ${current.replicas.join(', ')}, not on ${nodeId}`,
+    )
+  const partitionIn = ({ topics }: MetadataImage) => topics.byName.get(topic)?.partitions.get(index)
+  // Wait for the target node to join the ISR. A node that has just started is still catching up, and cannot be elected
+  // leader.
+  const isCatchingUp = () =>
+    view.image.cluster.brokers.get(nodeId)?.fenced === false && !partitionIn(view.image)?.isr.includes(nodeId)
+  await view.waits.atMost(WITHIN_MS, () => !isCatchingUp())
+  const replicas = [nodeId, ...current.replicas.filter((id) => id !== nodeId)]
+  const what = `${topic}-${index} could not move to node ${nodeId}`
+  await withController(view, async (broker) => {
+    const controller = connectionTo(broker)
+    for (const { errorCode } of await reassignPartitions(controller, [{ topic, partition: index, replicas }]))
+      expectNone(errorCode, what)
+    for (const { errorCode } of await electLeaders(controller, 'PREFERRED', [{ topic, partition: index }]))
+      if (errorCode !== ErrorCode.ELECTION_NOT_NEEDED) expectNone(errorCode, what)
+  })
+  await applied(view, (image) => partitionIn(image)?.leader === nodeId)
+}
+
+/**
+ * Finds the broker that runs on the active controller's node, and passes that broker to `send`. Retries if the
+ * controller moves to another node.
+ */
+export async function withController(view: ClusterView, send: (broker: BrokerPart) => Promise<void>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const { broker } = await view.controller()
+    try {
+      return await send(broker!)
+    } catch (error) {
+      const hasMoved = error instanceof ClientError && error.errorCode === ErrorCode.NOT_CONTROLLER
+      if (!hasMoved || attempt === CONTROLLER_ATTEMPTS) throw error
+    }
+  }
+}
+
+/**
+ * Waits until every node has applied a metadata change. `hasChange` returns whether a metadata image includes the
+ * change. The wait for each node's image is limited to WITHIN_MS.
+ */
+export async function applied(view: ClusterView, hasChange: (image: MetadataImage) => boolean): Promise<void> {
+  await Promise.all(
+    view.nodes().map(async ({ watch, broker }) => {
+      await watch.until(hasChange, WITHIN_MS)
+      await broker?.settled()
+    }),
+  )
+}
+
+/** Deletes all topics, including `_schemas`, but not the internal topics of the coordinators. */
+async function deleteAllTopics(view: ClusterView, controller: BrokerPart): Promise<void> {
+  const names = view.topics.map(({ name }) => name)
+  if (names.length === 0) return
+  const outcomes = await deleteTopics(connectionTo(controller), names, { allowInternal: true })
+  for (const { name, errorCode } of outcomes) expectNone(errorCode, `topic ${name} could not be deleted`)
+}
+
+/** Aborts the open transactions that a broker coordinates. */
+async function abortTransactions(broker: BrokerPart): Promise<void> {
+  await Promise.all(
+    transactionsOf(broker, ['Ongoing']).map(({ transactionalId, producerId, producerEpoch }) => {
+      const producer = { transactionalId, producerId, producerEpoch }
+      return broker.transactions.endTransaction({ ...producer, isCommit: false, clientVersion: 0 })
+    }),
+  )
+}

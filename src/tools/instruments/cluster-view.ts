@@ -1,0 +1,167 @@
+import { ErrorCode, errorName } from '../../../protocol/errors.ts'
+import { LOGIN } from '../../../protocol/observations.ts'
+import { isInternalTopic } from '../../api/internal-topics.ts'
+import { nearestName } from '../../base/nearest-name.ts'
+import type { TransactionDescription } from '../../coordinator/transaction/ports.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import type { BrokerPart } from '../../node/broker/broker-part.ts'
+import type { NodeComponents } from '../../node/node-components.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { Waits } from './waits.ts'
+
+/** The leader of a partition. */
+export interface Leader {
+  readonly broker: BrokerPart
+  readonly partition: Partition
+}
+
+/** Finds topics, leaders and transactions in the running nodes of this process. */
+export class ClusterView {
+  readonly waits: Waits
+  /** Returns the running nodes. */
+  readonly nodes: () => readonly NodeComponents[]
+
+  constructor(nodes: () => readonly NodeComponents[], waits: Waits) {
+    this.nodes = nodes
+    this.waits = waits
+  }
+
+  /** The running brokers. @throws Error if there is none */
+  get brokers(): readonly BrokerPart[] {
+    const brokers = this.nodes().flatMap(({ broker }) => broker ?? [])
+    if (brokers.length === 0) throw new Error('no broker is running')
+    return brokers
+  }
+
+  /** The newest metadata image that any node has. The image of an isolated or starting node may be outdated. */
+  get image(): MetadataImage {
+    const images = this.nodes().map(({ loader }) => loader.image)
+    if (images.length === 0) throw new Error('no broker is running')
+    return images.reduce((newest, image) => (image.offset > newest.offset ? image : newest))
+  }
+
+  /** All topics but the internal ones. */
+  get topics(): TopicImage[] {
+    return [...this.image.topics.byName.values()].filter(({ name }) => !isInternalTopic(name))
+  }
+
+  findTopic(name: string): TopicImage | undefined {
+    return this.image.topics.byName.get(name)
+  }
+
+  /** Returns the topic with this name. If there is none, throws a RangeError that names the existing topics. */
+  topic(name: string): TopicImage {
+    const topic = this.findTopic(name)
+    if (topic !== undefined) return topic
+    throw new RangeError(`there is no topic ${name}: ${this.#topicNames.join(', ') || 'there are none'}`)
+  }
+
+  /** Returns the error message for an unknown topic, with a "did you mean" hint or a list of the existing topics. */
+  describeMissing(name: string): string {
+    const names = this.#topicNames
+    const lowered = names.map((one) => one.toLowerCase())
+    const nearest = names[lowered.indexOf(nearestName(lowered, String(name))!)]
+    const hint = nearest === undefined ? `the topics are ${names.join(', ')}` : `did you mean ${nearest}?`
+    return `there is no topic ${name}${names.length === 0 ? '' : `; ${hint}`}`
+  }
+
+  /** Returns a description of the most recent failed login or ACL denial, or undefined if there was none. */
+  describeRefusal(): string | undefined {
+    const last = this.nodes()
+      .flatMap(({ broker }) => broker?.observer.refusals() ?? [])
+      .filter(({ api, error }) => api === LOGIN || error.endsWith('_AUTHORIZATION_FAILED'))
+      .sort((one, other) => one.lastMs - other.lastMs)
+      .at(-1)
+    if (last === undefined) return undefined
+    const { clientId, host, api, error, topic, message } = last
+    const who = clientId === '' ? `a client on ${host}` : `client ${clientId}`
+    if (api === LOGIN) return `the login of ${who} was refused (${message})`
+    return `the ${api} request of ${who}${topic === undefined ? '' : ` for topic ${topic}`} failed with ${error}`
+  }
+
+  get #topicNames(): string[] {
+    return this.topics.map(({ name }) => name)
+  }
+
+  /**
+   * Returns a partition's leader, or undefined if none is ready. A new leader is ready once its high watermark has
+   * reached the first offset of its leader epoch.
+   */
+  findLeader(topic: string, index: number): Leader | undefined {
+    const known = this.findTopic(topic)
+    for (const broker of this.brokers) {
+      const partition = broker.replicas.partition(topic, index)
+      if (partition?.check(-1, true) !== ErrorCode.NONE || partition.log.topicId !== known?.id) continue
+      // A former leader may not know yet that it has been replaced, so compare its leader epoch with the epoch in the
+      // cluster metadata.
+      const isCurrent = partition.leaderEpoch === known.partitions.get(index)?.leaderEpoch
+      // Normally, wait until a new leader's high watermark has caught up. Do not wait if there are too few in-sync
+      // replicas, because the high watermark cannot advance then.
+      if (isCurrent && (partition.knowsLatest || !partition.hasEnoughInSync)) return { broker, partition }
+    }
+    return undefined
+  }
+
+  /** Resolves when a partition has a leader. */
+  leaderOf(topic: string, index: number): Promise<Leader> {
+    return this.waits.until(
+      () => this.findLeader(topic, index),
+      () => `${topic}-${index} has no leader`,
+    )
+  }
+
+  /** Resolves with the leaders of all partitions of a topic, in the order of the partitions. */
+  leadersOf({ name, partitions }: TopicImage): Promise<Leader[]> {
+    return Promise.all(Array.from({ length: partitions.size }, (_, index) => this.leaderOf(name, index)))
+  }
+
+  /**
+   * Returns the node of the active controller. A former controller that has not yet noticed that it was replaced is
+   * ignored.
+   */
+  findController(): NodeComponents | undefined {
+    const epoch = Math.max(...this.nodes().map(({ quorum }) => quorum.epoch))
+    return this.nodes().find(({ controller, quorum }) => controller?.role.isActive && quorum.epoch === epoch)
+  }
+
+  /** Resolves with the node of the active controller. */
+  controller(): Promise<NodeComponents> {
+    return this.waits.until(
+      () => this.findController(),
+      () => 'there is no active controller',
+    )
+  }
+
+  /** Whether any transaction has been committed or aborted, but still lacks its marker in some partitions. */
+  get hasEndingTransaction(): boolean {
+    return this.brokers.some((broker) => transactionsOf(broker, ['PrepareCommit', 'PrepareAbort']).length > 0)
+  }
+
+  async transactionsEnded(): Promise<void> {
+    await this.waits.until(
+      () => (this.hasEndingTransaction ? undefined : true),
+      () => 'a transaction has not ended',
+    )
+  }
+}
+
+/**
+ * Appends the latest failed login or ACL denial to `cause`, the text that explains why a test timed out while waiting.
+ * Such a refusal may be the reason for the timeout.
+ */
+export function withRefusal(view: ClusterView, cause: string | undefined): string | undefined {
+  const refusal = cause?.includes('_AUTHORIZATION_FAILED') ? undefined : view.describeRefusal()
+  return cause && refusal ? `${cause}; ${refusal}` : (cause ?? refusal)
+}
+
+/**
+ * Returns the transactions that a broker coordinates and that are in one of `states`. An empty list selects all states.
+ */
+export function transactionsOf(broker: BrokerPart, states: readonly string[] = []): readonly TransactionDescription[] {
+  const listed = broker.transactions.list({ states, producerIds: [], openForMs: -1 })
+  return typeof listed === 'number' ? [] : listed
+}
+
+export function expectNone(code: number, what: string): void {
+  if (code !== ErrorCode.NONE) throw new Error(`${what}: ${errorName(code)}`)
+}

@@ -1,0 +1,292 @@
+import type { RequestFilter, SeenRequest } from '../../api/activity/seen-request.ts'
+import type { Faults } from '../../api/faults/fault.ts'
+import type { GroupEvent } from '../../coordinator/group/ports.ts'
+import type { Finding, FindingKind } from '../findings/finding.ts'
+
+// This file declares the types of the API through which a user's test controls the broker. These types are published
+// with the package, and so are the types that they import. So the file must not import the broker's implementation.
+
+export type { RequestFilter, SeenRequest }
+
+export interface ConnectedClient {
+  readonly clientId: string
+  readonly address: string
+  /** Name and version of the client library, if the client has sent them (KIP-511). */
+  readonly software: string | null
+}
+
+export interface SeenGroupEvent extends GroupEvent {
+  readonly at: Date
+}
+
+/** An idempotent or transactional producer that has written to a partition. */
+export interface SeenProducer {
+  readonly topic: string
+  readonly partition: number
+  readonly producerId: number
+  readonly epoch: number
+  readonly lastSequence: number
+  readonly lastTimestamp: Date
+  /** The first offset of the producer's open transaction in this partition, or null if no transaction is open. */
+  readonly openSinceOffset: number | null
+}
+
+export interface SeenTransaction {
+  readonly transactionalId: string
+  /** The state of the transaction, such as `Ongoing` or `CompleteCommit`. */
+  readonly state: string
+  readonly producerId: number
+  readonly epoch: number
+  readonly partitions: readonly string[]
+}
+
+/**
+ * Lets a test query which clients are connected, and what clients have done since the broker started or since `reset()`
+ * was last called.
+ */
+export interface Activity {
+  /** Returns the last 100 requests for each combination of client id and API, oldest first. */
+  requests<Api extends string = string>(filter?: RequestFilter<Api>): SeenRequest[]
+  clients(): ConnectedClient[]
+  /** Returns the last 1,000 group joins and rebalances, with their reasons. */
+  groupEvents(groupId?: string): SeenGroupEvent[]
+  producers(): SeenProducer[]
+  /** Returns the transactional ids, each with its most recent transaction. */
+  transactions(): SeenTransaction[]
+}
+
+/**
+ * The broker's clock, which decides when records, group sessions and transactions expire. A test can set it forward.
+ */
+export interface TestClock {
+  readonly now: Date
+  /**
+   * Sets the clock forward by a duration such as `90s` or `7d`, or by a number of milliseconds. Sessions, transactions
+   * and records that are then too old expire at once. Resolves when retention and compaction have run.
+   */
+  advance(duration: string | number, options?: AdvanceOptions): Promise<void>
+}
+
+export interface AdvanceOptions {
+  /**
+   * If true, advancing the clock does not expire the sessions of group members; only records and transactions get
+   * older.
+   */
+  readonly keepSessions?: boolean
+}
+
+export interface FindingsOptions {
+  /**
+   * The kinds of detected problems to leave out. For example, ignore `idle-members` if a group has spare consumers on
+   * purpose.
+   */
+  readonly ignore?: readonly FindingKind[] | undefined
+}
+
+export interface WaitOptions {
+  /** How long to wait, in milliseconds. The default is 10,000. */
+  readonly timeoutMs?: number
+}
+
+export interface MessageWaitOptions extends WaitOptions {
+  /** When `waitForMessages` is called with a predicate, it waits until this many records match. The default is 1. */
+  readonly count?: number
+}
+
+export interface GroupWaitOptions extends WaitOptions {
+  /** The minimum number of members to wait for. The default is 1. */
+  readonly members?: number
+}
+
+export interface LagWaitOptions extends WaitOptions {
+  /**
+   * The topics to check for lag. The default is the topics to which the group's members subscribe. If the group has no
+   * members, the default is the topics for which the group has committed offsets.
+   */
+  readonly topics?: readonly string[]
+}
+
+/** A record whose key, value and headers are read as UTF-8. If a header is repeated, its last value is used. */
+export interface Message {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  readonly timestamp: Date
+  readonly key: string | null
+  readonly value: string | null
+  readonly headers: Readonly<Record<string, string | null>>
+}
+
+/** A record that was read from a topic. */
+export interface StoredMessage extends Message {
+  /**
+   * The record's key, value and headers as undecoded Buffers. The headers are in their original order. This property is
+   * not enumerable, so equality assertions ignore it.
+   */
+  readonly bytes: {
+    readonly key: Uint8Array | null
+    readonly value: Uint8Array | null
+    readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
+  }
+}
+
+export type MessageTest = (message: StoredMessage) => unknown
+
+/**
+ * A record whose key and value were decoded by their schemas. To avoid rounding, integers beyond 2^53 are returned as
+ * bigints, and decimals with too many digits for a JavaScript number are returned as strings. A key or value without a
+ * schema id is returned as text.
+ */
+export interface DecodedMessage<Value = unknown> extends Omit<StoredMessage, 'key' | 'value'> {
+  readonly key: unknown
+  readonly value: Value
+}
+
+export interface DecodeOptions {
+  /** Asks for keys and values to be decoded with their schemas from the schema registry. */
+  readonly decode: true
+}
+
+/** The data of a record to produce. A string is written as UTF-8, bytes as they are, and any other value as JSON. */
+export type RecordData = string | Uint8Array | number | boolean | object | null
+
+export interface RecordFields {
+  readonly key?: RecordData | undefined
+  /** The record's value, or null for a tombstone. */
+  readonly value: RecordData
+  /**
+   * The record's headers, in one of two forms. The first is an object that maps each header name to its value, or to a
+   * list of values if the header is repeated. The second is a list of all headers.
+   */
+  readonly headers?:
+    | Readonly<Record<string, RecordData>>
+    | readonly { readonly key: string; readonly value: RecordData }[]
+    | undefined
+  /** The record's timestamp, as a Date or in milliseconds since 1970. The default is the current real time. */
+  readonly timestamp?: Date | number | undefined
+  /**
+   * The partition to write to. By default the key is hashed as in Kafka's Java client, and a record without a key goes
+   * to partition 0.
+   */
+  readonly partition?: number | undefined
+  /** The schema registry subject whose latest schema is used to encode the key. */
+  readonly keySubject?: string | undefined
+  /**
+   * A subject in the schema registry, such as `orders-value`. The record's value is encoded with the latest schema of
+   * this subject.
+   */
+  readonly valueSubject?: string | undefined
+  /** For Protobuf: the name of the key's message type. The default is the first message type in the schema. */
+  readonly keyMessage?: string | undefined
+  readonly valueMessage?: string | undefined
+}
+
+/** A record to produce. A plain string or byte array is shorthand for a record with that value and no key. */
+export type RecordToProduce = RecordFields | string | Uint8Array
+
+export interface ProducedRecord {
+  readonly partition: number
+  readonly offset: number
+}
+
+export interface CommittedOffset {
+  readonly topic: string
+  readonly partition: number
+  /** The offset of the next record that the group will read. */
+  readonly offset: number
+}
+
+/** The state and the members of a consumer group. */
+export interface GroupState {
+  readonly groupId: string
+  readonly state: string
+  readonly members: readonly { readonly memberId: string; readonly clientId: string }[]
+}
+
+/** Lets a test inject faults, set the clock, and write, read and reset the data of a broker or a cluster. */
+export interface TestControls {
+  /** Injects faults, which make the broker fail selected requests, delay them or leave them unanswered. */
+  readonly faults: Faults
+  readonly clock: TestClock
+  readonly activity: Activity
+  /**
+   * Returns the problems that were detected in the clients or the cluster, each with its evidence and what to change.
+   */
+  findings(options?: FindingsOptions): Promise<Finding[]>
+  /**
+   * Writes records with acks=all, and resolves with their partitions and offsets. Injected faults do not affect this
+   * call. If any record is invalid, nothing is written.
+   */
+  produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
+  /**
+   * Returns all committed records of a topic. The records of different partitions are merged by timestamp, and the
+   * records of each partition keep their order.
+   */
+  messages(topic: string): Promise<StoredMessage[]>
+  messages<Value = unknown>(topic: string, options: DecodeOptions): Promise<DecodedMessage<Value>[]>
+  /**
+   * Waits for records in a topic. If `goal` is a number, resolves with all of the topic's records once there are at
+   * least that many. If `goal` is a predicate, resolves with the matching records once there are `options.count` of
+   * them. By default, the promise rejects after 10 seconds.
+   */
+  waitForMessages<Value = unknown>(
+    topic: string,
+    goal: number | ((message: DecodedMessage<Value>) => unknown),
+    options: MessageWaitOptions & DecodeOptions,
+  ): Promise<DecodedMessage<Value>[]>
+  waitForMessages(topic: string, goal: number | MessageTest, options?: MessageWaitOptions): Promise<StoredMessage[]>
+  /**
+   * Resolves when every member of a group has received its partition assignment. By default, it rejects after 10
+   * seconds.
+   */
+  waitForGroup(groupId: string, options?: GroupWaitOptions): Promise<GroupState>
+  /**
+   * Waits until a group has consumed all records of its topics and committed its offsets, and resolves with those
+   * offsets. By default it rejects after 10 seconds.
+   */
+  waitForNoLag(groupId: string, options?: LagWaitOptions): Promise<CommittedOffset[]>
+  /** Moves the leadership of a partition to the node `nodeId`, which must have a replica of the partition. */
+  moveLeader(topic: string, partition: number, nodeId: number): Promise<void>
+  /**
+   * Deletes topics, schemas, groups, open transactions and injected faults, and then recreates the schemas, topics and
+   * initial records that were passed as options at startup. Also sets the broker's clock back to the real time.
+   */
+  reset(): Promise<void>
+  /**
+   * Takes a snapshot of the topics, schemas, committed records and group offsets, so that `restore` can return to this
+   * state. The snapshot is kept in memory, and its size limit is 256 MiB. Rejects if a transaction is open.
+   */
+  snapshot(name?: string): Promise<void>
+  /**
+   * Replaces all topics and groups with those of a snapshot. Records keep their offsets and timestamps. If the broker's
+   * clock was ahead of real time when the snapshot was taken, the clock is set ahead by the same amount again.
+   */
+  restore(name?: string): Promise<void>
+}
+
+/** One node of a cluster that runs inside this process. */
+export interface RunningNode {
+  readonly id: number
+  readonly port: number
+  /** The bootstrap address, as `host:port`, of this node alone. */
+  readonly bootstrapServers: string
+  /** The URL of this node's schema registry, or undefined if the node runs no registry. */
+  readonly schemaRegistryUrl: string | undefined
+  readonly isRunning: boolean
+  /**
+   * Stops the node as `kill -9` does, without flushing logs or handing over leadership. A later call to `start` reuses
+   * the node's data and ports.
+   */
+  kill(): Promise<void>
+  /** Stops the node cleanly, after it has handed over leadership. */
+  stop(): Promise<void>
+  /**
+   * Restarts the node after `kill` or `stop`, and resolves once the node is serving clients. Rejects if the node is
+   * already running.
+   */
+  start(): Promise<void>
+  /** Cuts this node's connections to all other nodes. Clients can still reach this node. */
+  isolate(): void
+  /** Reconnects the node to the other nodes after `isolate`. */
+  heal(): void
+}

@@ -1,0 +1,79 @@
+// Looks up and deletes consumer groups through the brokers of this process. Each broker knows only the groups that it
+// coordinates.
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { BrokerPart } from '../../node/broker/broker-part.ts'
+import { type CommittedOffset, committedOffsets } from '../client/group-offsets.ts'
+import { deleteGroups, removeMembers, removeShareMember, tryDescribeGroup, tryListGroups } from '../client/groups.ts'
+import { hasSucceeded } from '../client/outcomes.ts'
+import { type ClusterView, expectNone } from './cluster-view.ts'
+import type { GroupState } from './controls.ts'
+import { connectionTo } from './local-connection.ts'
+
+const RESET = 'the broker was reset'
+/**
+ * The DeleteGroups errors that are ignored when a test calls `reset()`, which removes all members, groups and topics:
+ * - GROUP_ID_NOT_FOUND: the group had no offsets, and so disappeared with its last member.
+ * - NON_EMPTY_GROUP: a running client has rejoined. Deleting the topics clears the group's offsets anyway.
+ */
+const HARMLESS: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.NON_EMPTY_GROUP]
+
+export interface DescribedGroup extends GroupState {
+  /** The topics that the members subscribe to. */
+  readonly topics: readonly string[]
+}
+
+/** Returns the coordinator's description of a group, or undefined if the group currently has no coordinator. */
+export async function findGroup(view: ClusterView, groupId: string): Promise<DescribedGroup | undefined> {
+  const answers = await Promise.all(view.brokers.map((broker) => tryDescribeGroup(connectionTo(broker), groupId)))
+  const group = answers.find(hasSucceeded)
+  if (group === undefined) return undefined
+  const members = group.members.map(({ memberId, clientId }) => ({ memberId, clientId }))
+  return { groupId, state: group.state, members, topics: group.topics }
+}
+
+/**
+ * Returns the ids of the groups that a broker coordinates. Groups that the coordinator is still loading are left out.
+ */
+export async function groupIdsOf(broker: BrokerPart): Promise<string[]> {
+  return (await tryListGroups(connectionTo(broker))).groups.map(({ groupId }) => groupId)
+}
+
+/** Returns the committed offsets of a group. Offsets for topics that no longer exist are left out. */
+export async function findOffsets(view: ClusterView, groupId: string): Promise<CommittedOffset[]> {
+  const answers = await Promise.all(view.brokers.map((broker) => committedOffsets(connectionTo(broker), [groupId])))
+  const { offsets = [] } = answers.flat().find(hasSucceeded) ?? {}
+  return offsets.filter(({ topic }) => view.findTopic(topic) !== undefined)
+}
+
+/** Deletes the groups that a broker coordinates. */
+export async function deleteAllGroups(broker: BrokerPart): Promise<void> {
+  const groupIds = await groupIdsOf(broker)
+  if (groupIds.length === 0) return
+  await Promise.all(groupIds.map((groupId) => removeMembersAt(broker, groupId, RESET)))
+  for (const { groupId, errorCode } of await deleteGroups(connectionTo(broker), groupIds))
+    if (!HARMLESS.includes(errorCode)) expectNone(errorCode, `group ${groupId} could not be deleted`)
+}
+
+/**
+ * Removes one member from a group, or all members if `memberId` is not given. In a streams group, removing one member
+ * removes all the others too.
+ */
+export async function evictMembers(
+  view: ClusterView,
+  groupId: string,
+  reason: string,
+  memberId?: string,
+): Promise<void> {
+  await Promise.all(view.brokers.map((broker) => removeMembersAt(broker, groupId, reason, memberId)))
+}
+
+async function removeMembersAt(broker: BrokerPart, groupId: string, reason: string, onlyId?: string): Promise<void> {
+  const coordinator = connectionTo(broker)
+  const { type, members } = await tryDescribeGroup(coordinator, groupId)
+  const memberIds = members.map(({ memberId }) => memberId).filter((id) => id === (onlyId ?? id))
+  if (memberIds.length === 0) return
+  // Kafka has no admin request to remove members from a streams group, so call the coordinator directly.
+  if (type === 'streams') await broker.groups.streams.removeAll(groupId, reason)
+  else if (type === 'share') await Promise.all(memberIds.map((id) => removeShareMember(coordinator, groupId, id)))
+  else await removeMembers(coordinator, groupId, memberIds, reason)
+}

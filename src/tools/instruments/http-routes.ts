@@ -1,0 +1,392 @@
+import type { DecodedRecord } from '../../../protocol/records/record.ts'
+import type { Fault } from '../../api/faults/fault.ts'
+import { parseWithRecords } from '../../base/json/record-file.ts'
+import { toRecordJson } from '../../base/json/record-json.ts'
+import { checkEmbeddedJson } from '../../http/body.ts'
+import { type Endpoint, endpointsOf } from '../../http/endpoint.ts'
+import { type InputOf, optional, required } from '../../http/fields.ts'
+import { list } from '../../http/shape.ts'
+import type { FindingKind } from '../findings/finding.ts'
+import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
+import type { ChaosTimeline } from './chaos-timeline.ts'
+import type { RecordFields, RecordToProduce, RunningNode, TestControls } from './controls.ts'
+import { ref } from './http-schemas.ts'
+import { DEFAULT_TIMEOUT_MS } from './waits.ts'
+
+/** The broker or cluster that a test controls through the HTTP routes in this file. */
+export interface Controlled {
+  readonly controls: TestControls
+  /**
+   * Returns the nodes that a test can stop and start. This function is defined only if the whole cluster runs in this
+   * process.
+   */
+  readonly members: (() => readonly RunningNode[]) | undefined
+  /** Returns the timeline of the current or most recent chaos test, for display in the web console. */
+  readonly timeline?: () => ChaosTimeline | undefined
+  /** The methods that control failure injection in a cluster that runs in this process. */
+  readonly chaos?: HttpChaos | undefined
+}
+
+export type ControlEndpoint = Endpoint<Controlled>
+
+interface Command {
+  /** The subcommand of `odradek control` that calls this route. */
+  readonly command: string
+}
+
+const command = endpointsOf<Controlled, Command>()
+const endpoint = endpointsOf<Controlled, unknown>()
+
+const MAX_RECORDS_BYTES = 32 * 1024 * 1024
+
+const TIMEOUT = optional('integer', 'Milliseconds to wait; default 10,000.')
+
+const FAULT_FIELDS = {
+  api: required('string', 'Name of the API, such as Produce.'),
+  error: optional('string', 'Error to answer with, such as NOT_ENOUGH_REPLICAS.'),
+  delayMs: optional('integer', 'Milliseconds to wait before the request is handled.'),
+  disconnect: optional('boolean', 'Close the connection instead of an answer.'),
+  handled: optional('boolean', 'Handle the request, and only lose or replace its answer.'),
+  topic: optional('string', 'Only requests that name this topic.'),
+  partition: optional('integer', 'Only this partition of the topic.'),
+  clientId: optional('string', 'Selects only the requests with this client id.'),
+  times: optional('integer', 'Number of requests after which the fault ends.'),
+  probability: optional('number', 'Share of the requests that are affected, 0 to 1.'),
+  seed: optional('integer', 'Chooses the same requests in each run.'),
+}
+
+const shown = ({ id, description, hits }: Fault) => ({ id, description, hits })
+
+function addFault({ controls: { faults } }: Controlled, input: InputOf<typeof FAULT_FIELDS>) {
+  const { api, error, delayMs, disconnect, ...options } = input
+  const chosen = [error, delayMs, disconnect || undefined].filter((value) => value !== undefined)
+  if (chosen.length !== 1)
+    throw new TypeError('a fault is one of three: an error, a delay in milliseconds, or disconnect')
+  if (error !== undefined) return shown(faults.error(api, error, options))
+  return shown(delayMs === undefined ? faults.disconnect(api, options) : faults.delay(api, delayMs, options))
+}
+
+const MESSAGES_FIELDS = {
+  count: optional('integer', 'Number of records to wait for; default 0.'),
+  timeoutMs: TIMEOUT,
+  format: optional(
+    'string',
+    'text (the default); records for all headers, and bytes as base64; decoded for JSON by the schema registry.',
+  ),
+}
+
+async function readMessages(
+  { controls }: Controlled,
+  { count, format = 'text', ...wait }: InputOf<typeof MESSAGES_FIELDS>,
+  path: { readonly topic: string },
+): Promise<readonly unknown[]> {
+  if (!['text', 'records', 'decoded'].includes(format))
+    throw new TypeError(`format must be text, records or decoded, got ${format}`)
+  if (format === 'decoded') {
+    const decoded = await (count === undefined
+      ? controls.messages(path.topic, { decode: true })
+      : controls.waitForMessages(path.topic, count, { ...wait, decode: true }))
+    return JSON.parse(JSON.stringify(decoded, (_, value) => (typeof value === 'bigint' ? String(value) : value)))
+  }
+  const messages = await (count === undefined
+    ? controls.messages(path.topic)
+    : controls.waitForMessages(path.topic, count, wait))
+  if (format === 'text') return messages
+  return messages.map(({ topic, partition, offset, timestamp, bytes }) =>
+    toRecordJson(topic, partition, { ...bytes, offset, timestamp: timestamp.getTime() } as DecodedRecord),
+  )
+}
+
+/**
+ * Rejects record keys and values that are strings containing too many JSON values. Only strings that will be encoded
+ * with a schema are checked, since only those strings are parsed as JSON. The limits on the request body do not cover
+ * this case, because those limits count each string as a single value.
+ */
+async function checkTextsToEncode(records: readonly unknown[]): Promise<void> {
+  for (const record of records as readonly (RecordFields | null)[]) {
+    if (record?.keySubject && typeof record.key === 'string')
+      await checkEmbeddedJson('a key with a subject', record.key)
+    if (record?.valueSubject && typeof record.value === 'string')
+      await checkEmbeddedJson('a value with a subject', record.value)
+  }
+}
+
+const NODE_ACTIONS = [
+  ['kill', 'Ends a node of a cluster as kill -9 does.'],
+  ['stop', 'Stops a node of a cluster after it has handed over its leadership.'],
+  ['start', 'Starts a node of a cluster again, and returns when it serves clients.'],
+  ['isolate', 'Cuts the connections between a node of a cluster and the other nodes.'],
+  ['heal', 'Ends the isolation of a node.'],
+] as const
+
+function nodesOf({ members }: Controlled): readonly RunningNode[] {
+  const nodes = members?.() ?? []
+  if (nodes.length > 0) return nodes
+  throw new RangeError('only a cluster in one process has nodes to control: use --brokers or startCluster')
+}
+
+const shownNode = ({ id, port, bootstrapServers, isRunning }: RunningNode) => ({
+  id,
+  port,
+  bootstrapServers,
+  isRunning,
+})
+
+const NODE_ROUTES = NODE_ACTIONS.map(([action, doc]) =>
+  command({
+    command: `${action}-node`,
+    method: 'POST',
+    path: `/nodes/{id}/${action}`,
+    doc,
+    returns: ref('Node'),
+    run: async (controlled, _input, path) => {
+      const nodes = nodesOf(controlled)
+      const node = nodes.find(({ id }) => id === Number(path.id))
+      if (node === undefined) throw new RangeError(`there is no node ${path.id}; ids are 1 to ${nodes.length}`)
+      await node[action]()
+      return shownNode(node)
+    },
+  }),
+)
+
+export const ROUTES: readonly (ControlEndpoint & Command)[] = [
+  command({
+    command: 'faults',
+    method: 'GET',
+    path: '/faults',
+    doc: 'Lists the faults in effect.',
+    returns: list(ref('Fault')),
+    run: ({ controls: { faults } }) => faults.list().map(shown),
+  }),
+  command({
+    command: 'add-fault',
+    method: 'POST',
+    path: '/faults',
+    doc: 'Makes the broker answer some requests with an error, late or not at all.',
+    fields: FAULT_FIELDS,
+    returns: ref('Fault'),
+    run: addFault,
+  }),
+  command({
+    command: 'wait-for-fault',
+    method: 'GET',
+    path: '/faults/{id}',
+    doc: 'Returns a fault when it has affected at least `hits` requests.',
+    fields: { hits: optional('integer', 'Number of requests to wait for; default 0.'), timeoutMs: TIMEOUT },
+    returns: ref('Fault'),
+    run: async ({ controls: { faults } }, { hits = 0, timeoutMs = DEFAULT_TIMEOUT_MS }, path) => {
+      const fault = faults.find(Number(path.id))
+      await fault.hit(hits, { timeoutMs })
+      return shown(fault)
+    },
+  }),
+  command({
+    command: 'remove-fault',
+    method: 'DELETE',
+    path: '/faults/{id}',
+    doc: 'Removes a fault.',
+    returns: ref('Fault'),
+    run: ({ controls: { faults } }, _input, path) => {
+      const fault = faults.find(Number(path.id))
+      fault.remove()
+      return shown(fault)
+    },
+  }),
+  command({
+    command: 'remove-faults',
+    method: 'DELETE',
+    path: '/faults',
+    doc: 'Removes all faults.',
+    returns: list(ref('Fault')),
+    run: ({ controls: { faults } }) => {
+      faults.clear()
+      return []
+    },
+  }),
+  command({
+    command: 'time',
+    method: 'GET',
+    path: '/clock',
+    doc: 'Returns the time of records, groups and transactions.',
+    returns: ref('Clock'),
+    run: ({ controls: { clock } }) => ({ now: clock.now }),
+  }),
+  command({
+    command: 'advance',
+    method: 'POST',
+    path: '/clock',
+    doc: 'Sets the clock forward.',
+    fields: {
+      advance: required('string', 'A duration such as 90s, 2h or 7d.'),
+      keepSessions: optional('boolean', 'The members of groups keep their sessions.'),
+    },
+    returns: ref('Clock'),
+    run: async ({ controls: { clock } }, { advance, keepSessions = false }) => {
+      await clock.advance(advance, { keepSessions })
+      return { now: clock.now }
+    },
+  }),
+  command({
+    command: 'reset',
+    method: 'POST',
+    path: '/reset',
+    doc: 'Deletes topics, groups, open transactions and faults, creates the topics of the start again with their seeds, and sets the clock to the real time.',
+    returns: ref('Nothing'),
+    run: async ({ controls }) => {
+      await controls.reset()
+      return {}
+    },
+  }),
+  command({
+    command: 'messages',
+    method: 'GET',
+    path: '/topics/{topic}/messages',
+    doc: 'Returns the committed records of a topic, when it has at least `count`.',
+    fields: MESSAGES_FIELDS,
+    returns: list({ anyOf: [ref('Message'), ref('Record'), ref('DecodedMessage')] }),
+    run: readMessages,
+  }),
+  command({
+    command: 'wait-for-group',
+    method: 'GET',
+    path: '/groups/{group}',
+    doc: 'Returns a group when all its members have their partitions.',
+    fields: { members: optional('integer', 'Number of members to wait for; default 1.'), timeoutMs: TIMEOUT },
+    returns: ref('Group'),
+    run: ({ controls }, options, { group }) => controls.waitForGroup(group, options),
+  }),
+  command({
+    command: 'wait-for-no-lag',
+    method: 'GET',
+    path: '/groups/{group}/lag',
+    doc: 'Returns the offsets of a group when it has committed all records of its topics.',
+    fields: {
+      topics: optional('string', 'Topics, separated by commas; default: the topics of the group.'),
+      timeoutMs: TIMEOUT,
+    },
+    returns: list(ref('CommittedOffset')),
+    run: ({ controls }, { topics, ...wait }, { group }) =>
+      controls.waitForNoLag(group, { ...wait, ...(topics && { topics: topics.split(',') }) }),
+  }),
+  command({
+    command: 'move-leader',
+    method: 'POST',
+    path: '/topics/{topic}/leader',
+    doc: 'Makes the replica on a node the leader of a partition.',
+    fields: {
+      partition: required('integer', 'Partition of the topic.'),
+      nodeId: required('integer', 'Id of the node.'),
+    },
+    returns: ref('Nothing'),
+    run: async ({ controls }, { partition, nodeId }, path) => {
+      await controls.moveLeader(path.topic, partition, nodeId)
+      return {}
+    },
+  }),
+  command({
+    command: 'snapshot',
+    method: 'POST',
+    path: '/snapshots/{name}',
+    doc: 'Keeps topics, committed records and group offsets in memory.',
+    returns: ref('Nothing'),
+    run: async ({ controls }, _input, path) => {
+      await controls.snapshot(path.name)
+      return {}
+    },
+  }),
+  command({
+    command: 'restore',
+    method: 'POST',
+    path: '/snapshots/{name}/restore',
+    doc: 'Replaces all topics and groups by those of a snapshot.',
+    returns: ref('Nothing'),
+    run: async ({ controls }, _input, path) => {
+      await controls.restore(path.name)
+      return {}
+    },
+  }),
+  command({
+    command: 'requests',
+    method: 'GET',
+    path: '/requests',
+    doc: 'Returns the last 100 requests of each client and API.',
+    fields: {
+      clientId: optional('string', 'Selects only the requests with this client id.'),
+      api: optional('string', 'Only requests of this API, such as Produce.'),
+    },
+    returns: list(ref('Request')),
+    run: ({ controls: { activity } }, filter) => activity.requests(filter),
+  }),
+  command({
+    command: 'findings',
+    method: 'GET',
+    path: '/findings',
+    doc: 'Returns what goes wrong, with the evidence and what to change.',
+    fields: { ignore: optional('string', 'Kinds of findings to leave out, separated by commas.') },
+    returns: list(ref('Finding')),
+    run: ({ controls }, { ignore }) =>
+      controls.findings({ ignore: ignore ? (ignore.split(',') as FindingKind[]) : [] }),
+  }),
+  command({
+    command: 'clients',
+    method: 'GET',
+    path: '/clients',
+    doc: 'Returns the connected clients with their software.',
+    returns: list(ref('Client')),
+    run: ({ controls: { activity } }) => activity.clients(),
+  }),
+  command({
+    command: 'group-events',
+    method: 'GET',
+    path: '/groups/{group}/events',
+    doc: 'Returns the joins and rebalances of a group with their reasons.',
+    returns: list(ref('GroupEvent')),
+    run: ({ controls: { activity } }, _input, path) => activity.groupEvents(path.group),
+  }),
+  command({
+    command: 'producers',
+    method: 'GET',
+    path: '/producers',
+    doc: 'Returns the idempotent and transactional producers of each partition.',
+    returns: list(ref('Producer')),
+    run: ({ controls: { activity } }) => activity.producers(),
+  }),
+  command({
+    command: 'transactions',
+    method: 'GET',
+    path: '/transactions',
+    doc: 'Returns the transactional ids with their last transactions.',
+    returns: list(ref('Transaction')),
+    run: ({ controls: { activity } }) => activity.transactions(),
+  }),
+  command({
+    command: 'nodes',
+    method: 'GET',
+    path: '/nodes',
+    doc: 'Lists the nodes of a cluster.',
+    returns: list(ref('Node')),
+    run: (controlled) => nodesOf(controlled).map(shownNode),
+  }),
+  ...NODE_ROUTES,
+]
+
+/**
+ * All HTTP routes through which a test controls the broker, including those for chaos runs and for producing records.
+ */
+export const ALL_ROUTES: readonly ControlEndpoint[] = [
+  ...ROUTES,
+  ...CHAOS_ROUTES,
+  endpoint({
+    method: 'POST',
+    path: '/topics/{topic}/messages',
+    doc: 'Writes records, and returns their partitions and offsets.',
+    fields: { records: { ...required('array', 'Such as [{"key":"a","value":"b"}].'), items: ref('NewRecord') } },
+    maxBodyBytes: MAX_RECORDS_BYTES,
+    parse: parseWithRecords,
+    returns: list(ref('ProducedRecord')),
+    run: async ({ controls }, { records }, { topic }) => {
+      await checkTextsToEncode(records)
+      return controls.produce(topic, records as RecordToProduce[])
+    },
+  }),
+]

@@ -1,0 +1,135 @@
+// The JSON Schemas of the HTTP requests and responses through which a test controls the broker.
+
+import { schemaRef } from '../../http/openapi.ts'
+import {
+  boolean,
+  doc,
+  integer,
+  list,
+  number,
+  object,
+  oneOf,
+  orNull,
+  type Shape,
+  type TypeOf,
+  text,
+} from '../../http/shape.ts'
+import { FINDING_KINDS } from '../findings/finding.ts'
+
+/** The schema of a date, which JSON represents as an ISO 8601 string. */
+const TIME: Shape<Date> = { type: 'string', format: 'date-time' }
+const NULLABLE_TEXT: Shape<string | null> = { type: ['string', 'null'] }
+const NULLABLE_INTEGER: Shape<number | null> = { type: ['integer', 'null'] }
+const ENCODING = { const: 'base64', description: 'Marks a field that has base64 instead of text.' }
+const SUBJECT = doc(text, 'Encodes JSON by the latest schema of this subject.')
+const MESSAGE = doc(text, 'The Protobuf message; by default the first of the schema.')
+
+const PLACE = { topic: text, partition: integer, offset: integer }
+const ENCODINGS = { keyEncoding: ENCODING, valueEncoding: ENCODING }
+const HEADERS = list(object({ key: text, value: NULLABLE_TEXT }, { valueEncoding: ENCODING }))
+const PRODUCER = { producerId: integer, epoch: integer }
+const CHAOS_FAILURE = { kind: text, text, atMs: number }
+
+export const SCHEMAS = {
+  Nothing: object({}),
+  Error: object({ error: text }),
+  Fault: object({ id: integer, description: text, hits: integer }),
+  Clock: object({ now: TIME }),
+  Message: object({
+    ...PLACE,
+    timestamp: TIME,
+    key: NULLABLE_TEXT,
+    value: NULLABLE_TEXT,
+    headers: { type: 'object', additionalProperties: NULLABLE_TEXT },
+  }),
+  DecodedMessage: object({ ...PLACE, timestamp: TIME, key: {}, value: {}, headers: { type: 'object' } }),
+  Record: object(
+    { ...PLACE, timestamp: integer, key: NULLABLE_TEXT, value: NULLABLE_TEXT, headers: HEADERS },
+    ENCODINGS,
+  ),
+  NewRecord: object(
+    { value: { description: 'Text, null for a tombstone, or any other value, which is written as JSON.' } },
+    {
+      key: {},
+      headers: { oneOf: [HEADERS, { type: 'object' }] },
+      timestamp: { oneOf: [integer, TIME] },
+      partition: integer,
+      ...ENCODINGS,
+      keySubject: SUBJECT,
+      valueSubject: SUBJECT,
+      keyMessage: MESSAGE,
+      valueMessage: MESSAGE,
+    },
+  ),
+  ProducedRecord: object({ partition: integer, offset: integer }),
+  Group: object({ groupId: text, state: text, members: list(object({ memberId: text, clientId: text })) }),
+  CommittedOffset: object(PLACE),
+  Request: object({
+    at: TIME,
+    clientId: text,
+    api: text,
+    version: integer,
+    bytes: integer,
+    tookMs: number,
+    error: NULLABLE_TEXT,
+  }),
+  Client: object({ clientId: text, address: text, software: NULLABLE_TEXT }),
+  Finding: object(
+    {
+      kind: oneOf(...FINDING_KINDS),
+      severity: oneOf('error', 'warning'),
+      summary: text,
+      evidence: list(text),
+      advice: text,
+    },
+    { nodeId: integer, topic: text, partition: integer, groupId: text, clientId: text, transactionalId: text },
+  ),
+  GroupEvent: object({ at: TIME, groupId: text, event: oneOf('join', 'rebalance'), reason: text }),
+  Producer: object({
+    topic: text,
+    partition: integer,
+    ...PRODUCER,
+    lastSequence: integer,
+    lastTimestamp: TIME,
+    openSinceOffset: NULLABLE_INTEGER,
+  }),
+  Transaction: object({ transactionalId: text, state: text, ...PRODUCER, partitions: list(text) }),
+  Node: object({ id: integer, port: integer, bootstrapServers: text, isRunning: boolean }),
+  ChaosSeed: object({ seed: integer }),
+  ProcessedRecord: { oneOf: [object(PLACE), object({ topic: text, key: text })] },
+  ChaosReport: object({
+    seed: integer,
+    verdicts: doc(
+      list(
+        object({
+          kind: oneOf('lost', 'doubled', 'reordered', 'skipped', 'gave up', 'stalled', 'exited', 'missing', 'twice'),
+          text,
+          remedy: text,
+          clientId: NULLABLE_TEXT,
+          library: NULLABLE_TEXT,
+          groupId: NULLABLE_TEXT,
+          atMs: orNull(number),
+          cause: orNull(object(CHAOS_FAILURE)),
+          count: integer,
+          records: list(object({ ...PLACE, offset: NULLABLE_INTEGER, key: NULLABLE_TEXT })),
+        }),
+      ),
+      'Empty if nothing was found.',
+    ),
+    provedNothing: doc(boolean, 'True if no failure met any traffic.'),
+    notes: list(text),
+    failures: list(object({ ...CHAOS_FAILURE, endMs: orNull(number), metTraffic: boolean })),
+    counts: object({
+      sent: integer,
+      acknowledged: integer,
+      stored: integer,
+      delivered: integer,
+      redelivered: integer,
+      processed: integer,
+    }),
+    text: doc(text, 'The report as odradek chaos prints it.'),
+  }),
+}
+
+export const ref = <Name extends keyof typeof SCHEMAS>(name: Name): Shape<TypeOf<(typeof SCHEMAS)[Name]>> =>
+  schemaRef(name)

@@ -1,0 +1,230 @@
+// Imports a dump (a directory written by `odradek dump`) into a running cluster. The schemas are imported first, then
+// the topics, and then the offsets of the groups.
+import { ExpectedError } from '../../../../protocol/expected-error.ts'
+import type { Logger } from '../../../base/logger.ts'
+import type { System } from '../../../base/ports.ts'
+import { RESOURCE } from '../../../metadata/image.ts'
+import { ConfigError, type TopicToCreate } from '../../../node/config/config-sources.ts'
+import { VERSION } from '../../../node/version.ts'
+import { Client } from '../../client/client.ts'
+import { alterConfigs, topicResource } from '../../client/configs.ts'
+import { alterOffsets } from '../../client/group-offsets.ts'
+import { checkAll } from '../../client/outcomes.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
+import { deleteTopics } from '../../client/topics.ts'
+import { contentText } from '../../dump/manifest.ts'
+import type { Dump } from '../../dump/reader.ts'
+import { applied } from '../cluster-admin.ts'
+import type { ClusterView } from '../cluster-view.ts'
+import { FillError, fillPartition } from '../fill-partition.ts'
+import { transportTo } from '../local-connection.ts'
+import { creationOf } from '../snapshots.ts'
+import { WaitTimeout } from '../waits.ts'
+import { LoadRecord } from './load-record.ts'
+import { withLocalLeaders } from './local-leaders.ts'
+import { hasOnlyDumpedRecords, usedPartitions } from './other-records.ts'
+import { retentionToLift, topicSettings } from './topic-settings.ts'
+
+const PARTITIONS_AT_ONCE = 8
+
+export interface LoadOptions {
+  readonly system: System
+  readonly dump: Dump
+  /**
+   * The broker's data directory. Set this option if the imported records must survive a restart. The records are then
+   * synced to disk, and a marker file in the directory makes the broker skip the import when it next starts.
+   */
+  readonly dataDir?: string | undefined
+  readonly logger: Logger
+}
+
+/**
+ * Imports a dump (a directory written by `odradek dump`). The import is skipped if a marker file in the broker's data
+ * directory shows that the dump has already been imported. Throws a ConfigError if the import is not possible.
+ */
+export async function loadDump(view: ClusterView, options: LoadOptions): Promise<void> {
+  const { system, dump, dataDir, logger } = options
+  const record = dataDir === undefined ? undefined : new LoadRecord(system.disk, dataDir, dump)
+  const unfinished = record?.unfinishedTopics()
+  const load = new Load(view, options)
+  try {
+    if (record?.isFinished && unfinished === undefined) {
+      logger.info(`the dump ${dump.dir} is not loaded again: this data directory has loaded it before`)
+      if (record.lacksSchemas && (await load.importSchemas())) {
+        record.noteSchemas(true)
+        logger.info(`loaded the schemas of ${dump.dir}, which the earlier load had left out`)
+      }
+      return
+    }
+    if (unfinished !== undefined) {
+      await load.refuseRecordsOfClients(record!.unfinishedFile)
+      logger.warn(`the last load of ${dump.dir} was interrupted, and begins again`)
+    }
+    const topics = unfinished ?? (await load.planTopics())
+    const hasSchemas = await load.importSchemas()
+    record?.noteSchemas(hasSchemas)
+    record?.begin(topics)
+    await load.createTopics(topics)
+    await load.fillTopics()
+    await load.commitGroups()
+    record?.finish()
+    logger.info(`loaded ${load.contentText} from ${dump.dir}`)
+  } catch (cause) {
+    if (!(cause instanceof ExpectedError || cause instanceof FillError || cause instanceof WaitTimeout)) throw cause
+    throw new ConfigError(`The dump ${dump.dir} is not loaded: ${cause.message}`, { cause })
+  } finally {
+    await load.close()
+  }
+}
+
+/**
+ * Imports one directory written by `odradek dump`. Requests to brokers in this process are direct calls. Requests to
+ * other brokers go to their inter-broker listener, with the credentials of a local broker.
+ */
+class Load {
+  readonly #view: ClusterView
+  readonly #options: LoadOptions
+  readonly #client: Client
+  readonly #names: readonly string[]
+
+  constructor(view: ClusterView, options: LoadOptions) {
+    this.#view = view
+    this.#options = options
+    this.#names = options.dump.manifest.topics.map(({ name }) => name)
+    const first = view.brokers[0]!
+    const open = async (nodeId: number) => {
+      const local = view.brokers.find((broker) => broker.nodeId === nodeId)
+      return local === undefined ? first.connectTo(nodeId) : transportTo(local)
+    }
+    const software = { name: 'odradek', version: VERSION }
+    this.#client = Client.over(options.system, transportTo(first, { forwards: true }), open, { software })
+  }
+
+  get contentText(): string {
+    const { facts, manifest } = this.#options.dump
+    const records = [...facts.values()].reduce((sum, topic) => sum + topic.records, 0)
+    return contentText(records, manifest.groups.length, this.#registry === undefined ? 0 : manifest.schemas.length)
+  }
+
+  get #registry() {
+    return this.#view.nodes()[0]!.registry
+  }
+
+  /** The names of the dump's topics that already exist in the cluster. */
+  get #existing(): string[] {
+    return this.#names.filter((name) => this.#view.findTopic(name) !== undefined)
+  }
+
+  /**
+   * Checks that an interrupted import of a dump can safely be repeated. Throws a ConfigError if an imported topic has
+   * records that are not from the dump.
+   */
+  async refuseRecordsOfClients(unfinishedFile: string): Promise<void> {
+    for (const used of await usedPartitions(this.#view, this.#client, this.#existing)) {
+      if (await hasOnlyDumpedRecords(this.#client, this.#options.dump, used)) continue
+      throw new ConfigError(
+        `an earlier load was interrupted, and partition ${partitionKey(used)} has records that are not from the dump. ` +
+          `To keep the topics as they are, remove ${unfinishedFile} and start without --load.`,
+      )
+    }
+  }
+
+  /**
+   * Returns the settings with which to create the imported topics. Throws a ConfigError if one of these topics already
+   * exists in the cluster and has ever had records.
+   */
+  async planTopics(): Promise<TopicToCreate[]> {
+    const view = this.#view
+    const { dump, logger } = this.#options
+    const [used] = await usedPartitions(view, this.#client, this.#existing)
+    if (used !== undefined)
+      throw new ConfigError(
+        `partition ${partitionKey(used)} has records already. Delete its topic, or use a new data directory.`,
+      )
+    return dump.manifest.topics.map((topic) => {
+      const found = view.findTopic(topic.name)
+      return topicSettings(topic, found && creationOf(found, view.image), logger)
+    })
+  }
+
+  /**
+   * Imports the schemas and their compatibility levels. Returns false if there are schemas to import but no schema
+   * registry is running.
+   */
+  async importSchemas(): Promise<boolean> {
+    const { schemas, compatibility = [] } = this.#options.dump.manifest
+    if (schemas.length + compatibility.length > 0) await this.#registry?.importVersions(schemas, compatibility)
+    if (schemas.length === 0 || this.#registry !== undefined) return true
+    this.#options.logger.warn(
+      'the schemas of the dump are not loaded, since no schema registry runs: add --schema-registry, or the option schemaRegistry',
+    )
+    return false
+  }
+
+  /**
+   * Creates the topics. A topic that already exists is deleted first. That is safe, because earlier checks have shown
+   * that the topic is empty, or holds only records from an interrupted import of the same files.
+   */
+  async createTopics(topics: readonly TopicToCreate[]): Promise<void> {
+    const view = this.#view
+    const existing = this.#existing
+    if (existing.length > 0) checkAll(await deleteTopics(this.#client, existing))
+    await applied(view, (image) => !existing.some((name) => image.topics.byName.has(name)))
+    await view.brokers[0]!.createTopics(topics)
+    await applied(view, (image) => this.#names.every((name) => image.topics.byName.has(name)))
+  }
+
+  async fillTopics(): Promise<void> {
+    const view = this.#view
+    const { dump, dataDir } = this.#options
+    const waiting = dump.manifest.topics.flatMap((topic) =>
+      topic.partitions.flatMap(({ startOffset, endOffset }, partition) =>
+        endOffset === 0 ? [] : { topic: topic.name, partition, startOffset, chunks: dump.batches(topic, partition) },
+      ),
+    )
+    const fillWaiting = async () => {
+      for (let stored = waiting.pop(); stored !== undefined; stored = waiting.pop()) {
+        const { log } = await fillPartition(view, stored)
+        // Flush the records before the import is marked as finished. Otherwise a power failure could lose them, and the
+        // restarted broker would not import them again.
+        if (dataDir !== undefined) await Promise.all([log.flush(), log.logStartSaved])
+      }
+    }
+    await withLocalLeaders(view, this.#client, this.#names, async () => {
+      await this.#liftRetention()
+      const workers = Array.from({ length: PARTITIONS_AT_ONCE }, () => fillWaiting().finally(() => waiting.splice(0)))
+      for (const outcome of await Promise.allSettled(workers)) if (outcome.status === 'rejected') throw outcome.reason
+    })
+  }
+
+  /**
+   * Keeps retention from deleting the imported records right away. If the records exceed a topic's retention limit,
+   * that limit is set to -1 (unlimited).
+   */
+  async #liftRetention(): Promise<void> {
+    const view = this.#view
+    const { system, dump, logger } = this.#options
+    for (const [name, facts] of dump.facts) {
+      const { config } = (await view.leaderOf(name, 0)).partition
+      const keys = retentionToLift(config, facts, system.clock.wallMs())
+      if (keys.length === 0) continue
+      const configs = keys.map((key) => ({ name: key, value: '-1' }))
+      checkAll(await alterConfigs(this.#client, [{ ...topicResource(name), configs }]))
+      await applied(view, (image) => keys.every((key) => image.configs.of(RESOURCE.TOPIC, name).get(key) === '-1'))
+      for (const key of keys)
+        logger.warn(
+          `topic ${name} is loaded with ${key}=-1, because ${key}=${config[key]} would remove records of the dump; ` +
+            `to restore that limit, run: odradek configs alter topic ${name} --add-config ${key}=${config[key]}`,
+        )
+    }
+  }
+
+  async commitGroups(): Promise<void> {
+    for (const group of this.#options.dump.manifest.groups)
+      await alterOffsets(await this.#client.coordinator(group.groupId), group, group.offsets)
+  }
+
+  close(): Promise<void> {
+    return this.#client.close()
+  }
+}

@@ -1,0 +1,225 @@
+import { ErrorCode, errorName } from '../../../protocol/errors.ts'
+import { BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
+import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts'
+import { partitionOfKey } from '../../../protocol/records/partitioner.ts'
+import type { PlacedRecord } from '../../base/json/record-file.ts'
+import { OrderedTasks } from '../../base/ordered-tasks.ts'
+import { ownLoopTurn } from '../../base/system/loop-turns.ts'
+import { isCompacted, segmentBytes, type TopicConfig } from '../../log/topic-config.ts'
+import type { TopicImage } from '../../metadata/image.ts'
+import { ACKS, produceBatch } from '../client/produce.ts'
+import { lookUpTopics } from '../client/topics.ts'
+import { applied } from './cluster-admin.ts'
+import type { ClusterView, Leader } from './cluster-view.ts'
+import type { ProducedRecord } from './controls.ts'
+import { encodedRecords } from './framed-records.ts'
+import { checkedRecords, inSteps, listOfRecords } from './given-records.ts'
+import { connectionTo } from './local-connection.ts'
+
+/** The time limit for the replication of one batch. */
+const TIMEOUT_MS = 10_000
+/** Upper bounds for the encoded size of a record and of a header, in bytes, not counting their keys and values. */
+const RECORD_OVERHEAD = 36
+const HEADER_OVERHEAD = 10
+
+/**
+ * Pending records are encoded into batches once this many records and headers have accumulated. Keeping more of them as
+ * objects would use too much heap.
+ */
+const MAX_UNENCODED = 10_000
+
+const writesByTopic = new WeakMap<ClusterView, OrderedTasks<string>>()
+
+/**
+ * Runs the writes to a topic in the order in which they were requested.
+ * @param isLong true if `write` yields to the event loop before finishing. Later writes are then queued, so that they
+ *   cannot overtake this write.
+ */
+function inOrder<T>(view: ClusterView, topic: string, isLong: boolean, write: () => Promise<T>): Promise<T> {
+  if (!writesByTopic.has(view)) writesByTopic.set(view, new OrderedTasks())
+  const writes = writesByTopic.get(view)!
+  return isLong || writes.has(topic) ? writes.run(topic, write) : write()
+}
+
+/**
+ * Validates the records that a test passes in, and writes them to a topic. If any record is invalid, none is written. A
+ * long list is processed in steps, so that it does not block the event loop.
+ *
+ * @param nowMs timestamp of records that have none
+ */
+export async function produce(
+  view: ClusterView,
+  name: string,
+  given: unknown,
+  nowMs: number,
+  brokerMs: number,
+): Promise<ProducedRecord[]> {
+  const records = [...listOfRecords(given, 'produce')]
+  // Serialize the records in chunks, so that a long list does not block the event loop. Do the first chunk
+  // synchronously, in case the caller modifies its records before awaiting the result.
+  const [first = []] = inSteps(checkedRecords(records, 'produce'))
+  const steps = function* () {
+    yield first
+    yield* inSteps(checkedRecords(records, 'produce', first.length))
+  }
+  return inOrder(view, name, first.length < records.length, async () => {
+    // A call with an invalid record must not auto-create the topic, so validate all records first. Iterating over
+    // `steps()` does the validation.
+    if (view.findTopic(name) === undefined) for (const step of steps()) if (step !== first) await ownLoopTurn()
+    return (await prepareWrite(view, await topicToWrite(view, name), steps(), nowMs, brokerMs))()
+  })
+}
+
+/** Returns a topic, auto-creating it if needed and allowed by `auto.create.topics.enable`. */
+async function topicToWrite(view: ClusterView, name: string): Promise<TopicImage> {
+  if (view.findTopic(name) === undefined) {
+    const { broker } = await view.controller()
+    const { errorCode } = (await lookUpTopics(connectionTo(broker!), [name], { create: true }))[0]!
+    if (errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION) throw new RangeError(`${name} is not a valid name of a topic`)
+    if (errorCode === ErrorCode.NONE) await applied(view, ({ topics }) => topics.byName.has(name))
+  }
+  return view.topic(name)
+}
+
+/** Writes the records that `prepareWrite` has validated. */
+export type Write = () => Promise<ProducedRecord[]>
+
+/**
+ * Validates records, assigns them to the partitions of a topic, and returns a function that writes them. Because
+ * writing is a separate step, nothing is written if any record is invalid.
+ *
+ * @param nowMs timestamp of records that have none
+ * @throws RangeError if a record is invalid; the message names the record
+ */
+export async function prepareWrite(
+  view: ClusterView,
+  topic: TopicImage,
+  steps: Iterable<readonly PlacedRecord[]>,
+  nowMs: number,
+  brokerMs = nowMs,
+): Promise<Write> {
+  const count = topic.partitions.size
+  const byPartition = new Map<number, PartitionBatches>()
+  let stepCount = 0
+  let position = 0
+  let unencoded = 0
+  for (const step of steps) {
+    if (stepCount++ > 0) await ownLoopTurn()
+    for (const { partition, key, value, headers, timestamp = nowMs, place } of await encodedRecords(view, step)) {
+      const index = partition ?? (key === null ? 0 : partitionOfKey(key, count))
+      if (index >= count)
+        throw new RangeError(`${place}: topic ${topic.name} has no partition ${index}, only 0 to ${count - 1}`)
+      if (!byPartition.has(index)) byPartition.set(index, new PartitionBatches(await view.leaderOf(topic.name, index)))
+      byPartition.get(index)!.add({ key, value, headers, timestamp, place, position: position++ }, brokerMs)
+      unencoded += 1 + headers.length
+    }
+    if (unencoded < MAX_UNENCODED) continue
+    await ownLoopTurn()
+    for (const batches of byPartition.values()) batches.closeBatch()
+    unencoded = 0
+  }
+  for (const batches of byPartition.values()) batches.closeBatch()
+  return async () => {
+    const results = new Array<ProducedRecord>(position)
+    const write = async ([partition, { leader, closed }]: [number, PartitionBatches]) => {
+      for (const batch of closed) {
+        if (stepCount > 1) await ownLoopTurn()
+        const baseOffset = await append(view, topic, leader, batch)
+        for (const [i, at] of batch.positions.entries()) results[at] = { partition, offset: baseOffset + i }
+      }
+    }
+    await Promise.all([...byPartition].map(write))
+    return results
+  }
+}
+
+interface Placed extends RecordInput {
+  readonly place: string
+  /** The record's index in the caller's list of records. */
+  readonly position: number
+}
+
+const maxBatchBytes = (config: TopicConfig): number => Math.min(config['max.message.bytes'], segmentBytes(config))
+
+const upperSizeOf = ({ key, value, headers = [] }: RecordInput): number =>
+  headers.reduce(
+    (sum, header) => sum + HEADER_OVERHEAD + Buffer.byteLength(header.key) + (header.value?.length ?? 0),
+    RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0),
+  )
+
+function check(record: Placed, config: TopicConfig, brokerMs: number): void {
+  const refuse = (problem: string) => new RangeError(`${record.place}: ${problem}`)
+  if (record.key === null && isCompacted(config)) throw refuse('a record of a compacted topic needs a key')
+  const limit = maxBatchBytes(config)
+  const mayBeTooLarge = BATCH_OVERHEAD + upperSizeOf(record) > limit
+  if (mayBeTooLarge && ((record.value?.length ?? 0) > limit || buildBatch({ records: [record] }).length > limit))
+    throw refuse(`the record is larger than ${limit} bytes: raise max.message.bytes of the topic`)
+  if (record.timestamp < 0 || config['message.timestamp.type'] !== 'CreateTime') return
+  const aheadMs = record.timestamp - brokerMs
+  const key = aheadMs > 0 ? 'message.timestamp.after.max.ms' : 'message.timestamp.before.max.ms'
+  if (Math.abs(aheadMs) > config[key])
+    throw refuse(`the timestamp is ${Math.abs(aheadMs)} ms from the broker's time: raise ${key} of the topic`)
+}
+
+interface EncodedBatch {
+  readonly bytes: Buffer
+  /** For each record of the batch, its index in the caller's list of records. */
+  readonly positions: readonly number[]
+  /** Identifies the batch's first record in an error message. */
+  readonly place: string
+}
+
+/** Groups the records of one partition into batches that stay within the topic's limit on the batch size. */
+class PartitionBatches {
+  readonly leader: Leader
+  readonly closed: EncodedBatch[] = []
+  #open: Placed[] = []
+  #openBytes = BATCH_OVERHEAD
+
+  constructor(leader: Leader) {
+    this.leader = leader
+  }
+
+  /**
+   * Adds a record to the open batch, or starts a new batch if the record does not fit. Throws a RangeError if the topic
+   * does not accept the record.
+   */
+  add(record: Placed, brokerMs: number): void {
+    const { config } = this.leader.partition.log
+    check(record, config, brokerMs)
+    const bytes = upperSizeOf(record)
+    if (this.#openBytes + bytes > maxBatchBytes(config)) this.closeBatch()
+    this.#open.push(record)
+    this.#openBytes += bytes
+  }
+
+  closeBatch(): void {
+    const records = this.#open
+    if (records.length === 0) return
+    const positions = records.map(({ position }) => position)
+    this.closed.push({ bytes: buildBatch({ records }), positions, place: records[0]!.place })
+    this.#open = []
+    this.#openBytes = BATCH_OVERHEAD
+  }
+}
+
+/**
+ * Appends a batch and waits until all in-sync replicas have it. Resolves with the offset of the batch's first record.
+ */
+async function append(view: ClusterView, topic: TopicImage, leader: Leader, { bytes, place }: EncodedBatch) {
+  const { index } = leader.partition
+  const batch = { topic: topic.name, topicId: topic.id, partition: index, records: bytes }
+  // Allow internal topics, so that a test can import schemas by writing to `_schemas`. Broker-owned topics such as
+  // `__consumer_offsets` remain protected.
+  const options = { acks: ACKS.ALL, timeoutMs: TIMEOUT_MS, allowInternal: true }
+  // Wait with a time limit, because no response will ever arrive if a test kills the leader.
+  const { errorCode, errorMessage, baseOffset } = await view.waits.for(
+    produceBatch(connectionTo(leader.broker), batch, options),
+    () => `${topic.name}-${index} has not replicated the records`,
+    {},
+    2 * TIMEOUT_MS,
+  )
+  if (errorCode === ErrorCode.NONE) return baseOffset
+  const detail = errorMessage ? ` (${errorMessage})` : ''
+  throw new Error(`${place}: ${topic.name}-${index} answered ${errorName(errorCode)}${detail}`)
+}

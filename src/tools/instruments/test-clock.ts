@@ -1,0 +1,84 @@
+import { durationMs } from '../../base/duration.ts'
+import { ageMs } from '../../base/time.ts'
+import { isCompacted } from '../../log/topic-config.ts'
+import type { NodeComponents } from '../../node/node-components.ts'
+import { type ClusterView, transactionsOf } from './cluster-view.ts'
+import type { TestClock } from './controls.ts'
+import { checkOptionNames } from './waits.ts'
+
+/**
+ * The clock cannot be set past the year 9999, since later dates have no four-digit year and eventually overflow `Date`.
+ */
+const LAST_MS = Date.UTC(9999, 11, 31)
+/**
+ * How long `advance` waits for transactions to expire and for replication to catch up. The wait needs a limit, because
+ * both expiry and replication can stall while a node is isolated or a partition has no leader.
+ */
+const SETTLED_WITHIN_MS = 2000
+
+interface SettableTime {
+  wallMs(): number
+  advance(ms: number, keepSessions: boolean): Promise<void>
+}
+
+export function testClock(view: ClusterView, time: SettableTime): TestClock {
+  return {
+    get now() {
+      return new Date(time.wallMs())
+    },
+    async advance(duration, options = {}) {
+      checkOptionNames(options, ['keepSessions'])
+      const ms = millisecondsOf(duration)
+      if (time.wallMs() + ms > LAST_MS) throw new RangeError('a clock can be set forward to the end of the year 9999')
+      await time.advance(ms, options.keepSessions ?? false)
+      if (view.nodes().length === 0) return
+      const nowMs = time.wallMs()
+      await view.waits.atMost(SETTLED_WITHIN_MS, () => !hasExpiringTransaction(view, nowMs) && isReplicated(view))
+      await Promise.all(view.nodes().map(cleanLogs))
+    },
+  }
+}
+
+function millisecondsOf(duration: string | number): number {
+  const isBack = Number(duration) < 0 || /^\s*-./.test(String(duration))
+  if (isBack) throw new RangeError('a clock cannot be set back')
+  const ms = typeof duration === 'number' ? duration : durationMs(String(duration))
+  if (ms !== undefined && !Number.isNaN(ms)) return ms
+  throw new TypeError(`a clock advances by a duration such as 90s, 2h or 7d; got ${duration}`)
+}
+
+const hasExpiringTransaction = (view: ClusterView, nowMs: number): boolean =>
+  view.hasEndingTransaction ||
+  view.brokers.some((broker) =>
+    transactionsOf(broker, ['Ongoing']).some(({ startMs, timeoutMs }) => startMs + timeoutMs < nowMs),
+  )
+
+/**
+ * Returns whether all leaders have an up-to-date high watermark. A newly elected leader has one only after its
+ * followers have fetched. The test clock waits for this condition, because retention and compaction stop at the high
+ * watermark. Partitions below min.insync.replicas are ignored, since their high watermark cannot advance.
+ */
+const isReplicated = (view: ClusterView): boolean =>
+  view.brokers.every(({ replicas }) =>
+    [...replicas.partitions()].every((one) => !one.isLeader || one.knowsLatest || !one.hasEnoughInSync),
+  )
+
+/** Applies retention and compaction now, without waiting for the next scheduled run. */
+async function cleanLogs({ logs, broker }: NodeComponents): Promise<void> {
+  const compacted = [...(broker?.replicas.partitions() ?? [])].flatMap(({ log }) =>
+    isCompacted(log.config) ? log : [],
+  )
+  await Promise.all(
+    compacted.map(async (log) => {
+      // Compaction skips the active segment, so roll it if it is old enough. Normally the next append would roll it,
+      // but a test may never send another record.
+      const active = log.segments.at(-1)!
+      const limitMs = Math.min(log.config['segment.ms'], log.config['max.compaction.lag.ms'])
+      if (log.isClosed) return
+      if (active.sizeBytes > 0 && ageMs(logs.environment.clock, active.firstTimestamp()) > limitMs) log.roll()
+      await log.flush(log.segments.at(-1)!.baseOffset)
+    }),
+  )
+  await logs.cleaner.compactNow()
+  await logs.cleaner.removeOldSegments()
+}

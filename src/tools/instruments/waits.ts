@@ -1,0 +1,122 @@
+import type { Timers } from '../../base/time.ts'
+import { pause } from '../../base/time.ts'
+import type { WaitOptions } from './controls.ts'
+
+/** The error that a method such as `waitForMessages` rejects with when it times out. */
+export class WaitTimeout extends Error {
+  override readonly name = 'WaitTimeout'
+}
+
+/** Refuses unknown options, so that a misspelt one is not ignored. */
+export function checkOptionNames(options: object, known: readonly string[]): void {
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown !== undefined) throw new TypeError(`there is no option ${unknown}: ${known.join(', ')}`)
+}
+
+export const DEFAULT_TIMEOUT_MS = 10_000
+/**
+ * How long a call such as `waitForMessages` waits before it logs a warning. The warning must appear before Vitest or
+ * Jest ends the test, which by default happens after 5 seconds. Calls with their own `timeoutMs` log no warning.
+ */
+const REPORT_AFTER_MS = 4000
+const LOOK_AGAIN_MS = 5
+
+/**
+ * Describes how far a wait such as `waitForMessages` has got, and optionally why it is stuck. The text goes into
+ * warnings and errors about the wait.
+ */
+type Progress = () => string | readonly [state: string, cause: string | undefined]
+
+interface PendingWait {
+  report(): void
+  abort(): void
+}
+
+/**
+ * Tracks calls such as `waitForMessages`, and warns when one is slow or still pending at a broker reset or stop.
+ * Without the warning, a test that hits the test runner's timeout would give no clue about what it was waiting for.
+ */
+export class Waits {
+  readonly #timers: Timers
+  readonly #report: (text: string) => void
+  readonly #pending = new Set<PendingWait>()
+
+  /**
+   * @param report logs a warning about a call such as `waitForMessages` that is taking long, or that is interrupted by
+   *   a broker reset or stop. Each call gets at most one warning.
+   */
+  constructor(timers: Timers, report: (text: string) => void) {
+    this.#timers = timers
+    this.#report = report
+  }
+
+  /** Calls `look` until it returns a value. Rejects with WaitTimeout, by default after 10 seconds. */
+  async until<T>(look: () => T | undefined | Promise<T | undefined>, progress: Progress, options: WaitOptions = {}) {
+    let hasEnded = false
+    const poll = async (): Promise<T> => {
+      for (;;) {
+        const found = await look()
+        if (found !== undefined || hasEnded) return found as T
+        await pause(this.#timers, LOOK_AGAIN_MS)
+      }
+    }
+    // Always check the condition at least once, even if the timeout is very short.
+    const first = await look()
+    if (first !== undefined) return first as T
+    try {
+      return await this.for(poll(), progress, options, DEFAULT_TIMEOUT_MS)
+    } finally {
+      hasEnded = true
+    }
+  }
+
+  /** Resolves when a condition holds, or at the latest after `limitMs`. A timeout does not cause a rejection. */
+  async atMost(limitMs: number, holds: () => boolean): Promise<void> {
+    for (let waitedMs = 0; waitedMs < limitMs && !holds(); waitedMs += LOOK_AGAIN_MS)
+      await pause(this.#timers, LOOK_AGAIN_MS)
+  }
+
+  /**
+   * Returns the outcome of `result`, but rejects if the time limit expires or the broker stops before `result` settles.
+   */
+  for<T>(result: Promise<T>, progress: Progress, options: WaitOptions, defaultMs = Infinity): Promise<T> {
+    const { timeoutMs = defaultMs } = options
+    const describe = (when: string) => {
+      const [state, cause] = [progress()].flat()
+      return `${state}${when}${cause === undefined ? '' : `: ${cause}`}`
+    }
+    return new Promise<T>((resolve, reject) => {
+      let isReported = false
+      const wait: PendingWait = {
+        report: () => {
+          if (!isReported) this.#report(describe(''))
+          isReported = true
+        },
+        abort: () => end(reject)(new Error(describe(' at the stop of the broker'))),
+      }
+      const timeOut = () => end(reject)(new WaitTimeout(describe(` after ${timeoutMs} ms`)))
+      const timers = [this.#timers.after(timeoutMs, timeOut)]
+      if (options.timeoutMs === undefined) timers.push(this.#timers.after(REPORT_AFTER_MS, wait.report))
+      const end =
+        <Outcome>(settle: (outcome: Outcome) => void) =>
+        (outcome: Outcome) => {
+          this.#pending.delete(wait)
+          for (const timer of timers) timer.cancel()
+          settle(outcome)
+        }
+      this.#pending.add(wait)
+      result.then(end(resolve), end(reject))
+      if (!(timeoutMs >= 0))
+        end(reject)(new RangeError(`timeoutMs must be a number of milliseconds, 0 or more, got ${timeoutMs}`))
+    })
+  }
+
+  reportPending(): void {
+    for (const wait of this.#pending) wait.report()
+  }
+
+  /** Rejects all pending calls that wait for a condition, such as `waitForMessages`. */
+  abort(): void {
+    for (const wait of this.#pending) wait.abort()
+  }
+}

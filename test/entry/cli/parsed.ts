@@ -1,0 +1,28 @@
+import { createProgram } from '../../../src/entry/cli/program.ts'
+import { addTools } from '../../../src/entry/cli/tools.ts'
+
+/**
+ * This error is thrown on purpose once a command line has been parsed successfully. It keeps the command from running.
+ */
+class Accepted extends Error {
+  readonly args: Readonly<Record<string, unknown>>
+  constructor(args: Readonly<Record<string, unknown>>) {
+    super('accepted')
+    this.args = args
+  }
+}
+
+/** Returns the arguments that yargs parses from a command line, without running the command. */
+export async function parsed(line: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
+  try {
+    await createProgram(line, addTools)
+      .middleware((args) => {
+        throw new Accepted({ ...args })
+      })
+      .parseAsync()
+  } catch (error) {
+    if (error instanceof Accepted) return error.args
+    throw error
+  }
+  throw new Error('no command was run')
+}

@@ -1,0 +1,240 @@
+import t from 'tap'
+import { withContainerDefaults } from '../../../../src/entry/docker/container/defaults.ts'
+import { withVariableNames } from '../../../../src/entry/docker/container/variables.ts'
+import { resolveConfig } from '../../../../src/node/config/config.ts'
+import type { StartOptions } from '../../../../src/node/config/options.ts'
+import { parseJaas } from '../../../../src/security/jaas.ts'
+
+const VOLUME = '/var/lib/odradek'
+const KRAFT_META = 'version=1\nnode.id=1\ncluster.id=c\n'
+
+interface Situation {
+  files?: Record<string, string>
+  mounts?: string[]
+  isWritable?: boolean
+  isHidden?: boolean
+  isStartedByScript?: boolean
+  options?: StartOptions
+}
+
+/**
+ * Returns the options and the configuration with which the broker would start in a container that has these environment
+ * variables.
+ */
+function started(environment: Record<string, string>, situation: Situation = {}) {
+  const { files = {}, mounts = [], isWritable = true, isStartedByScript = false, options } = situation
+  const completed = withContainerDefaults<StartOptions>({ ...options, environment }, false, {
+    volume: VOLUME,
+    isStartedByScript,
+    files: {
+      exists: (path) => path in files,
+      isMountPoint: (path) => mounts.includes(path),
+      user: '1000:1000',
+      isWritable: () => isWritable,
+      isHidden: () => situation.isHidden ?? false,
+      list: (dir) =>
+        Object.keys(files).flatMap((path) =>
+          path.startsWith(`${dir}/`) ? path.slice(dir.length + 1).split('/', 1) : [],
+        ),
+      read(path) {
+        if (path in files) return files[path]!
+        throw new Error('there is no such file')
+      },
+    },
+  })
+  const { values, given, ofListeners } = resolveConfig(completed)
+  return { ...completed, values, given, ofListeners }
+}
+
+function addresses(environment: Record<string, string>) {
+  const { values, extraPorts } = started(environment)
+  return [values.listeners.join(), values['advertised.listeners']?.join(), extraPorts]
+}
+
+t.test('the listeners are derived from the advertised listeners', async (t) => {
+  const advertised = 'PLAINTEXT://kafka:29092,HOST://[::1]:9092'
+  t.same(addresses({ KAFKA_ADVERTISED_LISTENERS: advertised }), [
+    'PLAINTEXT://:29092,HOST://:9092',
+    advertised,
+    undefined,
+  ])
+  t.same(addresses({ KAFKA_CFG_ADVERTISED_LISTENERS: 'SSL://kafka:9093, ' }), [
+    'SSL://:9093',
+    'SSL://kafka:9093',
+    undefined,
+  ])
+  t.same(addresses({}), ['PLAINTEXT://:9092', 'PLAINTEXT://localhost:0', undefined])
+})
+
+t.test('the container listens on the advertised port as well as on 9092, unless KAFKA_LISTENERS is set', async (t) => {
+  const variables = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:29092' }
+  t.same(addresses(variables), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:29092', [29092]])
+  t.same(addresses({ ...variables, KAFKA_LISTENERS: 'PLAINTEXT://:1' }), [
+    'PLAINTEXT://:1',
+    'PLAINTEXT://kafka:29092',
+    undefined,
+  ])
+  t.equal(started(variables, { options: { port: 7000 } }).extraPorts, undefined)
+})
+
+t.test(
+  'the broker derives its listeners from KAFKA_ADVERTISED_HOST_NAME and KAFKA_PORT, as the wurstmeister/kafka image does',
+  async (t) => {
+    const host = { KAFKA_ADVERTISED_HOST_NAME: 'kafka', KAFKA_BROKER_ID: '-1' }
+    t.same(addresses({ ...host, KAFKA_PORT: 'tcp://10.0.0.1:9' }), [
+      'PLAINTEXT://:9092',
+      'PLAINTEXT://kafka:9092',
+      undefined,
+    ])
+    t.same(addresses({ ...host, KAFKA_PORT: '9094' }), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:9094', [9094]])
+    for (const [advertised, ports] of [
+      ['19094', [19094, 9094]],
+      ['9092', [9094]],
+    ] as const)
+      t.same(addresses({ ...host, KAFKA_PORT: '9094', KAFKA_ADVERTISED_PORT: advertised }), [
+        'PLAINTEXT://:9092',
+        `PLAINTEXT://kafka:${advertised}`,
+        ports,
+      ])
+    t.equal(
+      addresses({ ...host, KAFKA_ADVERTISED_PORT: '1', KAFKA_LISTENERS: 'PLAINTEXT://:2' })[1],
+      'PLAINTEXT://kafka:1',
+    )
+  },
+)
+
+t.test('a variable with Bitnami’s prefix KAFKA_CFG_ overrides the KAFKA_ variable for the same setting', async (t) => {
+  t.equal(started({ KAFKA_CFG_NUM_PARTITIONS: '3', KAFKA_NUM_PARTITIONS: '2' }).values['num.partitions'], 3)
+})
+
+t.test(
+  'if a volume is mounted at the data path of another Kafka image, the broker uses that volume, unless /var/lib/odradek already has data',
+  async (t) => {
+    const dirs = (situation: Situation, variables = {}) => started(variables, situation).values['log.dirs']
+    t.same(dirs({}), [VOLUME])
+    t.same(dirs({ mounts: ['/var/lib/kafka/data'] }), ['/var/lib/kafka/data'])
+    t.same(dirs({ mounts: ['/bitnami'] }), ['/bitnami/kafka/data'])
+    t.same(dirs({ mounts: ['/bitnami'] }, { KAFKA_LOG_DIRS: '/data' }), ['/data'])
+    t.same(dirs({ mounts: ['/bitnami'], files: { [`${VOLUME}/meta.properties`]: KRAFT_META } }), [VOLUME])
+    const { values, warnings } = started({}, { mounts: ['/kafka'], isWritable: false })
+    t.same(values['log.dirs'], [VOLUME])
+    t.match(warnings, [/may not write to the volume at \/kafka/])
+  },
+)
+
+t.test('the broker does not start empty beside a volume that has data but is not writable', async (t) => {
+  const volume = { mounts: ['/bitnami/kafka'], isWritable: false }
+  for (const name of ['meta.properties', 'node-1'])
+    t.throws(() => started({}, { ...volume, files: { [`/bitnami/kafka/data/${name}`]: KRAFT_META } }), {
+      message: /^\/bitnami\/kafka\/data has data.*chown -R 1000:1000.*user: 1001:root/,
+    })
+  t.throws(() => started({}, { ...volume, isHidden: true }), { message: /may have data/ })
+})
+
+t.test('the broker prefers a volume with data, and names the data that it does not serve', async (t) => {
+  const withData = (...dirs: string[]) => {
+    const files = Object.fromEntries(dirs.map((dir) => [`${dir}/meta.properties`, KRAFT_META]))
+    const { values, warnings = [] } = started({}, { mounts: ['/bitnami', '/tmp/kafka-logs'], files })
+    return [...values['log.dirs']!, ...warnings]
+  }
+  t.same(withData('/tmp/kafka-logs'), ['/tmp/kafka-logs'])
+  t.match(withData(VOLUME), [VOLUME, 'the volume at /bitnami is not used'])
+  for (const first of [VOLUME, '/bitnami/kafka/data'])
+    t.match(withData(first, '/tmp/kafka-logs'), [first, `both ${first} and /tmp/kafka-logs have data`])
+})
+
+t.test('a data directory that was written by a ZooKeeper-based cluster is refused', async (t) => {
+  const files = { '/var/lib/kafka/data/meta.properties': 'version=0\nbroker.id=1\n' }
+  const refusal = /^\/var\/lib\/kafka\/data holds the data of a cluster with ZooKeeper.*Mount a new volume/
+  t.throws(() => started({}, { files, mounts: ['/var/lib/kafka'] }), { message: refusal })
+  t.throws(() => started({ KAFKA_LOG_DIRS: '/new,/var/lib/kafka/data' }, { files }), { message: refusal })
+})
+
+t.test(
+  'if a volume at /kafka has data of a ZooKeeper-based cluster, the broker warns and does not use that data',
+  async (t) => {
+    const files = { '/kafka/kafka-logs-abc/meta.properties': 'version=0\nbroker.id=1\n' }
+    const { values, warnings } = started({}, { files, mounts: ['/kafka'] })
+    t.same(values['log.dirs'], ['/kafka/kafka-logs'])
+    t.match(warnings, [/^\/kafka\/kafka-logs-abc holds the data of a cluster with ZooKeeper/])
+  },
+)
+
+t.test(
+  'when a start script such as /etc/kafka/docker/run launches the broker, CLUSTER_ID is ignored if the data directory is already formatted',
+  async (t) => {
+    const files = { [`${VOLUME}/meta.properties`]: KRAFT_META }
+    const id = (situation: Situation) => started({ CLUSTER_ID: 'x' }, situation).environment?.CLUSTER_ID
+    t.same(
+      [id({ files }), id({ isStartedByScript: true }), id({ files, isStartedByScript: true })],
+      ['x', 'x', undefined],
+    )
+  },
+)
+
+t.test(
+  'the broker warns about environment variables, such as HOSTNAME_COMMAND, that work only in other Docker images',
+  async (t) => {
+    t.match(started({ KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk:2181' }).warnings, [
+      /cluster of its own.*`odradek compose FILE`/,
+    ])
+    t.same(started({ KAFKA_ZOOKEEPER_CONNECT: 'localhost:2181' }).warnings, [])
+    t.match(started({ SCHEMA_REGISTRY_HOST_NAME: 'a', HOSTNAME_COMMAND: 'id' }).warnings, [
+      /SCHEMA_REGISTRY_HOST_NAME.*--schema-registry/,
+      /^HOSTNAME_COMMAND has no effect/,
+    ])
+  },
+)
+
+t.test('an error message that mentions a config key also names the environment variable for that key', async (t) => {
+  const isKey = (word: string) => word === 'odradek.console.password'
+  t.match(withVariableNames('Set odradek.console.password.', isKey), /\n.* is KAFKA_ODRADEK_CONSOLE_PASSWORD\.$/)
+  t.equal(withVariableNames('No key.', isKey), 'No key.')
+})
+
+t.test(
+  'key stores and their passwords are read from the file locations of Confluent’s and Bitnami’s images',
+  async (t) => {
+    const tls = { KAFKA_ADVERTISED_LISTENERS: 'SSL://kafka:9093' }
+    const names = { KAFKA_SSL_KEYSTORE_FILENAME: 'a.jks', KAFKA_SSL_KEYSTORE_CREDENTIALS: 'password' }
+    const store = ({ given }: ReturnType<typeof started>) => [
+      given.get('ssl.keystore.location'),
+      given.get('ssl.keystore.password'),
+    ]
+    const files = { '/etc/kafka/secrets/password': '$(id)\r\n', '/bitnami/kafka/config/certs/kafka.keystore.jks': '' }
+    t.same(store(started({ ...tls, ...names }, { files })), ['/etc/kafka/secrets/a.jks', '$(id)'])
+    t.same(store(started({ ...tls, KAFKA_CERTIFICATE_PASSWORD: 'p' }, { files })), [Object.keys(files)[1], 'p'])
+    t.same(store(started(names)), [undefined, undefined], 'they are not read without a TLS listener')
+    t.throws(() => started({ ...tls, ...names }), { message: /^KAFKA_SSL_KEYSTORE_CREDENTIALS: .* no such file/ })
+  },
+)
+
+t.test(
+  'environment variables and key store files decide whether clients need a certificate, as in Bitnami’s image',
+  async (t) => {
+    const tls = { KAFKA_CFG_LISTENERS: 'SSL://:9093' }
+    const files = { '/bitnami/kafka/config/certs/kafka.keystore.jks': '' }
+    const clientAuth = (variables: Record<string, string>, situation?: Situation) =>
+      started({ ...tls, ...variables }, situation).values['ssl.client.auth']
+    t.equal(clientAuth({}, { files }), 'required')
+    t.equal(clientAuth({ KAFKA_TLS_CLIENT_AUTH: 'required' }), 'required')
+    t.equal(clientAuth({ KAFKA_TLS_CLIENT_AUTH: 'none' }, { files }), 'none')
+    t.equal(clientAuth({ KAFKA_CFG_SSL_CLIENT_AUTH: 'requested' }, { files }), 'requested')
+    t.equal(clientAuth({}), 'none', 'the other images keep the default of Apache Kafka')
+    const { ofListeners } = started({ ...tls, KAFKA_TLS_SSL_CLIENT_AUTH: 'required' })
+    t.equal(ofListeners.get('listener.name.ssl.ssl.client.auth'), 'required')
+  },
+)
+
+t.test(
+  'users that are defined by the variables of Bitnami’s image can log in, whatever characters their passwords contain',
+  async (t) => {
+    const variables = { KAFKA_CFG_LISTENERS: 'SASL_PLAINTEXT://:9092', KAFKA_CLIENT_USERS: 'a@x,b' }
+    const password = '"; user_c="\\'
+    const { ofListeners, scramUsers } = started({ ...variables, KAFKA_CLIENT_PASSWORDS: `one,${password}` })
+    const { options } = parseJaas(ofListeners.get('listener.name.sasl_plaintext.plain.sasl.jaas.config')!)
+    t.same(Object.fromEntries(options), { 'user_a@x': 'one', user_b: password })
+    t.same(scramUsers, { 'a@x': 'one', b: password })
+    t.throws(() => started(variables), { message: /one password for each user/ })
+  },
+)

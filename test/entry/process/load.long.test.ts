@@ -1,0 +1,78 @@
+import { existsSync, readdirSync } from 'node:fs'
+import t from 'tap'
+import { Program, ready, run } from '../../node/broker-process.ts'
+import { withoutSignals } from '../../platform.ts'
+import { batchAt, groupAt, makeDump, pathsOf, positionsOf, rangesOf, withAdmin } from '../../tools/dump/setup.ts'
+import { start } from '../../tools/instruments/setup.ts'
+import { until } from '../../until.ts'
+
+const CONTROLLER = '127.0.0.1:21393'
+const SETTINGS = {
+  'controller.quorum.voters': `1@${CONTROLLER}`,
+  'controller.listener.names': 'CONTROLLER',
+  listeners: `PLAINTEXT://127.0.0.1:0,CONTROLLER://${CONTROLLER}`,
+  'broker.heartbeat.interval.ms': '100',
+  'default.replication.factor': '2',
+}
+const LAYOUTS = {
+  'one broker': ['--port', '0'],
+  '--brokers 3': ['--port', '0', '--brokers', '3'],
+  '--processes 3': ['--processes', '3', ...Object.entries(SETTINGS).flatMap((setting) => ['-c', setting.join('=')])],
+}
+const OFFSETS = Array.from({ length: 100 }, (_, i) => 10 * (i + 1))
+const GROUPS = ['a', 'b', 'c', 'd', 'e', 'f']
+
+const path = pathsOf(t)
+const batches = OFFSETS.map((offset) => batchAt([offset], { padding: 200_000 }))
+const load = makeDump(
+  path('dump'),
+  [{ name: 'orders', configs: { 'cleanup.policy': 'compact' }, partitions: [batches, batches, batches] }],
+  { groups: GROUPS.map((groupId) => groupAt(groupId, 'orders', 500)) },
+)
+
+for (const [layout, flags] of Object.entries(LAYOUTS)) {
+  t.test(
+    `if the process is killed while --load imports a dump of topics, the next start with --load imports the whole dump (cluster layout: ${layout})`,
+    async (t) => {
+      const data = path(layout.replaceAll(/\W/g, ''))
+      const args = ['start', '-d', data, ...flags]
+      const hasFile = (end: string) =>
+        existsSync(data) && readdirSync(data, { recursive: true, encoding: 'utf8' }).some((file) => file.endsWith(end))
+      const killed = new Program({ args: [...args, '--load', load] })
+      await until(() => hasFile('00000000000000000010.log'))
+      await killed.kill()
+      t.match(await run(args), { code: 1, stderr: /interrupted while it loaded a dump/ })
+
+      const { program } = await ready(new Program({ args: [...args, '--load', load] }))
+      const servers = /^bootstrap: (\S+)/m.exec(program.stdout)![1]!
+      t.match(program.stderr, /was interrupted, and begins again.*loaded 300 records, 6 groups/s)
+      t.same(await rangesOf(servers, 'orders'), Array(3).fill('10..1001'))
+      const { stdout } = await run(['consume', 'orders', '-e', '-f', '%o\\n', '-b', servers])
+      t.same(stdout.trim().split('\n').sort(), [...OFFSETS, ...OFFSETS, ...OFFSETS].map(String).sort())
+      for (const groupId of GROUPS) t.same(await positionsOf(servers, groupId), ['orders-0@500 note'])
+      const { partitions } = (await withAdmin(servers, (admin) => admin.fetchTopicMetadata({ topics: ['orders'] })))
+        .topics[0]!
+      t.equal(
+        new Set(partitions.map(({ leader }) => leader)).size,
+        layout === 'one broker' ? 1 : 3,
+        'the leaders are spread',
+      )
+      for (const { isr, replicas } of partitions) t.same(isr.sort(), replicas.sort())
+      program.signal('SIGTERM')
+      t.equal((await program.exited).code, 0)
+    },
+  )
+}
+
+t.test(
+  'if the output files cannot be written, the dump command removes the incomplete files and exits with code 1',
+  { skip: withoutSignals },
+  async (t) => {
+    const { broker } = await start(t, {}, { load })
+    // Use a file size limit to simulate a full disk. Setting up a disk that is really full would require root.
+    const prefix = ['sh', '-c', 'ulimit -f 1000 && exec "$@"', 'sh']
+    const result = await run(['dump', '-b', broker.bootstrapServers, '-o', path('full')], { prefix })
+    t.match(result, { code: 1, stderr: /^odradek: .*10\.log cannot be written: / })
+    t.notOk(existsSync(path('full')))
+  },
+)

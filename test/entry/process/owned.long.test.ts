@@ -1,0 +1,83 @@
+import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, existsSync, openSync, readdirSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { join } from 'node:path'
+import t from 'tap'
+import { PROGRAM, Program, run } from '../../node/broker-process.ts'
+
+async function owned(...args: string[]) {
+  const program = new Program({ args: ['--owned', '--port', '0', ...args] })
+  await program.waitFor('its line', ({ stdout }) => stdout.endsWith('\n'))
+  const stop = () => {
+    program.child.stdin!.end()
+    return program.exited
+  }
+  return { program, stop, ...(JSON.parse(program.stdout) as Record<'bootstrap' | 'controls' | 'metrics', string>) }
+}
+
+t.test(
+  'with --owned, a broker prints its addresses, writes the records given with --seed, and stops when standard input closes',
+  async (t) => {
+    const dir = t.testdir({ 'seed.jsonl': '{"value":"a","partition":2}\n' })
+    const data = ['--data-dir', join(dir, 'data')]
+    const seed = ['--seed', `orders=${join(dir, 'seed.jsonl')}`]
+    const probe = createServer().listen(0, '127.0.0.1')
+    await once(probe, 'listening')
+    const port = String((probe.address() as AddressInfo).port)
+    const taken = await new Program({ args: ['--owned', '--host', '127.0.0.1', '--port', port] }).exited
+    t.equal(taken.code, 1, 'a failed start ends while standard input is open')
+    await once(probe.close(), 'close')
+
+    const first = await owned(...data, ...seed, '--controls', '0', '--metrics', port)
+    t.equal(first.metrics, `http://127.0.0.1:${port}/metrics`)
+    t.equal((await fetch(first.metrics)).status, 200)
+    t.equal((await fetch(`http://127.0.0.1:${port}/faults`)).status, 404)
+    t.equal((await fetch(`${first.controls}/faults`)).status, 200)
+    t.equal((await first.stop()).code, 0)
+
+    const second = await owned(...data, ...seed, '--topic', 'orders:6')
+    const env = { ODRADEK_BOOTSTRAP_SERVER: second.bootstrap }
+    t.equal((await run(['consume', 'orders', '-e', '-f', '%p %s;'], { env })).stdout, '2 a;')
+    await second.stop()
+    t.match(second.program.stderr, /topic orders exists and keeps its partition count of 3, not 6/)
+
+    t.match(await run(['--brokers', '3', '--port', '0', ...data]), { code: 1, stderr: /data of a single broker/ })
+    t.notOk(readdirSync(data[1]!).includes('node-1'))
+  },
+)
+
+t.test('both "odradek help produce" and "odradek produce -h" print the help text of the produce command', async (t) => {
+  for (const args of [
+    ['help', 'produce'],
+    ['produce', '-h'],
+  ])
+    t.match(await run(args), { code: 0, stdout: /--repartition/ })
+})
+
+t.test(
+  'if standard output goes to a full disk, the error is reported in one sentence',
+  { skip: !existsSync('/dev/full') && 'no /dev/full' },
+  async (t) => {
+    const full = openSync('/dev/full', 'w')
+    const { status, stderr } = spawnSync(process.execPath, [PROGRAM, 'storage', 'random-uuid'], {
+      stdio: ['ignore', full, 'pipe'],
+    })
+    closeSync(full)
+    t.equal(status, 1)
+    t.match(String(stderr), /^odradek: Standard output cannot be written: ENOSPC[^\n]*\n$/)
+  },
+)
+
+t.test(
+  'a schema file that is passed with the flag --schema appears in the schema registry whose URL the program prints at startup',
+  async (t) => {
+    const schema = ['--schema', `a/b=${join(t.testdir({ 'a.avsc': '"int"' }), 'a.avsc')}`]
+    const { program, stop } = await owned('--brokers', '2', '--schema-registry', '0', ...schema)
+    const { schemaRegistry, nodes } = JSON.parse(program.stdout)
+    t.equal(schemaRegistry, nodes[0].schemaRegistry)
+    t.same(await (await fetch(`${nodes[1].schemaRegistry}/subjects`)).json(), ['a/b'])
+    t.equal((await stop()).code, 0)
+    t.match(await run(['start', '--schema', 'a.avsc']), { code: 1, stderr: /write it as subject=file/ })
+  },
+)

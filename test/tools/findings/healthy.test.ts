@@ -1,0 +1,195 @@
+import { once } from 'node:events'
+import { createConnection } from 'node:net'
+import t, { type Test } from 'tap'
+import { startCluster } from '../../../src/entry/library/start-cluster.ts'
+import { clientRequests, seenClients } from '../../../src/tools/client/observations.ts'
+import type { FindingsOptions, TestControls } from '../../../src/tools/instruments/controls.ts'
+import { until } from '../../until.ts'
+import { clientOf, start } from '../instruments/setup.ts'
+import { connect, consume, fetched, impatient, KEEP_SESSIONS, kindsOf, producerOf, send } from './setup.ts'
+
+/** Asserts that the broker's health checks report no problems, either now or 15 minutes later. */
+async function staysHealthy(t: Test, broker: TestControls, options: FindingsOptions = {}): Promise<void> {
+  t.same(await broker.findings(options), [])
+  await broker.clock.advance('15m', KEEP_SESSIONS)
+  t.same(await broker.findings(options), [])
+}
+
+t.test(
+  "the health checks find no problem with a correctly working producer and consumer group, and the broker's client list shows which topics they use",
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: 2, users: 1 })
+    const producer = await producerOf(t, kafka)
+    for (let record = 0; record < 25; record++) await send(producer, 'orders')
+    await producer.send({ topic: 'users', acks: 0, messages: [{ value: 'x' }] })
+    await consume(t, kafka, 'orders')
+    await consume(t, kafka, 'orders')
+    await broker.waitForGroup('billing', { members: 2 })
+    await broker.waitForNoLag('billing')
+    await staysHealthy(t, broker)
+    const { items } = await seenClients(await connect(t, broker.port))
+    const { errors, writes, reads } = items.find(({ clientId }) => clientId === 'kafkajs')!
+    t.same({ errors, writes, reads }, { errors: 0, writes: ['orders', 'users'], reads: ['orders'] })
+  },
+)
+
+t.test(
+  'the health checks do not warn about a consumer that skips existing records if the ignore option lists "missed-records"',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await broker.produce('orders', ['a'])
+    await consume(t, kafka, 'orders', { fromBeginning: false })
+    await fetched(broker)
+    await staysHealthy(t, broker, { ignore: ['missed-records'] })
+  },
+)
+
+t.test(
+  'the health checks do not suspect a typo in two similar topic names if both topics were created explicitly',
+  async (t) => {
+    const { broker, kafka } = await start(t, { 'order-picked': {}, 'order-packed': {} })
+    await consume(t, kafka, 'order-packed')
+    const producer = await producerOf(t, kafka)
+    for (const topic of ['order-picked', 'audit']) await send(producer, topic)
+    await staysHealthy(t, broker)
+  },
+)
+
+t.test(
+  'the health checks find no problem when a producer writes to auto-created topics that no consumer reads',
+  async (t) => {
+    const { broker, kafka } = await start(t)
+    const producer = await producerOf(t, kafka)
+    for (const topic of ['order-picked', 'order-packed']) await send(producer, topic)
+    await staysHealthy(t, broker)
+  },
+)
+
+t.test(
+  'the health checks find no problem when several producers use the same transactional id one after another',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await consume(t, kafka, 'orders')
+    for (const end of ['commit', 'abort', 'commit'] as const) {
+      const transaction = await (await producerOf(t, kafka, { transactionalId: 'checkout' })).transaction()
+      await send(transaction, 'orders')
+      await transaction[end]()
+    }
+    await broker.waitForNoLag('billing')
+    await staysHealthy(t, broker)
+  },
+)
+
+t.test('the health checks find no problem when two groups read different topics', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 2, users: 2 })
+  await Promise.all([consume(t, kafka, 'orders'), consume(t, kafka, 'users', { groupId: 'mail' })])
+  await staysHealthy(t, broker)
+})
+
+t.test(
+  'if a consumer runs only occasionally, the health checks find no problem between its runs or when it starts again',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await broker.produce('orders', ['a'])
+    const job = await consume(t, kafka, 'orders')
+    await broker.waitForNoLag('billing')
+    await job.disconnect()
+    await broker.produce('orders', ['b'])
+    await staysHealthy(t, broker)
+    let isChecked = false
+    await consume(t, kafka, 'orders', { eachMessage: async () => void (await until(() => isChecked)) })
+    t.same(await kindsOf(broker), [])
+    isChecked = true
+  },
+)
+
+t.test(
+  'the health checks find no problem when retention deletes records that a consumer group has already read',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: { config: { 'retention.ms': 60_000 } } })
+    await broker.produce('orders', ['a', 'b', 'c'])
+    const consumer = await consume(t, kafka, 'orders')
+    await broker.waitForNoLag('billing')
+    await consumer.disconnect()
+    await staysHealthy(t, broker)
+    t.same(await broker.messages('orders'), [])
+  },
+)
+
+t.test(
+  'errors caused by injected faults are listed among the failed requests of the client, but are not reported as a problem',
+  async (t) => {
+    const { broker } = await start(t, { orders: {} })
+    const producer = await producerOf(t, impatient(broker))
+    broker.faults.error('Produce', 'MESSAGE_TOO_LARGE', { times: 5 })
+    for (let times = 0; times < 5; times++) await t.rejects(send(producer, 'orders'))
+    await staysHealthy(t, broker)
+    const { items } = await clientRequests(await connect(t, broker.port), 'shop')
+    t.match(items[0]!.failures[0], { api: 'Produce', error: 'MESSAGE_TOO_LARGE', topic: 'orders' })
+  },
+)
+
+t.test('a producer that splits its oversized batches and then succeeds is not reported', async (t) => {
+  const { broker } = await start(t, { orders: { config: { 'max.message.bytes': 1000 } } })
+  const producer = await producerOf(t, impatient(broker))
+  for (const bytes of [8000, 4000, 2000, 1000])
+    await t.rejects(send(producer, 'orders', { value: Buffer.alloc(bytes) }))
+  await send(producer, 'orders', { value: Buffer.alloc(500) })
+  await staysHealthy(t, broker)
+})
+
+t.test('a liveness probe that only opens and closes connections to a TLS port is not reported', async (t) => {
+  const { broker } = await start(t, {}, { tls: true })
+  for (let times = 0; times < 5; times++) await once(createConnection(broker.port, '127.0.0.1').end().resume(), 'close')
+  await staysHealthy(t, broker)
+})
+
+t.test('no problems are reported after a rolling restart of a cluster with a running application', async (t) => {
+  const cluster = await startCluster({ topics: { orders: 3 } })
+  const kafka = clientOf(cluster)
+  t.teardown(() => cluster.stop())
+  const [producer] = await Promise.all([producerOf(t, kafka), consume(t, kafka, 'orders')])
+  for (const id of [1, 2, 3]) {
+    await cluster.node(id).stop()
+    t.same(await kindsOf(cluster), ['broker-down'])
+    await cluster.node(id).start()
+    await send(producer, 'orders')
+  }
+  await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })
+  const client = await connect(t, cluster.node(1).port)
+  await until(async () =>
+    (await client.topics(null)).every(({ partitions }) => partitions.every(({ isrNodes }) => isrNodes.length === 3)),
+  )
+  await staysHealthy(t, cluster)
+})
+
+t.test(
+  'the health checks find no problem when a new consumer group skips old records by starting at the end of a topic',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await broker.produce('orders', [{ value: 'a', timestamp: Date.now() - 2 * 3_600_000 }, 'b'])
+    await consume(t, kafka, 'orders', { fromBeginning: false })
+    await fetched(broker)
+    t.same(await kindsOf(broker), [])
+  },
+)
+
+t.test(
+  'a group is not reported as stuck if it lags only by a transaction marker and a record that has just arrived',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    const producer = kafka.producer({ transactionalId: 'checkout' })
+    t.teardown(() => producer.disconnect())
+    await producer.connect()
+    const transaction = await producer.transaction()
+    await transaction.send({ topic: 'orders', messages: [{ value: 'a' }] })
+    await transaction.commit()
+    const consumer = await consume(t, kafka, 'orders')
+    await broker.waitForNoLag('billing')
+    consumer.pause([{ topic: 'orders' }])
+    await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
+    await broker.clock.advance('1h', KEEP_SESSIONS)
+    await broker.produce('orders', [{ value: 'b', timestamp: 1 }])
+    t.same(await kindsOf(broker), [])
+  },
+)

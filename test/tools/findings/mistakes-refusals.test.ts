@@ -1,0 +1,128 @@
+import t, { type Test } from 'tap'
+import type { TestControls } from '../../../src/tools/instruments/controls.ts'
+import { STANDARD_AUTHORIZER } from '../../api/authorization.ts'
+import { runCommand } from '../../entry/cli/command.ts'
+import { start } from '../instruments/setup.ts'
+import { impatient, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send } from './setup.ts'
+
+/**
+ * Runs `attempt` five times, expecting it to fail each time. Then advances the clock by 15 minutes, and returns the one
+ * problem that the broker's health checks report.
+ */
+async function afterFailures(t: Test, broker: TestControls, attempt: () => Promise<unknown>) {
+  for (let times = 0; times < 5; times++) await t.rejects(attempt())
+  await broker.clock.advance('15m', KEEP_SESSIONS)
+  const finding = await onlyFinding(t, broker)
+  t.match(finding, { kind: 'client-refused', severity: 'error' })
+  return finding
+}
+
+t.test(
+  'repeated logins with a wrong password show up in the health checks and in timeout errors of waitForMessages(), until the client uses the right password',
+  async (t) => {
+    const config = { 'connection.failed.authentication.delay.ms': 0 }
+    const { broker } = await start(t, { orders: {} }, { sasl: { users: { alice: 'secret' } }, config })
+    const login = (password: string) =>
+      producerOf(t, impatient(broker, { sasl: { mechanism: 'scram-sha-256', username: 'alice', password } }))
+    t.match(await afterFailures(t, broker, () => login('wrong')), {
+      summary: /^Client shop keeps failing to log in at listener \w+: SASL_AUTHENTICATION_FAILED\.$/,
+      evidence: [/refused 5 connections/, /invalid credentials with SASL mechanism SCRAM-SHA-256\.$/],
+    })
+    const [message, briefly] = [/the login of client shop was refused \(Authentication failed/, { timeoutMs: 1 }]
+    await t.rejects(broker.waitForMessages('orders', 1, briefly), { message })
+    await t.rejects(broker.waitForGroup('billing', briefly), { message })
+    await t.rejects(broker.waitForNoLag('billing', briefly), { message })
+    await send(await login('secret'), 'orders')
+    t.same(await kindsOf(broker), [])
+    await t.rejects(broker.waitForMessages('orders', 2, briefly), { message: /of 2 records after 1 ms$/ })
+  },
+)
+
+t.test(
+  'a client that sends plain text to a TLS port is reported, and the report identifies the client by its host',
+  async (t) => {
+    const { broker } = await start(t, { orders: {} }, { tls: true })
+    const finding = await afterFailures(t, broker, () => producerOf(t, impatient(broker)))
+    t.match(finding, { summary: /^A client on \S+ keeps failing .*TLS_HANDSHAKE_FAILED/, advice: /uses TLS/ })
+  },
+)
+
+t.test('a client that uses TLS at a port without TLS is reported', async (t) => {
+  const { broker } = await start(t)
+  const finding = await afterFailures(t, broker, () => producerOf(t, impatient(broker, { ssl: true })))
+  t.match(finding, { advice: /security.protocol match the listener/ })
+})
+
+t.test(
+  'the health checks report a producer that the ACLs deny, and name its principal, until an ACL allows the producer to write',
+  async (t) => {
+    const config = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'allow.everyone.if.no.acl.found': true }
+    const { broker } = await start(t, { orders: {} }, { config })
+    const allow = (user: string) =>
+      runCommand([
+        'acls',
+        'add',
+        '-b',
+        broker.bootstrapServers,
+        '--allow-principal',
+        user,
+        '--operation',
+        'All',
+        '--topic',
+        'orders',
+      ])
+    await allow('User:other')
+    const producer = await producerOf(t, impatient(broker))
+    t.match(await afterFailures(t, broker, () => send(producer, 'orders')), {
+      summary: 'Client shop keeps getting TOPIC_AUTHORIZATION_FAILED for topic orders.',
+      evidence: [/refused/, "The client's user is User:ANONYMOUS."],
+      advice: /odradek acls add/,
+    })
+    await allow('User:ANONYMOUS')
+    await send(producer, 'orders')
+    t.same(await kindsOf(broker), [])
+  },
+)
+
+t.test(
+  'the health checks report a producer that keeps sending oversized records to one topic, even if its writes to another topic succeed in between',
+  async (t) => {
+    const { broker } = await start(t, { orders: {}, users: {} })
+    const producer = await producerOf(t, impatient(broker))
+    const finding = await afterFailures(t, broker, async () => {
+      await send(producer, 'users')
+      await send(producer, 'orders', { value: Buffer.alloc(1_200_000) })
+    })
+    t.match(finding, { summary: /MESSAGE_TOO_LARGE for topic orders/, advice: /max.message.bytes/ })
+  },
+)
+
+t.test(
+  'the health checks report a producer that keeps sending records without a key to a compacted topic',
+  async (t) => {
+    const { broker } = await start(t, { prices: { config: { 'cleanup.policy': 'compact' } } })
+    const producer = await producerOf(t, impatient(broker))
+    const finding = await afterFailures(t, broker, () => send(producer, 'prices'))
+    t.match(finding, {
+      topic: 'prices',
+      evidence: [/refused 5 Produce requests/, /key/],
+      advice: /compacted topic.* needs a key/,
+    })
+  },
+)
+
+t.test(
+  'the health checks report producers that share a transactional id and keep fencing each other, even though some of their writes succeed',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    const begin = async () => (await producerOf(t, kafka, { transactionalId: 'checkout' })).transaction()
+    let older = await begin()
+    const finding = await afterFailures(t, broker, async () => {
+      const fenced = older
+      older = await begin()
+      await send(older, 'orders')
+      await send(fenced, 'orders')
+    })
+    t.match(finding, { transactionalId: 'checkout', advice: /its own transactional.id/ })
+  },
+)
