@@ -20,7 +20,7 @@ export async function compile(folders = FOLDERS) {
 }
 
 /**
- * Compiles the text of a source file. The simulator calls this for the files in which it inserts a bug.
+ * Compiles the text of a source file. `npm run planted-bugs` calls this for the files in which it inserts a bug.
  * @public
  */
 export async function toJavaScript(text, source) {

@@ -1,11 +1,21 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { mutated } from '../sim/mutation-run.ts'
-import { PLANTED_BUGS } from './bugs.ts'
+import { parseOptions } from '../sim/options.ts'
+import { KNOWN_BUGS } from './bugs.ts'
+import { patched, verdictOf } from './known-run.ts'
 
 t.test('each bug of npm run planted-bugs can still be inserted, and the tests that it names exist', async (t) => {
-  for (const bug of PLANTED_BUGS) {
-    t.doesNotThrow(() => mutated(bug.file, [bug]), bug.name)
-    for (const path of bug.tests) t.ok(existsSync(path), path)
+  t.equal(new Set(KNOWN_BUGS.map(({ name }) => name)).size, KNOWN_BUGS.length)
+  for (const bug of KNOWN_BUGS) {
+    for (const { file } of bug.patches) t.doesNotThrow(() => patched(file, readFileSync(file, 'utf8'), bug), bug.name)
+    for (const path of bug.tests ?? []) t.ok(existsSync(path), path)
+    t.doesNotThrow(() => parseOptions(bug.simulatorFlags ?? [], 1), bug.name)
   }
+})
+
+t.test('a mutation test does not count a bug as detected just because a simulator worker crashed', async (t) => {
+  const crash = { seed: 1, violation: { kind: 'crash', message: 'the worker exited with code 1' } }
+  const loss = { seed: 2, violation: { kind: 'a record changed', message: 'offset 7' } }
+  t.match(verdictOf([crash], 1), { isFound: false, text: /^NOT found .* exited with code 1$/ })
+  t.match(verdictOf([crash, loss], 2), { isFound: true, text: /by seed 2: a record changed/ })
 })

@@ -1,125 +1,747 @@
-/** A bug that is inserted on purpose, to check that a test fails. */
-export interface PlantedBug {
+/** A bug that is inserted on purpose, to check that a test or the simulator fails. */
+export interface KnownBug {
   readonly name: string
-  readonly file: string
-  /** The text to replace. It must occur exactly once in the file. */
-  readonly find: string
-  readonly replace: string
-  /** The test files and folders that are expected to catch the bug. */
-  readonly tests: readonly string[]
+  /** The rule that the bug breaks. */
+  readonly breaks?: string
+  /** The test files and folders that must catch the bug. If there are none, the simulator must. */
+  readonly tests?: readonly string[]
+  /** The flags with which `npm run sim` finds the bug. */
+  readonly simulatorFlags?: readonly string[]
+  /** The text replacements that insert the bug. Each `find` must occur exactly once in its file. */
+  readonly patches: readonly { readonly file: string; readonly find: string; readonly replace: string }[]
 }
 
-export const PLANTED_BUGS: readonly PlantedBug[] = [
+export const KNOWN_BUGS: readonly KnownBug[] = [
+  {
+    name: 'lock-ignores-other-hosts',
+    breaks: 'a log directory is used by only one process, even if another one has a different host name',
+    patches: [
+      { file: 'src/testing/memory-disk.ts', find: 'if (holder !== undefined) {', replace: 'if (holder === host) {' },
+    ],
+  },
+  {
+    name: 'unopened-directory-forgotten',
+    breaks:
+      'replicas in a log directory that cannot be opened stay offline, and are not created anew in another directory',
+    patches: [
+      {
+        file: 'src/log/log-dirs.ts',
+        find: 'this.#dirs.push({ path: dirPath, isOnline: false, failure: this.#failure })',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'empty-replica-leads',
+    breaks: 'a replica whose log directory is missing does not become leader with an empty log',
+    patches: [
+      {
+        file: 'src/replica/replica-directory.ts',
+        find: 'return isNamed && !hasSource ? ABSENT.LOST : undefined',
+        replace: 'return isNamed && hasSource ? undefined : undefined',
+      },
+      // This second patch disables the controller's own check for lost log directories. That check would hide the bug
+      // that the first patch inserts.
+      {
+        file: 'src/controller/assign-replicas.ts',
+        find: 'return isOldLog(partition, broker, directory) ?',
+        replace: 'return isOldLog(partition, broker, directory) && false ?',
+      },
+    ],
+  },
+  {
+    name: 'renamed-before-synced',
+    breaks: 'leader-epoch-checkpoint is synced before it replaces the old file, and recovery restores missing epochs',
+    patches: [
+      {
+        file: 'src/log/leader-epochs.ts',
+        find: 'await replaceFileAsync(this.#disk, () => this.#path, text, replaces)',
+        replace: 'if (replaces()) this.#disk.replaceFile(this.#path, text)',
+      },
+      {
+        file: 'src/log/loader.ts',
+        find: 'if (!lacksEpochs(this.#epochs, this.#segments, { from: logStartOffset, to: unread })) return',
+        replace: 'if (problem === undefined) return',
+      },
+    ],
+  },
+  {
+    name: 'topic-id-not-synced',
+    breaks: 'a log still has its topic id after a power loss',
+    patches: [{ file: 'src/log/topic-id-file.ts', find: 'this.#unsynced = true', replace: 'this.#unsynced = false' }],
+  },
+  {
+    name: 'acks-all-at-append',
+    breaks: 'acks=all is acknowledged only when the high watermark has reached the end of the appended records',
+    patches: [
+      {
+        file: 'src/replica/leader-state.ts',
+        find: 'if (this.#remotes.size > 0) end = this.#replicatedEnd(end)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'truncate-to-high-watermark',
+    breaks: 'a follower truncates by leader epoch, not to its high watermark (KIP-101)',
+    patches: [
+      {
+        file: 'src/replica/follow/follower.ts',
+        find: 'if (log.latestEpoch >= 0 || log.highWatermark >= log.logEndOffset) return NONE',
+        replace: 'if (log.highWatermark >= log.logEndOffset) return NONE',
+      },
+    ],
+  },
+  {
+    name: 'no-truncation-by-epoch',
+    breaks: 'a follower removes the records of an epoch that are beyond the end of this epoch on its leader (KIP-101)',
+    patches: [
+      {
+        file: 'src/replica/follow/follower.ts',
+        find: "return { kind: 'cut', to: Math.min(leader.endOffset, own.endOffset, log.logEndOffset) }",
+        replace: "return { kind: 'cut', to: Math.min(own.endOffset, log.logEndOffset) }",
+      },
+    ],
+  },
+  {
+    name: 'expand-without-epoch-start',
+    breaks: 'a replica that joins the ISR has all records committed by earlier leaders',
+    patches: [
+      {
+        file: 'src/replica/isr/isr.ts',
+        find: 'remote.logEndOffset >= highWatermark && remote.logEndOffset >= epochStartOffset',
+        replace: 'remote.logEndOffset >= 0',
+      },
+    ],
+  },
+  {
+    name: 'high-watermark-of-the-old-isr',
+    breaks: 'the high watermark waits for replicas that the controller may have added to the ISR (KIP-497)',
+    patches: [
+      {
+        file: 'src/replica/leader-state.ts',
+        find: "return this.#proposal?.kind === 'expand' ? this.#proposal.isr : this.#partition.isr",
+        replace: 'return this.#partition.isr',
+      },
+      {
+        file: 'src/replica/leader-state.ts',
+        find: '(remote.isCaughtUp(leaderEnd, nowMs, maxLagMs) && this.#isEligible(remote))',
+        replace: 'false',
+      },
+    ],
+  },
+  {
+    name: 'shrunk-isr-counts-at-once',
+    breaks:
+      'the high watermark waits for a replica that should leave the ISR until the controller has confirmed it (KIP-497)',
+    patches: [
+      {
+        file: 'src/replica/leader-state.ts',
+        find: "return this.#proposal?.kind === 'expand' ? this.#proposal.isr : this.#partition.isr",
+        replace: 'return this.#proposal?.isr ?? this.#partition.isr',
+      },
+    ],
+  },
+  {
+    name: 'elects-outside-the-isr',
+    breaks: 'a leader is elected from the ISR, or from the eligible leader replicas (KIP-966)',
+    patches: [
+      {
+        file: 'src/controller/partition-change.ts',
+        find: 'return this.isr.includes(id) || (this.#request.elrEnabled && this.isr.length === 0 && this.elr.includes(id))',
+        replace: 'return true',
+      },
+    ],
+  },
+  {
+    name: 'expand-without-broker-epoch',
+    breaks: 'a fetch with an old broker epoch does not bring a restarted broker into the ISR (KIP-903)',
+    patches: [
+      {
+        file: 'src/replica/leader-state.ts',
+        find: 'return isActive(brokerId) && (brokerEpoch === -1 || brokerEpoch === brokerEpochOf(brokerId))',
+        replace: 'void brokerEpoch, brokerEpochOf\n    return isActive(brokerId)',
+      },
+      {
+        file: 'src/controller/alter-partition.ts',
+        find: '(brokerEpoch === -1n || BigInt(image.cluster.brokers.get(brokerId)!.epoch) === brokerEpoch)',
+        replace: 'brokerEpoch >= -1n',
+      },
+      {
+        file: 'src/replica/serve/fetch-read.ts',
+        find: 'return replicaEpoch >= 0 && broker !== undefined && !broker.fenced && replicaEpoch < broker.epoch',
+        replace: 'return broker !== undefined && replicaEpoch > Number.MAX_SAFE_INTEGER',
+      },
+    ],
+  },
+  {
+    name: 'lost-data-counts',
+    breaks: 'after an unclean shutdown a broker is not an eligible leader replica (KIP-966)',
+    patches: [
+      {
+        file: 'src/controller/broker-registration.ts',
+        find: "clean || !elr ? 'LEAVES' : 'LOST_DATA'",
+        replace: "clean || !elr ? 'LEAVES' : 'LEAVES'",
+      },
+    ],
+  },
+  {
+    name: 'consumers-see-everything',
+    breaks: 'consumers read only up to the high watermark',
+    patches: [
+      {
+        file: 'src/replica/serve/fetch-read.ts',
+        find: 'request.isolationLevel === READ_COMMITTED ? partition.lastStableOffset : partition.highWatermark',
+        replace: 'request.isolationLevel === READ_COMMITTED ? partition.lastStableOffset : partition.writtenEnd',
+      },
+    ],
+  },
+  {
+    name: 'any-leader-epoch',
+    breaks: 'a request with another leader epoch is rejected (KIP-320)',
+    patches: [
+      {
+        file: 'src/replica/partition.ts',
+        find: 'if (currentLeaderEpoch < 0 || currentLeaderEpoch === this.#leaderEpoch) return ErrorCode.NONE',
+        replace: 'if (currentLeaderEpoch < 2 ** 31) return ErrorCode.NONE',
+      },
+    ],
+  },
+  {
+    name: 'no-duplicates-known',
+    breaks: 'a batch that an idempotent producer sends again is not appended twice (KIP-98)',
+    patches: [
+      {
+        file: 'src/log/producers/producer-state.ts',
+        find: '?.findDuplicate(batch.producerEpoch, batch.baseSequence, batch.lastSequence)',
+        replace: '?.findDuplicate(-7, batch.baseSequence, batch.lastSequence)',
+      },
+      {
+        file: 'src/log/producers/producer-state.ts',
+        find: "if (origin === 'client') checkSequence(entry, batch)",
+        replace: '',
+      },
+    ],
+  },
+  {
+    name: 'latest-before-it-is-known',
+    breaks: 'a new leader returns no latest offset before it has committed a record of its epoch (KIP-207)',
+    patches: [
+      {
+        file: 'src/replica/partition.ts',
+        find: 'return this.#epochStartOffset <= this.highWatermark',
+        replace: 'return this.#epochStartOffset >= 0',
+      },
+    ],
+  },
+  {
+    name: 'two-votes-an-epoch',
+    breaks: 'a voter grants one vote per epoch',
+    patches: [
+      {
+        file: 'src/raft/unattached.ts',
+        find: 'if (this.votedKey !== undefined) return matchesKey(this.votedKey, candidate)',
+        replace: 'void matchesKey, candidate',
+      },
+      {
+        file: 'src/raft/prospective.ts',
+        find: 'if (this.votedKey !== undefined) return matchesKey(this.votedKey, candidate)',
+        replace: 'void matchesKey, candidate',
+      },
+    ],
+  },
+  {
+    name: 'vote-forgotten-at-restart',
+    breaks: 'a voter remembers its vote after a restart (scenario F14)',
+    patches: [
+      {
+        file: 'src/quorum/quorum-state-store.ts',
+        find: 'votedId === NO_NODE ? undefined : { id: votedId, directoryId: votedDirectoryId }',
+        replace:
+          'votedId === NO_NODE || votedDirectoryId.length > 0 ? undefined : { id: votedId, directoryId: votedDirectoryId }',
+      },
+    ],
+  },
+  {
+    name: 'votes-for-shorter-logs',
+    breaks: 'a voter votes only for a candidate whose log is at least as complete as its own (scenario F15)',
+    patches: [
+      {
+        file: 'src/raft/log-match.ts',
+        find: 'return epoch > log.lastEpoch || (epoch === log.lastEpoch && endOffset >= log.endOffset)',
+        replace: 'return epoch + endOffset + log.endOffset >= 0',
+      },
+    ],
+  },
+  {
+    name: 'quorum-commits-alone',
+    breaks: 'a record of the metadata log is committed only when a majority of the voters has it',
+    patches: [
+      {
+        file: 'src/raft/leader.ts',
+        find: 'const highWatermark = majorityOffset(endOffsets)',
+        replace: 'void majorityOffset\n    const highWatermark = Math.max(...endOffsets)',
+      },
+    ],
+  },
+  {
+    name: 'quorum-commits-former-epochs',
+    breaks: 'a leader of the quorum commits records of earlier epochs only together with one of its own epoch',
+    patches: [
+      {
+        file: 'src/raft/leader.ts',
+        find: 'highWatermark <= this.highWatermark || highWatermark <= this.epochStartOffset',
+        replace: 'highWatermark <= this.highWatermark || highWatermark <= 0',
+      },
+    ],
+  },
+  {
+    name: 'quorum-does-not-truncate',
+    breaks: 'a follower of the quorum truncates records that its leader does not have',
+    patches: [
+      {
+        file: 'src/raft/log-match.ts',
+        find: 'return own.epoch === epoch ? Math.min(own.endOffset, endOffset) : own.endOffset',
+        replace: 'return own.epoch === epoch ? own.endOffset : log.endOffset',
+      },
+    ],
+  },
+  {
+    name: 'quorum-lost-disk-votes',
+    breaks: 'a voter that lost its disk has no vote until it is added again (KIP-853)',
+    patches: [
+      {
+        file: 'src/raft/voters.ts',
+        find: 'known.id === key.id && (known.directoryId === ZERO_UUID || known.directoryId === key.directoryId)',
+        replace: 'known.id === key.id && known.directoryId !== undefined',
+      },
+    ],
+  },
+  {
+    name: 'quorum-removed-leader-counts',
+    breaks: 'a leader that is removing itself from the voters does not count for the majority (KIP-853)',
+    patches: [
+      {
+        file: 'src/raft/leader.ts',
+        find: 'if (isVoter(this.#voters, quorum.local)) endOffsets.push(quorum.log.syncedOffset)',
+        replace: 'endOffsets.push(quorum.log.syncedOffset)',
+      },
+    ],
+  },
+  {
+    name: 'follower-serves-uncommitted',
+    breaks: 'a consumer reads only committed records from a follower, too (KIP-392)',
+    patches: [
+      {
+        file: 'src/replica/serve/fetch-read.ts',
+        find: '? partition.lastStableOffset : partition.highWatermark',
+        replace:
+          '? partition.lastStableOffset : partition.isLeader ? partition.highWatermark : partition.log.logEndOffset',
+      },
+    ],
+  },
+  {
+    name: 'open-transactions-are-read',
+    breaks: 'read_committed consumers get no records above the last stable offset',
+    simulatorFlags: ['--transactions'],
+    patches: [
+      {
+        file: 'src/log/log-state.ts',
+        find: 'if (unstable === undefined || unstable >= highWatermark) return highWatermark',
+        replace: 'if (unstable !== Number.NaN) return highWatermark',
+      },
+    ],
+  },
+  {
+    name: 'long-aborted-transactions-forgotten',
+    breaks: 'the response lists aborted transactions that began before the fetch offset, too',
+    simulatorFlags: ['--transactions'],
+    patches: [
+      {
+        file: 'src/log/read/log-read.ts',
+        find: 'if (lastOffset >= fetchOffset &&',
+        replace: 'if (firstOffset >= fetchOffset &&',
+      },
+    ],
+  },
+  {
+    name: 'offsets-of-aborted-transactions',
+    breaks: 'offsets that a group commits in a transaction are dropped if it is aborted',
+    simulatorFlags: ['--transactions'],
+    patches: [
+      {
+        file: 'src/coordinator/group/offsets/offset-store.ts',
+        find: 'if (committed && (',
+        replace: 'if ((committed || true) && (',
+      },
+    ],
+  },
+  {
+    name: 'revoking-partition-free',
+    breaks: 'a member owns a partition until it confirms that it has given it up',
+    simulatorFlags: ['--groups'],
+    patches: [
+      {
+        file: 'src/coordinator/group/consumer/member-index.ts',
+        find: 'this.#owned.count(revoking, change)',
+        replace: 'void revoking',
+      },
+    ],
+  },
+  {
+    name: 'loaded-members-never-expire',
+    breaks: 'a new coordinator starts the sessions of the members that it has loaded',
+    simulatorFlags: ['--groups'],
+    patches: [
+      {
+        file: 'src/coordinator/group/consumer/consumer-group.ts',
+        find: 'renewSession(shard, this.groupId, member)',
+        replace: 'void member',
+      },
+    ],
+  },
+  {
+    name: 'share-snapshot-drops-states',
+    breaks: 'a snapshot of a share partition has the states of all earlier updates',
+    simulatorFlags: ['--groups'],
+    patches: [
+      {
+        file: 'src/coordinator/share/operations.ts',
+        find: 'stateBatches: applyBatches(value.stateBatches,',
+        replace: 'stateBatches: applyBatches([],',
+      },
+    ],
+  },
+  {
+    name: 'share-leader-ignores-states',
+    breaks: 'the next leader of a share partition does not deliver the records that were accepted',
+    simulatorFlags: ['--groups'],
+    patches: [
+      {
+        file: 'src/replica/share/share-partition.ts',
+        find: '(startOffset, stored.stateBatches)',
+        replace: '(startOffset, [])',
+      },
+    ],
+  },
+  {
+    name: 'share-start-passes-locks',
+    breaks: 'the start offset of a share partition passes only records that are finished',
+    simulatorFlags: ['--groups'],
+    patches: [
+      {
+        file: 'src/replica/share/in-flight.ts',
+        find: '=> !isDone(deliveryState))',
+        replace: '=> deliveryState === AVAILABLE)',
+      },
+    ],
+  },
+  {
+    name: 'active-task-assigned',
+    breaks: 'a member gets an active task only when no other member has it',
+    simulatorFlags: ['--groups'],
+    patches: [
+      {
+        file: 'src/coordinator/group/streams/reconcile.ts',
+        find: 'index.isActive(id, partition)) return false',
+        replace: 'index.isActive(id, partition)) return true',
+      },
+    ],
+  },
+  {
+    name: 'transactions-never-time-out',
+    breaks: 'the coordinator aborts transactions that are open for longer than their timeout',
+    simulatorFlags: ['--transactions'],
+    patches: [
+      {
+        file: 'src/coordinator/transaction/transaction-shard.ts',
+        find: 'if (isTimedOut(transaction, nowMs)) this.#env.abort(transaction.transactionalId)',
+        replace: '{}',
+      },
+    ],
+  },
+  {
+    name: 'fenced-producers-end-transactions',
+    breaks: 'a producer whose transactional id another one has got cannot end the transaction of that one',
+    simulatorFlags: ['--transactions'],
+    patches: [
+      {
+        file: 'src/coordinator/transaction/end-transaction.ts',
+        find: 'if (transaction.producerEpoch !== request.producerEpoch) return refused(ErrorCode.PRODUCER_FENCED)\n  if (isChanging)',
+        replace: 'if (isChanging)',
+      },
+      {
+        file: 'src/coordinator/transaction/end-transaction.ts',
+        find: 'if (transaction.producerEpoch !== request.producerEpoch) return refused(ErrorCode.PRODUCER_FENCED)\n  // ',
+        replace: '// ',
+      },
+    ],
+  },
+  {
+    name: 'markers-end-with-their-coordinator',
+    breaks: 'a new coordinator writes the markers that the former one has left out',
+    simulatorFlags: ['--transactions'],
+    patches: [
+      {
+        file: 'src/coordinator/transaction/transaction-shard.ts',
+        find: 'const { config } = this.#env\n    this.#confirm()',
+        replace: 'const { config } = this.#env\n    this.#prepared.clear()\n    this.#confirm()',
+      },
+    ],
+  },
+  {
+    name: 'expired-too-early',
+    breaks: 'retention keeps a record for retention.ms',
+    simulatorFlags: ['--cleanup'],
+    patches: [
+      { file: 'src/log/retention.ts', find: 'largestTimestampMs) > limit', replace: 'largestTimestampMs) > 5000' },
+    ],
+  },
+  {
+    name: 'missed-deletions-ignored',
+    breaks: 'a follower that missed tombstones or markers copies the log anew',
+    simulatorFlags: ['--cleanup'],
+    patches: [
+      { file: 'src/replica/serve/missed-deletions.ts', find: 'return hasGaps(', replace: 'return false && hasGaps(' },
+    ],
+  },
+  {
+    name: 'truncation-leaves-hole',
+    breaks: 'a follower that crashes while it empties its log does not join the ISR with a hole',
+    simulatorFlags: ['--disk-crashes'],
+    patches: [
+      {
+        file: 'src/log/log-truncator.ts',
+        find: 'const newestFirst = segments.toReversed()',
+        replace: 'const newestFirst = [...segments]',
+      },
+      // The patch above plants the bug: a crash can leave an offset gap in the log. Log recovery would detect the gap
+      // and hide the bug from the simulator. So this patch makes recovery overlook gaps below the recovery point.
+      {
+        file: 'src/log/loader.ts',
+        find: 'else gaps.found(',
+        replace: 'else if (segment.isRecovered) gaps.found(',
+      },
+    ],
+  },
+  {
+    name: 'compaction-checkpoint-before-names',
+    breaks: 'the names of compacted segments are synced before a checkpoint calls them compacted',
+    simulatorFlags: ['--cleanup'],
+    patches: [
+      {
+        file: 'src/log/cleaner/compaction.ts',
+        find: 'await this.#flusher.flushNames()\n    reader.ensureUnchanged()\n    this.#log.compactedTo',
+        replace: 'reader.ensureUnchanged()\n    this.#log.compactedTo',
+      },
+    ],
+  },
+  {
+    name: 'newest-record-removed',
+    breaks: 'compaction keeps the newest record of each key',
+    simulatorFlags: ['--cleanup'],
+    patches: [
+      {
+        file: 'src/log/cleaner/batch-filter.ts',
+        find: 'offset >= keys.get(bytes, start, end)',
+        replace: 'offset > keys.get(bytes, start, end)',
+      },
+    ],
+  },
+  {
+    name: 'compacted-segment-not-synced',
+    breaks: 'a compacted segment is synced before it replaces others',
+    simulatorFlags: ['--crash-points'],
+    patches: [{ file: 'src/log/cleaner/compaction.ts', find: 'await target.flush(true)', replace: '' }],
+  },
+  {
+    name: 'replaced-before-renamed',
+    breaks: 'segments are removed only when the compacted one has its .swap name, with which a start completes it',
+    simulatorFlags: ['--crash-points'],
+    patches: [{ file: 'src/log/log-truncator.ts', find: 'compacted.renameTo(SWAP_SUFFIX)\n', replace: '\n' }],
+  },
+  {
+    name: 'records-not-synced',
+    breaks: 'a flush syncs the records',
+    simulatorFlags: ['--crash-points'],
+    patches: [
+      {
+        file: 'src/log/segment.ts',
+        find: 'if (bytes > this.flushedBytes) files.push(',
+        replace: 'if (bytes < this.flushedBytes) files.push(',
+      },
+    ],
+  },
   {
     name: 'expired-token-accepted',
-    file: 'src/security/oauth/signed.ts',
-    find: 'clockTolerance: skewSeconds,',
-    replace: 'clockTolerance: skewSeconds * 1000,',
     tests: ['test/security/oauth.test.ts'],
+    patches: [
+      {
+        file: 'src/security/oauth/signed.ts',
+        find: 'clockTolerance: skewSeconds,',
+        replace: 'clockTolerance: skewSeconds * 1000,',
+      },
+    ],
   },
   {
     name: 'advancing-group-called-stuck',
-    file: 'src/tools/findings/checks/stuck-groups.ts',
-    find: '.filter(([key]) => current.has(key))',
-    replace: '',
     tests: ['test/tools/findings'],
+    patches: [
+      { file: 'src/tools/findings/checks/stuck-groups.ts', find: '.filter(([key]) => current.has(key))', replace: '' },
+    ],
   },
   {
     name: 'member-waits-for-own-partition',
-    file: 'src/coordinator/group/consumer/reconcile.ts',
-    find: ' || owns(current.revoking, topicId, partition)',
-    replace: '',
     tests: ['test/api/68-consumer-group-heartbeat.test.ts', 'test/coordinator/group'],
+    patches: [
+      {
+        file: 'src/coordinator/group/consumer/reconcile.ts',
+        find: ' || owns(current.revoking, topicId, partition)',
+        replace: '',
+      },
+    ],
   },
   {
     name: 'second-revocation-keeps-epoch',
-    file: 'src/coordinator/group/streams/reconcile.ts',
-    find: 'state === UNREVOKED ? previousEpoch + 1 : previousEpoch',
-    replace: 'previousEpoch',
     tests: ['test/api/88-streams-group-heartbeat.test.ts', 'test/coordinator/group'],
+    patches: [
+      {
+        file: 'src/coordinator/group/streams/reconcile.ts',
+        find: 'state === UNREVOKED ? previousEpoch + 1 : previousEpoch',
+        replace: 'previousEpoch',
+      },
+    ],
   },
   {
     name: 'changed-topology-accepted',
-    file: 'src/coordinator/group/streams/admission.ts',
-    find: 'sent.epoch < stored.epoch ||',
-    replace: 'sent.epoch <= stored.epoch ||',
     tests: ['test/api/88-streams-group-heartbeat.test.ts', 'test/coordinator/group'],
+    patches: [
+      {
+        file: 'src/coordinator/group/streams/admission.ts',
+        find: 'sent.epoch < stored.epoch ||',
+        replace: 'sent.epoch <= stored.epoch ||',
+      },
+    ],
   },
   {
     name: 'non-member-commits-in-active-group',
-    file: 'src/coordinator/group/modern/offset-checks.ts',
-    find: '(epoch < 0 && group.isUnused)',
-    replace: 'epoch < 0',
     tests: ['test/api/68-consumer-group-heartbeat.test.ts', 'test/coordinator/group'],
+    patches: [
+      {
+        file: 'src/coordinator/group/modern/offset-checks.ts',
+        find: '(epoch < 0 && group.isUnused)',
+        replace: 'epoch < 0',
+      },
+    ],
   },
   {
     name: 'last-in-flight-offset-missed',
-    file: 'src/replica/share/in-flight.ts',
-    find: 'this.#runs[end]!.firstOffset <= lastOffset',
-    replace: 'this.#runs[end]!.firstOffset < lastOffset',
     tests: ['test/replica/share'],
+    patches: [
+      {
+        file: 'src/replica/share/in-flight.ts',
+        find: 'this.#runs[end]!.firstOffset <= lastOffset',
+        replace: 'this.#runs[end]!.firstOffset < lastOffset',
+      },
+    ],
   },
   {
     name: 'weak-certificates-enable-more-ciphers',
-    file: 'src/base/system/tls.ts',
-    find: "ciphers.length > 0 && ciphers.every((name) => name.startsWith('TLS_'))",
-    replace: 'ciphers.length > 0',
     tests: ['test/node/tls.test.ts', 'test/node/tls-certificates.test.ts'],
+    patches: [
+      {
+        file: 'src/base/system/tls.ts',
+        find: "ciphers.length > 0 && ciphers.every((name) => name.startsWith('TLS_'))",
+        replace: 'ciphers.length > 0',
+      },
+    ],
   },
   {
     name: 'short-plural-is-no-typo',
-    file: 'src/tools/findings/similar-names.ts',
-    find: 'other.length) >= 3 &&',
-    replace: 'other.length) >= MIN_WORD_LENGTH &&',
     tests: ['test/tools/findings'],
+    patches: [
+      {
+        file: 'src/tools/findings/similar-names.ts',
+        find: 'other.length) >= 3 &&',
+        replace: 'other.length) >= MIN_WORD_LENGTH &&',
+      },
+    ],
   },
   {
     name: 'two-partitions-are-never-hot',
-    file: 'src/tools/findings/checks/hot-partitions.ts',
-    find: 'spans.length < 2 ||',
-    replace: 'spans.length <= 2 ||',
     tests: ['test/tools/findings'],
+    patches: [
+      {
+        file: 'src/tools/findings/checks/hot-partitions.ts',
+        find: 'spans.length < 2 ||',
+        replace: 'spans.length <= 2 ||',
+      },
+    ],
   },
   {
     name: 'one-broker-without-leader-is-lost-quorum',
-    file: 'src/tools/findings/checks/nodes.ts',
-    find: 'views.every(({ leaderId })',
-    replace: 'views.some(({ leaderId })',
     tests: ['test/tools/findings'],
+    patches: [
+      {
+        file: 'src/tools/findings/checks/nodes.ts',
+        find: 'views.every(({ leaderId })',
+        replace: 'views.some(({ leaderId })',
+      },
+    ],
   },
   {
     name: 'verdict-lists-too-many-records',
-    file: 'src/tools/chaos/verdicts/report.ts',
-    find: 'entry.count > MAX_LISTED_RECORDS ||',
-    replace: 'entry.count > MAX_LISTED_RECORDS &&',
     tests: ['test/tools/chaos'],
+    patches: [
+      {
+        file: 'src/tools/chaos/verdicts/report.ts',
+        find: 'entry.count > MAX_LISTED_RECORDS ||',
+        replace: 'entry.count > MAX_LISTED_RECORDS &&',
+      },
+    ],
   },
   {
     name: 'order-compared-across-producers',
-    file: 'src/tools/chaos/verdicts/reordered.ts',
-    find: ' || otherSource.producerId !== source.producerId',
-    replace: '',
     tests: ['test/tools/chaos'],
+    patches: [
+      {
+        file: 'src/tools/chaos/verdicts/reordered.ts',
+        find: ' || otherSource.producerId !== source.producerId',
+        replace: '',
+      },
+    ],
   },
   {
     name: 'text-anchor-matches-each-line',
-    file: 'src/base/patterns/java-syntax.ts',
-    find: "token.length > 1 || !this.#flags.includes('m')",
-    replace: "!this.#flags.includes('m')",
     tests: ['test/base/patterns/java-pattern.test.ts'],
+    patches: [
+      {
+        file: 'src/base/patterns/java-syntax.ts',
+        find: "token.length > 1 || !this.#flags.includes('m')",
+        replace: "!this.#flags.includes('m')",
+      },
+    ],
   },
   {
     name: 'empty-key-warned-as-missing',
-    file: 'src/entry/cli/produce/produce-input.ts',
-    find: 'at < 0 && this.#withoutKey++',
-    replace: 'at <= 0 && this.#withoutKey++',
     tests: ['test/entry/cli/produce/produce.test.ts'],
+    patches: [
+      {
+        file: 'src/entry/cli/produce/produce-input.ts',
+        find: 'at < 0 && this.#withoutKey++',
+        replace: 'at <= 0 && this.#withoutKey++',
+      },
+    ],
   },
   {
     name: 'mixed-entity-options-accepted',
-    file: 'src/entry/cli/kafka-tools/configs.ts',
-    find: 'short.length > 0 && line.given',
-    replace: 'short.length > 1 && line.given',
     tests: ['test/entry/cli/kafka-tools.test.ts'],
+    patches: [
+      {
+        file: 'src/entry/cli/kafka-tools/configs.ts',
+        find: 'short.length > 0 && line.given',
+        replace: 'short.length > 1 && line.given',
+      },
+    ],
   },
 ]

@@ -1,53 +1,79 @@
-// `npm run planted-bugs [-- NAME...]` checks that the tests catch bugs. The command inserts each bug from bugs.ts into
-// a copy of the repository, and expects the tests of the changed code to fail.
-import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
-import { mutated } from '../sim/mutation-run.ts'
-import { PLANTED_BUGS, type PlantedBug } from './bugs.ts'
+// `npm run planted-bugs` checks that the tests catch bugs. See README.md in this folder.
+import { randomInt } from 'node:crypto'
+import { availableParallelism } from 'node:os'
+import { parseArgs } from 'node:util'
+import { KNOWN_BUGS, type KnownBug } from './bugs.ts'
+import { Copy } from './copy.ts'
+import { bugsIn, type DrawnBug, draw } from './draw.ts'
+import { runDrawnBugs } from './drawn-run.ts'
+import { runKnownBugs } from './known-run.ts'
 
-function copyRepository(copy: string): void {
-  const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'])
-  for (const file of String(files).split('\0').filter(existsSync)) cpSync(file, join(copy, file))
-  symlinkSync(resolve('node_modules'), join(copy, 'node_modules'), 'junction')
+/** The folders that guard data. */
+const FOLDERS = ['log', 'replica', 'raft', 'quorum', 'controller', 'coordinator']
+const QUICK_TESTS = [...FOLDERS, 'api', 'node'].map((folder) => `test/${folder}`)
+/** The other long tests start the bundled program, which has no switches for bugs. */
+const LONG_TESTS = [...FOLDERS, 'scenarios', 'sim/crash-points'].map((folder) => `test/${folder}`)
+
+/** Returns whether `name` is the place itself, or a file, line or bug in it. */
+const isIn = (place: string, name: string): boolean =>
+  name === place || ['/', ':'].some((separator) => name.startsWith(place.replace(/\/$/, '') + separator))
+
+function wholeNumber(flag: string, text: string | undefined, fallback: number): number {
+  if (text === undefined) return fallback
+  if (!/^[1-9]\d*$/.test(text)) throw new Error(`--${flag} ${text}: expected a whole number above 0`)
+  return Number(text)
 }
 
-const runTests = (copy: string, tests: readonly string[]) =>
-  spawnSync(process.execPath, ['scripts/test.js', ...tests], { cwd: copy, encoding: 'utf8', maxBuffer: 2 ** 28 })
-
-/**
- * Inserts the bug into a copy of the code, and returns whether a test then fails. A crash does not count, because it
- * may only mean that the changed file could not be loaded.
- */
-function isCaught(copy: string, bug: PlantedBug): boolean {
-  writeFileSync(join(copy, bug.file), mutated(bug.file, [bug]))
-  const title = /^not ok \d+ - (.*?)(?: # time=.*)?$/m.exec(runTests(copy, bug.tests).stdout)?.[1]
-  writeFileSync(join(copy, bug.file), mutated(bug.file, []))
-  console.log(`${bug.name}: ${title === undefined ? 'NOT caught' : `caught by "${title}"`}`)
-  return title !== undefined
-}
-
-function bugNamed(name: string): PlantedBug {
-  const bug = PLANTED_BUGS.find((each) => each.name === name)
+function knownBug(name: string): KnownBug {
+  const bug = KNOWN_BUGS.find((each) => each.name === name)
   if (!bug) throw new Error(`unknown bug ${name}: see test/planted/bugs.ts for the names`)
   return bug
 }
 
-const names = process.argv.slice(2)
-const bugs = names.length > 0 ? names.map(bugNamed) : PLANTED_BUGS
-const copy = mkdtempSync(join(tmpdir(), 'odradek-planted-'))
-try {
-  copyRepository(copy)
-  const { status, stdout, stderr } = runTests(
-    copy,
-    bugs.flatMap(({ tests }) => tests),
-  )
-  if (status !== 0)
-    throw new Error(`the tests fail even without a planted bug:\n${stdout.replace(/^ok .*\n/gm, '')}${stderr}`)
-  const caught = bugs.filter((bug) => isCaught(copy, bug)).length
-  console.log(`${caught} of ${bugs.length} planted bugs were caught`)
-  process.exitCode = caught === bugs.length ? 0 : 1
-} finally {
-  rmSync(copy, { recursive: true, force: true })
+function bugsAt(copy: Copy, places: readonly string[]): DrawnBug[] {
+  const bugs = copy.files
+    .filter((file) => file.endsWith('.ts') && places.some((place) => isIn(place, file) || isIn(file, place)))
+    .flatMap((file) => bugsIn(file, copy.read(file)))
+  const empty = places.find((place) => !bugs.some(({ name }) => isIn(place, name)))
+  if (empty !== undefined) throw new Error(`${empty} has no statement, condition or comparison to change`)
+  return bugs.filter(({ name }) => places.some((place) => isIn(place, name)))
 }
+
+function roundsOf(copy: Copy, named: readonly string[] | undefined): string[][] {
+  const testsIn = (places: readonly string[]) =>
+    copy.files.filter((file) => file.endsWith('.test.ts') && places.some((place) => isIn(place, file)))
+  const empty = named?.find((place) => testsIn([place]).length === 0)
+  if (empty !== undefined) throw new Error(`--tests ${empty}: there are no tests`)
+  const isLong = (file: string) => file.endsWith('.long.test.ts')
+  return [testsIn(named ?? QUICK_TESTS).filter((file) => !isLong(file)), testsIn(named ?? LONG_TESTS).filter(isLong)]
+}
+
+async function main(): Promise<void> {
+  const text = { type: 'string' } as const
+  const { values, positionals } = parseArgs({
+    options: { draw: text, seed: text, seeds: text, seconds: text, jobs: text, tests: { ...text, multiple: true } },
+    allowPositionals: true,
+  })
+  const count = wholeNumber('draw', values.draw, Number.POSITIVE_INFINITY)
+  const seed = wholeNumber('seed', values.seed, randomInt(1, 2 ** 31))
+  const seeds = wholeNumber('seeds', values.seeds, 1000)
+  const seconds = wholeNumber('seconds', values.seconds, 20)
+  const jobs = wholeNumber('jobs', values.jobs, availableParallelism())
+  const copy = new Copy()
+  process.on('exit', () => copy.remove())
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
+  if (values.draw === undefined && !positionals.some((word) => word.includes('/'))) {
+    const bugs = positionals.length > 0 ? positionals.map(knownBug) : KNOWN_BUGS
+    if (!(await runKnownBugs(copy, bugs, { seed, seeds, jobs }))) process.exitCode = 1
+    return
+  }
+  const possible = bugsAt(copy, positionals.length > 0 ? positionals : FOLDERS.map((folder) => `src/${folder}`))
+  const bugs = draw(possible, count, seed)
+  console.log(`# ${bugs.length} of ${possible.length} possible bugs, seed ${seed}`)
+  await runDrawnBugs(copy, bugs, { rounds: roundsOf(copy, values.tests), seconds, jobs })
+}
+
+await main().catch((error: Error) => {
+  console.error(error.message)
+  process.exit(1)
+})

@@ -1,6 +1,5 @@
 import { randomInt } from 'node:crypto'
 import { runCrashPoints } from './crash-points/crash-points.ts'
-import { runMutations } from './mutation-run.ts'
 import { parseOptions, type SimOptions } from './options.ts'
 import { runPool, type SeedReport, type SeedTask } from './pool.ts'
 import { simulate } from './simulation.ts'
@@ -96,11 +95,7 @@ function print(...lines: string[]): void {
 
 try {
   const options = parseOptions(process.argv.slice(2), randomInt(1, 2 ** 31))
-  const passed = options.mutations
-    ? await runMutations({ ...options, print })
-    : options.seeds === 1
-      ? await replay(options)
-      : await sweep(options)
+  const passed = options.seeds === 1 ? await replay(options) : await sweep(options)
   process.exitCode = passed ? 0 : 1
 } catch (error) {
   print((error as Error).stack ?? String(error))

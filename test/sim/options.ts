@@ -10,22 +10,16 @@ export interface SimOptions {
   readonly diskCrashes: boolean
   readonly crashPoints: boolean
   readonly trace: boolean
-  readonly mutations: boolean
-  /**
-   * The names of the bugs to insert into the program for mutation testing. If the list is empty, all bugs that
-   * mutations.ts defines are tried.
-   */
-  readonly names: readonly string[]
 }
 
 /** Default length, in simulated minutes, of a run that tests consumer, streams and share groups (--groups). */
-export const GROUP_MINUTES = 0.33
-export const DISK_CRASH_MINUTES = 0.25
+const GROUP_MINUTES = 0.33
+const DISK_CRASH_MINUTES = 0.25
 
-const USAGE = `npm run sim -- [mutations [NAME ...]] [--seed N] [--seeds K] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--crash-points] [--trace]
+const USAGE = `npm run sim -- [--seed N] [--seeds K] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--crash-points] [--trace]
 
   --seed N      first seed (default: random)
-  --seeds K     number of seeds, from N to N+K-1 (default: 1, with mutations 1000)
+  --seeds K     number of seeds, from N to N+K-1 (default: 1)
   --minutes M   simulated minutes with faults per seed (default: 1, with --groups ${GROUP_MINUTES}, with --disk-crashes ${DISK_CRASH_MINUTES})
   --jobs J      parallel processes (default: 2)
   --brokers B   number of nodes, 1 to 7 (default: 3 to 5, chosen by the seed)
@@ -36,26 +30,23 @@ const USAGE = `npm run sim -- [mutations [NAME ...]] [--seed N] [--seeds K] [--m
   --disk-crashes  kills and power failures before single disk operations, on three nodes with transactions and
                 compaction whose replicas often copy a log anew (default: one of many faults)
   --crash-points  stop one machine before each change of its disk instead, and recover its logs
-  --trace       print the whole trace, not only the end of a failed run
-  mutations     insert known bugs (the named ones, or all) and report after how many seeds each is found`
+  --trace       print the whole trace, not only the end of a failed run`
 
 /** Parses the simulator's command line. Throws an error with the usage text if the arguments are invalid. */
 export function parseOptions(args: readonly string[], randomSeed: number): SimOptions {
   const values = new Map<string, number>()
   const switches = new Set<string>()
-  const names: string[] = []
   const rest = [...args]
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (/^(mutations|--(trace|transactions|cleanup|groups|disk-crashes|crash-points))$/.test(word)) switches.add(word)
+    if (/^--(trace|transactions|cleanup|groups|disk-crashes|crash-points)$/.test(word)) switches.add(word)
     else if (/^--(seed|seeds|minutes|jobs|brokers)$/.test(word)) values.set(word.slice(2), number(rest.shift()))
-    else if (switches.has('mutations') && !word.startsWith('-')) names.push(word)
     else throw new Error(USAGE)
   }
-  const [mutations, groups] = [switches.has('mutations'), switches.has('--groups')]
+  const groups = switches.has('--groups')
   const diskCrashes = switches.has('--disk-crashes')
   return {
     seed: values.get('seed') ?? randomSeed,
-    seeds: values.get('seeds') ?? (mutations ? 1000 : 1),
+    seeds: values.get('seeds') ?? 1,
     minutes: values.get('minutes') ?? (groups ? GROUP_MINUTES : diskCrashes ? DISK_CRASH_MINUTES : 1),
     jobs: values.get('jobs') ?? 2,
     brokers: values.get('brokers'),
@@ -65,8 +56,6 @@ export function parseOptions(args: readonly string[], randomSeed: number): SimOp
     diskCrashes,
     crashPoints: switches.has('--crash-points'),
     trace: switches.has('--trace'),
-    mutations,
-    names,
   }
 }
 

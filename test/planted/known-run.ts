@@ -1,0 +1,89 @@
+// Inserts the bugs of bugs.ts one at a time, and expects their tests or the simulator to fail.
+import { spawnSync } from 'node:child_process'
+import { parseOptions } from '../sim/options.ts'
+import { runPool, type SeedReport } from '../sim/pool.ts'
+import type { KnownBug } from './bugs.ts'
+import type { Copy } from './copy.ts'
+
+interface SimulatorLimits {
+  readonly seed: number
+  readonly seeds: number
+  readonly jobs: number
+}
+
+interface Verdict {
+  readonly isFound: boolean
+  readonly text: string
+}
+
+/** Returns whether all bugs were found. */
+export async function runKnownBugs(copy: Copy, bugs: readonly KnownBug[], limits: SimulatorLimits): Promise<boolean> {
+  ensurePassing(
+    copy,
+    bugs.flatMap(({ tests = [] }) => tests),
+  )
+  let found = 0
+  for (const bug of bugs) {
+    const sources = new Map(bug.patches.map(({ file }) => [file, copy.read(file)]))
+    for (const [file, source] of sources) await copy.write(file, patched(file, source, bug))
+    const { isFound, text } = bug.tests ? findByTests(copy, bug.tests) : await findBySimulator(copy, bug, limits)
+    for (const [file, source] of sources) await copy.write(file, source)
+    console.log(`${bug.name}: ${text}`)
+    if (isFound) found++
+  }
+  console.log(`${found} of ${bugs.length} known bugs were found`)
+  return found === bugs.length
+}
+
+/** Applies a bug's patches to one source file. @throws Error unless each replaced text occurs exactly once */
+export function patched(file: string, source: string, { patches }: KnownBug): string {
+  let text = source
+  for (const { find, replace } of patches.filter((patch) => patch.file === file)) {
+    const parts = text.split(find)
+    if (parts.length !== 2)
+      throw new Error(`${file} must contain this text once, but has it ${parts.length - 1} times: ${find}`)
+    text = parts.join(replace)
+  }
+  return text
+}
+
+const runTests = ({ root }: Copy, tests: readonly string[]) =>
+  spawnSync(process.execPath, ['scripts/test.js', ...tests], { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 28 })
+
+function ensurePassing(copy: Copy, tests: readonly string[]): void {
+  if (tests.length === 0) return
+  const { status, stdout, stderr } = runTests(copy, tests)
+  if (status !== 0)
+    throw new Error(`the tests fail even without a planted bug:\n${stdout.replace(/^ok .*\n/gm, '')}${stderr}`)
+}
+
+/** A crash does not count, because it may only mean that the changed file could not be loaded. */
+function findByTests(copy: Copy, tests: readonly string[]): Verdict {
+  const title = /^not ok \d+ - (.*?)(?: # time=.*)?$/m.exec(runTests(copy, tests).stdout)?.[1]
+  return title === undefined ? { isFound: false, text: 'NOT found' } : { isFound: true, text: `found by "${title}"` }
+}
+
+async function findBySimulator(copy: Copy, bug: KnownBug, { seed, seeds, jobs }: SimulatorLimits): Promise<Verdict> {
+  const tasks = Array.from({ length: seeds }, (_, index) => parseOptions(bug.simulatorFlags ?? [], seed + index))
+  let done = 0
+  const failed: SeedReport[] = []
+  const report = (result: SeedReport) => {
+    done++
+    if (result.violation) failed.push(result)
+    return failed.length > 0
+  }
+  await runPool({ jobs, tasks, worker: copy.compiled('test/sim/worker.ts'), report })
+  return verdictOf(failed, done)
+}
+
+/**
+ * Decides whether the simulator has detected a deliberately inserted bug. A crashed or hung worker process proves
+ * nothing: the inserted code may simply have failed to load.
+ */
+export function verdictOf(failed: readonly Pick<SeedReport, 'seed' | 'violation'>[], seeds: number): Verdict {
+  const finding = failed.find(({ violation }) => violation?.kind !== 'crash')
+  const { seed, violation } = finding ?? failed[0] ?? {}
+  const why = violation && `seed ${seed}: ${violation.kind}: ${violation.message.split('\n')[0]!.slice(0, 200)}`
+  if (finding) return { isFound: true, text: `found after ${seeds} seeds, by ${why}` }
+  return { isFound: false, text: `NOT found in ${seeds} seeds${why ? `; stopped by ${why}` : ''}` }
+}
