@@ -51,6 +51,12 @@ export interface Volume {
   readonly durable: ReadonlyMap<string, Node>
 }
 
+interface ByteRange {
+  readonly start: number
+  /** Exclusive. */
+  readonly end: number
+}
+
 /** The default host name for the holder of a lock. */
 const LOCAL_HOST = 'localhost'
 
@@ -183,6 +189,44 @@ export class MemoryDisk implements Disk {
     return new Map(files.sort(([a], [b]) => (a < b ? -1 : 1)).map(([path, node]) => [path, node.content()]))
   }
 
+  /** The paths of all files. */
+  paths(): string[] {
+    const paths: string[] = []
+    for (const [path, node] of this.#entries) if (node !== DIRECTORY) paths.push(path)
+    return paths
+  }
+
+  /** Returns the content of a file, even if reads of it fail. Preallocated space at its end may be left out. */
+  peek(path: string): Buffer {
+    return Buffer.from(this.#file(path).pages(0, Number.POSITIVE_INFINITY))
+  }
+
+  /** Changes the synced content of a file, as a bad disk does. Open handles see the change, and hooks do not. */
+  tamper(path: string, content: Buffer, size = content.length): void {
+    this.#file(path).tamper(content, size)
+  }
+
+  /** Removes a file or a directory tree for good, unseen by hooks. Open handles keep their content. */
+  lose(path: string): void {
+    const name = this.#name(path)
+    for (const entries of [this.#entries, this.#durable, ...(this.#journal ?? []).map((entry) => entry.entries)]) {
+      entries.delete(name)
+      takeBelow(entries, `${name}/`)
+    }
+  }
+
+  /** Makes reads of a part of a file fail with EIO, until that part is cut off or overwritten. Undefined ends that. */
+  failReads(path: string, range: ByteRange | undefined): void {
+    this.#file(path).unreadable = range
+  }
+
+  #file(path: string): FileNode {
+    const node = this.#entries.get(this.#name(path))
+    if (node === undefined) throw missing('read', path)
+    if (node === DIRECTORY) throw new DiskError('EISDIR', `cannot read ${path}: EISDIR`)
+    return node
+  }
+
   open(path: string, options?: { create?: boolean }): DiskFile {
     const name = this.#name(path)
     const found = this.#entries.get(name)
@@ -278,9 +322,8 @@ export class MemoryDisk implements Disk {
   }
 
   readFile(path: string): Buffer {
-    const node = this.#entries.get(this.#name(path))
-    if (node === undefined) throw missing('read', path)
-    if (node === DIRECTORY) throw new DiskError('EISDIR', `cannot read ${path}: EISDIR`)
+    const node = this.#file(path)
+    node.ensureReadable(path, 0, node.size)
     return node.content()
   }
 
@@ -449,6 +492,9 @@ class FileNode {
   #dirtyFrom = 0
   #dirtyTo = 0
   readonly handles = new Set<MemoryFile>()
+  unreadable: ByteRange | undefined
+  /** True if `tamper` has shortened the file, which the program that has it open cannot know. */
+  wasCut = false
   size = 0
   modifiedMs: number
 
@@ -466,6 +512,19 @@ class FileNode {
     this.#data.set(bytes, position)
     this.size = Math.max(this.size, end)
     this.#touch(position, end)
+    if (this.unreadable && position <= this.unreadable.start && end >= this.unreadable.end) this.unreadable = undefined
+  }
+
+  tamper(content: Buffer, size: number): void {
+    this.wasCut ||= size < this.size
+    this.#synced = Buffer.from(content)
+    this.#syncedSize = size
+    this.revert('synced')
+  }
+
+  ensureReadable(path: string, position: number, length: number): void {
+    if (this.unreadable && position < this.unreadable.end && position + length > this.unreadable.start)
+      throw new DiskError('EIO', `cannot read ${path}: EIO`)
   }
 
   read(position: number, into: Uint8Array): number {
@@ -485,6 +544,7 @@ class FileNode {
       this.#data.fill(0, size)
       this.#touch(size, this.#data.length)
     }
+    if (this.unreadable && size <= this.unreadable.start) this.unreadable = undefined
     this.size = this.#journaledSize = size
     this.#cutAt = Math.min(this.#cutAt, size)
   }
@@ -519,6 +579,7 @@ class FileNode {
     node.#dirtyFrom = this.#dirtyFrom
     node.#dirtyTo = this.#dirtyTo
     node.size = this.size
+    node.unreadable = this.unreadable
     return node
   }
 
@@ -601,6 +662,7 @@ export class MemoryFile implements DiskFile {
 
   read(position: number, into: Uint8Array): number {
     this.#check()
+    this.#node.ensureReadable(this.path, position, into.length)
     return this.#node.read(position, into)
   }
 
@@ -610,6 +672,9 @@ export class MemoryFile implements DiskFile {
    */
   pages(position: number, length: number): Buffer {
     this.#check()
+    this.#node.ensureReadable(this.path, position, length)
+    if (this.#node.wasCut && position + length > this.#node.size)
+      throw new DiskError('EIO', `cannot send ${this.path}: the file ends early`)
     return this.#node.pages(position, length)
   }
 

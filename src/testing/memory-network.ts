@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts'
 import type { AcceptsRange, Chunk } from '../base/chunks.ts'
+import { DiskError } from '../base/disk.ts'
 import {
   type HostPort,
   type Listening,
@@ -372,7 +373,8 @@ class Pipe {
         this.abandon()
         return
       }
-      const part = first.take(WINDOW_BYTES - this.#unreadBytes)
+      const part = this.#take(first)
+      if (part === undefined) return
       if (first.bytes === 0) {
         this.#queued.shift()
         if (first.onTaken !== undefined) this.link.timers.soon(first.onTaken)
@@ -388,6 +390,17 @@ class Pipe {
       this.#source.close()
       this.#line.push(null)
       this.#schedule()
+    }
+  }
+
+  /** Returns the next bytes of a write. If its file is unreadable, ends the connection, as a failed sendfile(2) does. */
+  #take(write: QueuedWrite): Buffer | undefined {
+    try {
+      return write.take(WINDOW_BYTES - this.#unreadBytes)
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code !== 'EIO') throw error
+      this.#source.destroy()
+      return undefined
     }
   }
 

@@ -31,6 +31,10 @@ export class SeededRandom implements Random {
     return (this.#word() * 2 ** 21 + (this.#word() >>> 11)) % bound
   }
 
+  pick<T>(values: readonly T[]): T {
+    return values[this.below(values.length)]!
+  }
+
   /** Returns an independent generator. Drawing numbers from it does not change the sequence of this generator. */
   fork(): SeededRandom {
     return new SeededRandom(this.#word())

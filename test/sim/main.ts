@@ -34,7 +34,8 @@ async function replayCrashPoints(seed: number): Promise<boolean> {
 
 /** Runs the simulation for many random seeds, spread over several processes. */
 async function sweep(options: SimOptions): Promise<boolean> {
-  const { seed, seeds, minutes, brokers, transactions, cleanup, groups, diskCrashes, crashPoints, jobs } = options
+  const { seed, seeds, minutes, brokers, transactions, cleanup, groups, diskCrashes, diskDamage, crashPoints, jobs } =
+    options
   const startedMs = performance.now()
   const failures: SeedReport[] = []
   let done = 0
@@ -43,7 +44,7 @@ async function sweep(options: SimOptions): Promise<boolean> {
   const counts: Record<string, number> = {}
   function* tasks(): Generator<SeedTask> {
     for (let i = 0; i < seeds; i++)
-      yield { seed: seed + i, minutes, brokers, transactions, cleanup, groups, diskCrashes, crashPoints }
+      yield { seed: seed + i, minutes, brokers, transactions, cleanup, groups, diskCrashes, diskDamage, crashPoints }
   }
   const summary = () => {
     const seconds = (performance.now() - startedMs) / 1000
@@ -75,6 +76,7 @@ async function sweep(options: SimOptions): Promise<boolean> {
       cleanup,
       groups,
       'disk-crashes': diskCrashes,
+      'disk-damage': diskDamage,
       'crash-points': crashPoints,
     })
     const kind = switches.map(([name, isOn]) => (isOn ? ` --${name}` : '')).join('')

@@ -25,6 +25,7 @@ export interface NodeSystemOptions {
   delivered(bytes: number): void
   /** Called before a file or directory is renamed. */
   renaming(from: string, to: string): void
+  written(path: string, buffers: readonly Uint8Array[]): void
 }
 
 /**
@@ -143,9 +144,9 @@ class PausableSocket implements Socket {
  * Returns a disk that delays its asynchronous operations. An operation takes effect only after the delay, and is lost
  * if the node crashes before then.
  */
-function slowDisk({ disk, host, renaming }: NodeSystemOptions, wait: () => Promise<void>): Disk {
+function slowDisk({ disk, host, renaming, written }: NodeSystemOptions, wait: () => Promise<void>): Disk {
   return {
-    open: (path, options) => slowFile(disk.open(path, options), wait),
+    open: (path, options) => slowFile(disk.open(path, options), wait, written),
     exists: (path) => disk.exists(path),
     stat: (path) => disk.stat(path),
     makeDir: (path) => disk.makeDir(path),
@@ -169,12 +170,15 @@ function slowDisk({ disk, host, renaming }: NodeSystemOptions, wait: () => Promi
   }
 }
 
-function slowFile(file: DiskFile, wait: () => Promise<void>): DiskFile {
+function slowFile(file: DiskFile, wait: () => Promise<void>, written: NodeSystemOptions['written']): DiskFile {
   return {
     path: file.path,
     underlying: file.underlying,
     size: () => file.size(),
-    write: (position, buffers) => file.write(position, buffers),
+    write: (position, buffers) => {
+      file.write(position, buffers)
+      written(file.path, buffers)
+    },
     read: (position, into) => file.read(position, into),
     readAsync: async (position, into) => {
       await wait()

@@ -8,6 +8,7 @@ export interface SimOptions {
   readonly cleanup: boolean
   readonly groups: boolean
   readonly diskCrashes: boolean
+  readonly diskDamage: boolean
   readonly crashPoints: boolean
   readonly trace: boolean
 }
@@ -15,12 +16,14 @@ export interface SimOptions {
 /** Default length, in simulated minutes, of a run that tests consumer, streams and share groups (--groups). */
 const GROUP_MINUTES = 0.33
 const DISK_CRASH_MINUTES = 0.25
+const DISK_DAMAGE_MINUTES = 0.1
 
-const USAGE = `npm run sim -- [--seed N] [--seeds K] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--crash-points] [--trace]
+const USAGE = `npm run sim -- [--seed N] [--seeds K] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--disk-crashes] [--disk-damage] [--crash-points] [--trace]
 
   --seed N      first seed (default: random)
   --seeds K     number of seeds, from N to N+K-1 (default: 1)
-  --minutes M   simulated minutes with faults per seed (default: 1, with --groups ${GROUP_MINUTES}, with --disk-crashes ${DISK_CRASH_MINUTES})
+  --minutes M   simulated minutes with faults per seed (default: 1, with --groups ${GROUP_MINUTES}, with --disk-crashes ${DISK_CRASH_MINUTES},
+                with --disk-damage ${DISK_DAMAGE_MINUTES})
   --jobs J      parallel processes (default: 2)
   --brokers B   number of nodes, 1 to 7 (default: 3 to 5, chosen by the seed)
   --transactions  transactional producers and read_committed consumers in every seed (default: in half of them)
@@ -29,6 +32,8 @@ const USAGE = `npm run sim -- [--seed N] [--seeds K] [--minutes M] [--jobs J] [-
                 (default: these groups in a third of the seeds, beside all other clients)
   --disk-crashes  kills and power failures before single disk operations, on three nodes with transactions and
                 compaction whose replicas often copy a log anew (default: one of many faults)
+  --disk-damage   flipped bits, zeros, read errors, and cut, lost or outdated files and disks, on three nodes;
+                one copy of each committed record stays intact
   --crash-points  stop one machine before each change of its disk instead, and recover its logs
   --trace       print the whole trace, not only the end of a failed run`
 
@@ -38,22 +43,25 @@ export function parseOptions(args: readonly string[], randomSeed: number): SimOp
   const switches = new Set<string>()
   const rest = [...args]
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (/^--(trace|transactions|cleanup|groups|disk-crashes|crash-points)$/.test(word)) switches.add(word)
+    if (/^--(trace|transactions|cleanup|groups|disk-crashes|disk-damage|crash-points)$/.test(word)) switches.add(word)
     else if (/^--(seed|seeds|minutes|jobs|brokers)$/.test(word)) values.set(word.slice(2), number(rest.shift()))
     else throw new Error(USAGE)
   }
   const groups = switches.has('--groups')
   const diskCrashes = switches.has('--disk-crashes')
+  const diskDamage = switches.has('--disk-damage')
+  const diskMinutes = diskDamage ? DISK_DAMAGE_MINUTES : diskCrashes ? DISK_CRASH_MINUTES : undefined
   return {
     seed: values.get('seed') ?? randomSeed,
     seeds: values.get('seeds') ?? 1,
-    minutes: values.get('minutes') ?? (groups ? GROUP_MINUTES : diskCrashes ? DISK_CRASH_MINUTES : 1),
+    minutes: values.get('minutes') ?? (groups ? GROUP_MINUTES : (diskMinutes ?? 1)),
     jobs: values.get('jobs') ?? 2,
     brokers: values.get('brokers'),
     transactions: switches.has('--transactions'),
     cleanup: switches.has('--cleanup'),
     groups,
     diskCrashes,
+    diskDamage,
     crashPoints: switches.has('--crash-points'),
     trace: switches.has('--trace'),
   }

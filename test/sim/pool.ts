@@ -9,6 +9,7 @@ export interface SeedTask {
   readonly cleanup: boolean
   readonly groups: boolean
   readonly diskCrashes: boolean
+  readonly diskDamage: boolean
   readonly crashPoints: boolean
 }
 

@@ -418,7 +418,7 @@ export class SimNode {
   #ended(killable: KillableSystem, how: string, error: Error): void {
     if (this.#killable !== killable) return
     this.#note(how, { error })
-    if (this.#isExpected(error)) this.#end('written')
+    if (this.#world.explainsExit(this, error) || this.#isExpected(error)) this.#end('written')
     else this.#world.fail(new Violation(how, `node ${this.id}: ${error.stack ?? error.message}`))
   }
 
@@ -433,6 +433,7 @@ export class SimNode {
 
   #observed(disk: MemoryDisk): MemoryDisk {
     disk.observer = (operation) => {
+      this.#world.onDiskOperation(this, operation)
       const crash = this.state === 'down' ? undefined : this.crashBefore?.(operation)
       if (crash !== undefined) this.#crashWithinCall(crash)
     }
@@ -456,6 +457,9 @@ export class SimNode {
         trace.mix(this.id)
         trace.mix(bytes)
       },
+      written: (path, buffers) => {
+        if (!this.#calls.isHalted) this.#world.onWrite(this, path, buffers)
+      },
       renaming: (from, to) => {
         if (!this.#calls.isHalted) this.#world.onRename(this, from, to)
       },
@@ -464,7 +468,7 @@ export class SimNode {
 
   #note(what: string, fields?: object): void {
     this.#world.trace.note(this.host, what, fields)
-    this.#world.onNodeLog(this, what)
+    this.#world.onNodeLog(this, what, fields)
   }
 
   #logger(base: object): Logger {

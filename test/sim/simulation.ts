@@ -6,26 +6,23 @@ import { QuorumChecker } from './checkers/quorum-checker.ts'
 import { CLEANUP_TOPICS } from './cleanup.ts'
 import { addNodes, type ClusterPlan, planCluster } from './cluster.ts'
 import { diskCrashTopics } from './disk-crashes.ts'
+import { runDiskDamage } from './disk-damage/run.ts'
 import { FaultScriptRunner } from './fault-script-runner.ts'
+import type { History } from './history.ts'
 import { Nemesis } from './nemesis.ts'
+import { finished, until } from './phases.ts'
 import { findUnhealthy } from './progress.ts'
 import { findOpenTransactions } from './transactions/open-transactions.ts'
 import type { TransactionWorkload } from './transactions/transaction-workload.ts'
-import { Violation } from './violation.ts'
+import type { Violation } from './violation.ts'
 import { type TopicPlan, Workload } from './workload.ts'
 import { World } from './world.ts'
 
-/**
- * The time within which the cluster must become healthy when no faults are being injected. `findUnhealthy` defines what
- * healthy means.
- */
-const PROGRESS_WITHIN_MS = 60_000
 /**
  * The time limit for the final verification. The limit is generous, since share consumers may still have thousands of
  * records to acknowledge.
  */
 const VERIFIED_WITHIN_MS = 300_000
-const LOOK_EVERY_MS = 250
 
 export interface SimulationOptions {
   readonly seed: number
@@ -55,6 +52,8 @@ export interface SimulationOptions {
    * log again.
    */
   readonly diskCrashes?: boolean
+  /** Damages what the disks have stored, but leaves one intact copy of each committed record. */
+  readonly diskDamage?: boolean
   readonly keepAll?: boolean
 }
 
@@ -76,8 +75,27 @@ export interface Outcome {
  * no acknowledged record.
  */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
-  const { seed, brokers, groups: isLight = false, diskCrashes = false, keepAll = false } = options
+  const { seed, keepAll = false } = options
   const world = new World(seed, { keepAll })
+  const onUnhandled = (error: unknown) => world.fail(error)
+  process.on('unhandledRejection', onUnhandled)
+  const { partitions } = await (options.diskDamage ? runDiskDamage(world, options.minutes) : runFaults(world, options))
+  process.off('unhandledRejection', onUnhandled)
+  let acknowledged = 0
+  for (const history of partitions.values()) acknowledged += history.acknowledged.size
+  return {
+    seed,
+    violation: world.violation,
+    hash: world.trace.hash,
+    simulatedMs: world.time.monotonicMs(),
+    acknowledged,
+    counts: world.counts,
+    world,
+  }
+}
+
+async function runFaults(world: World, options: SimulationOptions): Promise<History> {
+  const { seed, brokers, groups: isLight = false, diskCrashes = false } = options
   const { random } = world
   const transactions = (random.below(2) === 0 && !isLight) || options.transactions === true || diskCrashes
   const cleanup = (random.below(2) === 0 && !isLight) || options.cleanup === true || diskCrashes
@@ -95,21 +113,8 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
     new PlacementChecker(world),
   )
   const workload = new Workload(world, planTopics(random, plan), { ...plan, isLight })
-  const onUnhandled = (error: unknown) => world.fail(error)
-  process.on('unhandledRejection', onUnhandled)
   await runPhases(world, workload, plan, options)
-  process.off('unhandledRejection', onUnhandled)
-  let acknowledged = 0
-  for (const history of workload.history.partitions.values()) acknowledged += history.acknowledged.size
-  return {
-    seed,
-    violation: world.violation,
-    hash: world.trace.hash,
-    simulatedMs: world.time.monotonicMs(),
-    acknowledged,
-    counts: world.counts,
-    world,
-  }
+  return workload.history
 }
 
 function planTopics(random: SeededRandom, plan: ClusterPlan): TopicPlan[] {
@@ -164,41 +169,4 @@ async function runPhases(
 async function finishTransactions(world: World, transactions: TransactionWorkload): Promise<void> {
   await until(world, 'transactional producers', () => (transactions.isDone ? [] : ['some are running']))
   await until(world, 'transactions', () => findOpenTransactions(world))
-}
-
-/**
- * Advances the simulation until `missing`, which lists unmet conditions, returns an empty list. Fails the run if that
- * takes longer than `withinMs`.
- */
-async function until(
-  world: World,
-  what: string,
-  missing: () => string[],
-  withinMs = PROGRESS_WITHIN_MS,
-): Promise<void> {
-  const limitMs = world.time.monotonicMs() + withinMs
-  for (let left = missing(); left.length > 0; left = missing()) {
-    if (world.violation !== undefined) return
-    if (world.time.monotonicMs() > limitMs) {
-      world.fail(new Violation('no progress', `${what}: not done after ${withinMs} ms: ${left.join('; ')}`))
-      return
-    }
-    await world.run(LOOK_EVERY_MS)
-  }
-  world.trace.note('simulation', `${what}: done`)
-}
-
-/**
- * Advances the simulation until the promise `work` has settled. Returns false if the run has failed in the meantime.
- */
-async function finished(world: World, what: string, work: Promise<void>, withinMs?: number): Promise<boolean> {
-  let isDone = false
-  work.then(
-    () => {
-      isDone = true
-    },
-    (error) => world.fail(error),
-  )
-  await until(world, what, () => (isDone ? [] : [what]), withinMs)
-  return world.violation === undefined
 }

@@ -2,6 +2,7 @@ import { DiskError } from '../../src/base/disk.ts'
 import { loopTurn } from '../../src/base/system/time.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
+import type { DiskOperation } from '../../src/testing/memory-disk.ts'
 import { MemoryNetwork } from '../../src/testing/memory-network.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { INJECTED } from './dir-fault.ts'
@@ -60,9 +61,15 @@ export class World {
    */
   readonly extraLatencyMs = new Map<string, number>()
   /** Called for each log line and state change of a node. */
-  onNodeLog: (node: SimNode, what: string) => void = () => {}
+  onNodeLog: (node: SimNode, what: string, fields?: object) => void = () => {}
   /** Called before a node renames a file or directory. */
   onRename: (node: SimNode, from: string, to: string) => void = () => {}
+  /** Called after a node has written to a file. */
+  onWrite: (node: SimNode, path: string, buffers: readonly Uint8Array[]) => void = () => {}
+  /** Called before each change of a node's disk. */
+  onDiskOperation: (node: SimNode, operation: DiskOperation) => void = () => {}
+  /** Called when a node has exited by itself. Returns true if that is the right answer to an injected fault. */
+  explainsExit: (node: SimNode, error: Error) => boolean = () => false
   /** While true, producers send no new batches. */
   producersPaused = false
   /** The newest metadata image that any node has had, even if that node is down now. */

@@ -32,7 +32,7 @@ const OLD_CLIENTS: readonly ClientVersions[] = [
   { initProducerId: 3, produce: 8, txnOffsetCommit: 2, endTxn: 2 },
   { initProducerId: 5, produce: 11, txnOffsetCommit: 4, endTxn: 4 },
 ]
-const NEW_CLIENTS: readonly ClientVersions[] = [
+export const NEW_CLIENTS: readonly ClientVersions[] = [
   { initProducerId: 5, produce: 12, txnOffsetCommit: 5, endTxn: 5 },
   { initProducerId: 5, produce: 13, txnOffsetCommit: 5, endTxn: 5 },
 ]

@@ -20,7 +20,7 @@ export interface TransactionWriterOptions {
 /** Writes records to several partitions in each transaction, until the process is stopped or fenced. */
 export async function writeTransactions(
   world: World,
-  { process, isStopped }: ProcessContext,
+  { process, isStopped }: Pick<ProcessContext, 'process' | 'isStopped'>,
   { client, ledger, partitions, timeoutMs, pauseMs }: TransactionWriterOptions,
 ): Promise<void> {
   const { random, name } = process.client

@@ -1,0 +1,90 @@
+import type { Log } from '../../../src/log/log.ts'
+import type { SimNode } from '../sim-node.ts'
+import { must } from '../violation.ts'
+import type { Checker, World } from '../world.ts'
+import { ReferenceLog } from './reference-log.ts'
+import { logOfSegment, METADATA_LOG, recordsIn, type StoredRecord } from './stored-records.ts'
+import type { Undecidable } from './undecidable.ts'
+
+/**
+ * Learns the committed records from the bytes that nodes write and from their high watermarks. Checks that no leader
+ * ends before a committed record, and that no node commits another record in its place.
+ */
+export class CommitChecker implements Checker {
+  readonly logs = new Map<string, ReferenceLog>()
+  readonly #world: World
+  readonly #undecidable: Undecidable
+  /** The records that a node has written above its high watermark, by node and log. */
+  readonly #pending = new Map<SimNode, Map<string, StoredRecord[]>>()
+  readonly #leaderEpochs = new Map<string, number>()
+
+  constructor(world: World, undecidable: Undecidable) {
+    this.#world = world
+    this.#undecidable = undecidable
+    for (const node of world.nodes) this.#pending.set(node, new Map())
+    world.onWrite = (node, path, buffers) => {
+      if (path.endsWith('.log')) this.#noteWrite(node, path, Buffer.concat(buffers))
+    }
+  }
+
+  logOf(name: string): ReferenceLog {
+    if (!this.logs.has(name)) this.logs.set(name, new ReferenceLog(name))
+    return this.logs.get(name)!
+  }
+
+  check(touched: ReadonlySet<SimNode>): void {
+    for (const node of touched) {
+      if (node.components === undefined) continue
+      const { quorum, broker } = node.components
+      const leads = quorum.leader.id === node.id
+      if (leads) this.#checkLeader(node, METADATA_LOG, quorum.log, quorum.leader.epoch)
+      this.#commit(node, METADATA_LOG, quorum.log, quorum.highWatermark, leads)
+      for (const partition of broker?.replicas.partitions() ?? []) {
+        if (partition.state !== 'leader' && partition.state !== 'follower') continue
+        const { topic, index, log, isLeader, leaderEpoch, highWatermark } = partition
+        if (isLeader) this.#checkLeader(node, `${topic}-${index}`, log, leaderEpoch)
+        this.#commit(node, `${topic}-${index}`, log, highWatermark, isLeader)
+      }
+    }
+  }
+
+  #noteWrite(node: SimNode, path: string, bytes: Buffer): void {
+    const name = logOfSegment(path)
+    const records = name === undefined ? [] : recordsIn(bytes)
+    if (name === undefined || records.length === 0) return
+    const pending = this.#pending.get(node)!
+    pending.set(name, [...(pending.get(name) ?? []).filter(({ offset }) => offset < records[0]!.offset), ...records])
+  }
+
+  #checkLeader({ host }: SimNode, name: string, log: Log, epoch: number): void {
+    if (epoch <= (this.#leaderEpochs.get(name) ?? -1)) return
+    this.#leaderEpochs.set(name, epoch)
+    this.#world.trace.note(host, `leads ${name} in epoch ${epoch}`, { end: log.logEndOffset })
+    const reference = this.logOf(name)
+    must(
+      log.logEndOffset >= reference.end || this.#undecidable.excuses(reference, log.logEndOffset),
+      'a leader lacks committed records',
+      () => `${name}: ${host} leads in epoch ${epoch} and ends at ${log.logEndOffset}, not at ${reference.end}`,
+    )
+  }
+
+  #commit(node: SimNode, name: string, log: Log, highWatermark: number, leads: boolean): void {
+    const pending = this.#pending.get(node)!.get(name)
+    if (!pending?.length || this.#undecidable.hasHappened) return
+    while (pending.length > 0 && pending.at(-1)!.offset >= log.logEndOffset) pending.pop()
+    const reference = this.logOf(name)
+    const end = leads ? highWatermark : Math.min(highWatermark, reference.end)
+    while (pending.length > 0 && pending[0]!.offset < end) {
+      const record = pending.shift()!
+      const { offset, id } = record
+      if (offset < log.logStartOffset) continue
+      if (offset >= reference.end) reference.add(record)
+      must(
+        reference.at(offset)?.id === id || this.#undecidable.excuses(reference, offset),
+        'committed records differ',
+        () =>
+          `${name}: ${node.host} commits ${JSON.stringify(id)} in place of ${JSON.stringify(reference.at(offset)?.id)}`,
+      )
+    }
+  }
+}

@@ -1,0 +1,88 @@
+import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
+import type { SimNode } from '../sim-node.ts'
+import { must } from '../violation.ts'
+import type { Checker, World } from '../world.ts'
+import type { ReferenceLog } from './reference-log.ts'
+import { Census, METADATA_LOG, type StoredRecord } from './stored-records.ts'
+import type { Undecidable } from './undecidable.ts'
+
+const HOLDS_RECORDS = /(\.log|\.log\.swap|\d\.checkpoint|-\d+)$/
+const REPORT = /\baside\b/
+
+/**
+ * Checks, whenever a node has cut, removed or renamed a file, that each committed record is still intact in the log of
+ * some node. A copy that is set aside and reported is enough only after an undecidable election.
+ */
+export class CopyChecker implements Checker {
+  readonly #world: World
+  readonly #logs: ReadonlyMap<string, ReferenceLog>
+  readonly #undecidable: Undecidable
+  readonly #census = new Census()
+  /** The logs to check, each with the operation that makes it necessary. */
+  readonly #changed = new Map<ReferenceLog, string>()
+  readonly #reports: { readonly node: SimNode; readonly line: string }[] = []
+
+  constructor(world: World, logs: ReadonlyMap<string, ReferenceLog>, undecidable: Undecidable) {
+    this.#world = world
+    this.#logs = logs
+    this.#undecidable = undecidable
+    world.onDiskOperation = ({ host }, { kind, path }) => {
+      if ((kind !== 'truncate' && kind !== 'remove' && kind !== 'rename') || !HOLDS_RECORDS.test(path)) return
+      for (const log of logs.values()) if (path.includes(log.name)) this.#changed.set(log, `${kind} ${host}:${path}`)
+    }
+    world.onNodeLog = (node, what, fields) => {
+      if (REPORT.test(what)) this.#reports.push({ node, line: [what, ...Object.values(fields ?? {})].join(' ') })
+    }
+  }
+
+  check(): void {
+    for (const [log, operation] of this.#changed) this.#checkLog(log, operation)
+    this.#changed.clear()
+  }
+
+  checkAll(): void {
+    for (const log of this.#logs.values()) this.#checkLog(log, 'the last step')
+  }
+
+  /** Returns the committed records that none of the disks has intact in its log. */
+  missing(log: ReferenceLog, disks: readonly MemoryDisk[]): StoredRecord[] {
+    let left = log.records
+    for (const disk of disks) {
+      if (left.length === 0) break
+      const holds = this.#census.inLog(disk, log.name)
+      left = left.filter((record) => !holds(record))
+    }
+    return left
+  }
+
+  /**
+   * Returns whether the node's disk may become `after`: each committed record that has an intact copy must keep one.
+   * One node must also keep the whole metadata log, since voters do not piece a log together.
+   */
+  allows(node: SimNode, after: MemoryDisk): boolean {
+    const others = this.#world.nodes.filter((other) => other !== node).map(({ disk }) => disk)
+    return [...this.#logs.values()].every((log) => {
+      if (log.name === METADATA_LOG) return [...others, after].some((disk) => this.missing(log, [disk]).length === 0)
+      const missing = this.missing(log, [...others, after])
+      return missing.length === 0 || !missing.some(this.#census.inLog(node.disk, log.name))
+    })
+  }
+
+  #checkLog(log: ReferenceLog, operation: string): void {
+    const { nodes } = this.#world
+    const gone = this.missing(
+      log,
+      nodes.map(({ disk }) => disk),
+    ).filter((record) => log.isNeeded(record))
+    if (gone.length === 0) return
+    const holds = nodes.map(({ disk }) => this.#census.anywhere(disk, log.name))
+    for (const record of gone) {
+      const keepers = nodes.filter((_, index) => holds[index]!(record))
+      const what = () => `${log.name}: offset ${record.offset}, after ${operation}`
+      must(keepers.length > 0, 'the last intact copy is destroyed', what)
+      must(this.#undecidable.hasHappened, 'the last intact copy is set aside without need', what)
+      const isReported = this.#reports.some(({ node, line }) => keepers.includes(node) && line.includes(log.name))
+      must(isReported, 'the last intact copy is set aside without a report', what)
+    }
+  }
+}

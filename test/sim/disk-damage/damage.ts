@@ -1,0 +1,174 @@
+import { BatchField } from '../../../protocol/records/batch.ts'
+import type { CrashKind, MemoryDisk } from '../../../src/testing/memory-disk.ts'
+import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import type { SimNode } from '../sim-node.ts'
+import type { World } from '../world.ts'
+import type { CopyChecker } from './copy-checker.ts'
+import type { ReferenceLog } from './reference-log.ts'
+import { DATA_DIR, intactBatches, logOfSegment, METADATA_LOG } from './stored-records.ts'
+import type { Undecidable } from './undecidable.ts'
+
+const FILE_DAMAGE = [
+  'flipped bit',
+  'flipped bit',
+  'zeroed block',
+  'read error',
+  'cut file',
+  'lost file',
+  'earlier file',
+] as const
+/** These happen only while a node is down. */
+const TREE_DAMAGE = ['lost directory', 'earlier directory', 'empty disk', 'earlier disk'] as const
+type FileDamage = (typeof FILE_DAMAGE)[number]
+type TreeDamage = (typeof TREE_DAMAGE)[number]
+
+/** Blocks are as much smaller than real ones as the segments are. */
+const BLOCK_BYTES = [32, 128, 512]
+
+type Change = (disk: MemoryDisk) => void
+
+/** Names the kind of a file by what is left of its name without offsets, so that new kinds of files are hit too. */
+function kindOfFile(path: string): string {
+  const name = path.slice(path.lastIndexOf('/') + 1).replace(/^[\d-]+/, '*')
+  if (path.includes('aside') || /-(stray|delete)\/|\.deleted$/.test(path)) return 'set aside or deleted'
+  if (path.includes(METADATA_LOG)) return `${name} of the metadata log`
+  if (name !== '*.log') return name
+  return path.includes('/__') ? '*.log of an internal topic' : '*.log of a topic'
+}
+
+/** Damages disks. Each damage is first tried on a copy of the disk, and left out if it would take a last intact copy. */
+export class Damage {
+  readonly #world: World
+  readonly #random: SeededRandom
+  readonly #copies: CopyChecker
+  readonly #metadata: ReferenceLog
+  readonly #undecidable: Undecidable
+  readonly #backups = new Map<SimNode, MemoryDisk[]>()
+
+  constructor(world: World, copies: CopyChecker, metadata: ReferenceLog, undecidable: Undecidable) {
+    this.#world = world
+    this.#random = world.random.fork()
+    this.#copies = copies
+    this.#metadata = metadata
+    this.#undecidable = undecidable
+  }
+
+  /** Takes a copy of the disk, which may come back later. */
+  backUp(node: SimNode): void {
+    this.#backups.set(node, [...(this.#backups.get(node) ?? []), node.disk.copy()])
+  }
+
+  /** Cuts the power. If the page cache holds a last copy, the operating system has written it back just in time. */
+  cutPower(node: SimNode): void {
+    const kind = this.#random.pick<CrashKind>(['synced', 'journaled', 'written'])
+    const isAllowed = this.#copies.allows(
+      node,
+      changed(node.disk, (disk) => disk.crash(kind)),
+    )
+    this.#world.network.loseHost(node.host)
+    node.kill(isAllowed ? kind : 'written')
+  }
+
+  /** Does one random damage. Half of those to files hit segments. */
+  any(node: SimNode): void {
+    const random = this.#random
+    if (node.state === 'down' && random.below(8) === 0) this.toTree(node, random.pick(TREE_DAMAGE))
+    else this.toFile(node, random.below(2) === 0 ? (path) => logOfSegment(path) !== undefined : () => true)
+  }
+
+  toFile(node: SimNode, isTarget: (path: string) => boolean): void {
+    const random = this.#random
+    const paths = node.disk.paths().filter((path) => isTarget(path) && node.disk.peek(path).length > 0)
+    if (paths.length === 0) return
+    const kinds = paths.map(kindOfFile)
+    const file = random.pick([...new Set(kinds)])
+    const path = random.pick(paths.filter((_, index) => kinds[index] === file))
+    const kind = random.pick(FILE_DAMAGE)
+    const at = this.#position(node.disk.peek(path))
+    const change = this.#fileChange(node, path, kind, at)
+    if (change && this.#apply(node, kind, `${path} at ${at} of ${node.disk.stat(path)!.size}`, change))
+      this.#world.count(`file: ${file}`)
+  }
+
+  toTree(node: SimNode, kind: TreeDamage): void {
+    const backup = this.#random.pick(this.#backups.get(node)!)
+    const dirs = backup.list(DATA_DIR).filter(({ isDirectory }) => isDirectory)
+    if (dirs.length === 0) return
+    const path = kind.endsWith('disk') ? DATA_DIR : `${DATA_DIR}/${this.#random.pick(dirs).name}`
+    this.#apply(node, kind, path, (disk) => {
+      if (kind === 'lost directory') disk.lose(path)
+      else if (kind === 'empty disk') disk.unmount(path)
+      else restore(disk, backup, path)
+    })
+  }
+
+  /** Prefers the fields of a batch that its checksum does not cover, and the borders between batches. */
+  #position(content: Buffer): number {
+    const random = this.#random
+    const batches = [...intactBatches(content)]
+    if (batches.length === 0 || random.below(2) === 0) return random.below(content.length)
+    return random.pick(batches).start + (random.below(4) === 0 ? 0 : random.below(BatchField.CRC))
+  }
+
+  #fileChange(node: SimNode, path: string, kind: FileDamage, at: number): Change | undefined {
+    const random = this.#random
+    const content = node.disk.peek(path)
+    if (kind === 'lost file') return (disk) => disk.lose(path)
+    if (kind === 'cut file') return (disk) => disk.tamper(path, content.subarray(0, at))
+    if (kind === 'earlier file') {
+      const backup = this.#backups.get(node)!.findLast((disk) => disk.exists(path) && !disk.peek(path).equals(content))
+      return backup && ((disk) => disk.tamper(path, backup.peek(path), backup.stat(path)!.size))
+    }
+    const blockBytes = random.pick(BLOCK_BYTES)
+    const start = at - (at % blockBytes)
+    const end = Math.min(content.length, start + blockBytes)
+    if (kind === 'flipped bit') content[at]! ^= 1 << random.below(8)
+    else content.fill(0, start, end)
+    return (disk) => {
+      disk.tamper(path, content, disk.stat(path)!.size)
+      if (kind === 'read error') disk.failReads(path, { start, end })
+    }
+  }
+
+  #apply(node: SimNode, kind: FileDamage | TreeDamage, where: string, change: Change): boolean {
+    const world = this.#world
+    if (this.#undecidable.hasHappened) return false
+    const after = changed(node.disk, change)
+    if (!this.#copies.allows(node, after)) {
+      world.count('left out: it would take a last copy')
+      return false
+    }
+    this.#noteLostTail(node, after)
+    change(node.disk)
+    // Newer batches would push these out of memory in a busy cluster.
+    node.components?.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+    world.trace.note('nemesis', `${kind}: ${node.host}:${where}`)
+    world.count(`damage: ${kind}`)
+    world.count(`node: ${node.state === 'down' ? 'stopped' : 'running'}`)
+    return true
+  }
+
+  /** A voter that loses only the end of its log looks like one that never got it, or that crashed while writing it. */
+  #noteLostTail(node: SimNode, after: MemoryDisk): void {
+    const { records } = this.#metadata
+    const missing = this.#copies.missing(this.#metadata, [after])
+    const [first] = missing
+    if (first === undefined || first === records[0] || first !== records.at(-missing.length)) return
+    const before = new Set(this.#copies.missing(this.#metadata, [node.disk]))
+    this.#undecidable.add(
+      missing.filter((record) => !before.has(record)),
+      'a voter lost the end of its log unnoticed',
+    )
+  }
+}
+
+function changed(disk: MemoryDisk, change: Change): MemoryDisk {
+  const copy = disk.copy()
+  change(copy)
+  return copy
+}
+
+function restore(disk: MemoryDisk, backup: MemoryDisk, path: string): void {
+  disk.lose(path)
+  disk.mount(path, backup.copy().unmount(path))
+}

@@ -1,0 +1,86 @@
+import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import type { SimNode } from '../sim-node.ts'
+import type { World } from '../world.ts'
+import type { Damage } from './damage.ts'
+import { logOfSegment, METADATA_LOG } from './stored-records.ts'
+
+const STOP_LIMIT_MS = 1500
+
+export interface Scene {
+  readonly world: World
+  readonly random: SeededRandom
+  readonly damage: Damage
+  /** In random order. */
+  readonly nodes: readonly [SimNode, SimNode, SimNode]
+}
+
+/** Each incident ends with all nodes started. */
+export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
+  'running nodes': async (scene) => {
+    for (const node of scene.nodes) {
+      damageSome(scene, node)
+      await scene.world.sleep(scene.random.below(500))
+    }
+  },
+
+  'one stopped node': async (scene) => {
+    const [stopped, running] = scene.nodes
+    await takeDown(scene, stopped)
+    damageSome(scene, stopped)
+    damageSome(scene, running)
+    await scene.world.sleep(scene.random.below(1000))
+    await start(scene, stopped)
+  },
+
+  'power failure of all nodes': async (scene) => {
+    const { nodes, damage } = scene
+    for (const node of nodes) damage.cutPower(node)
+    for (const node of nodes) damageSome(scene, node)
+    for (const node of nodes) await start(scene, node)
+  },
+
+  'a damaged and an outdated node start first': async (scene) => {
+    const { world, random, damage } = scene
+    const [outdated, damaged, complete] = scene.nodes
+    await takeDown(scene, outdated)
+    await world.sleep(1000 + random.below(1000))
+    await Promise.all([takeDown(scene, damaged), takeDown(scene, complete)])
+    if (random.below(4) === 0) damage.toTree(damaged, random.pick(['empty disk', 'earlier disk'] as const))
+    else if (random.below(2) === 0) damage.toFile(damaged, (path) => logOfSegment(path) === METADATA_LOG)
+    damageSome(scene, damaged)
+    await Promise.all([start(scene, outdated), start(scene, damaged)])
+    await world.sleep(1000 + random.below(1000))
+    await start(scene, complete)
+  },
+
+  'lost disks': async (scene) => {
+    const [survivor, ...others] = scene.nodes
+    const lost = others.slice(scene.random.below(2))
+    await Promise.all(lost.map((node) => takeDown(scene, node)))
+    for (const node of lost) scene.damage.toTree(node, 'empty disk')
+    if (lost.length === 1) damageSome(scene, survivor)
+    await Promise.all(lost.map((node) => start(scene, node)))
+  },
+}
+
+function damageSome({ random, damage }: Scene, node: SimNode): void {
+  for (let left = 1 + random.below(4); left > 0; left--) damage.any(node)
+}
+
+async function takeDown({ world, random, damage }: Scene, node: SimNode): Promise<void> {
+  const how = random.below(3)
+  if (how === 0) damage.cutPower(node)
+  if (how === 1) node.stop(STOP_LIMIT_MS)
+  while (node.state === 'stopping') await world.sleep(20)
+  node.kill('written')
+  damage.backUp(node)
+}
+
+/** Sometimes starts the node twice, as in a crash loop, so that it must remember what the first start has found. */
+async function start({ world, random }: Scene, node: SimNode): Promise<void> {
+  node.boot()
+  await world.sleep(2 + random.below(200))
+  if (random.below(6) > 0) return
+  node.kill('written')
+  node.boot()
+}

@@ -1,0 +1,51 @@
+import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { CLEANUP_TOPICS, isCompacted } from '../cleanup.ts'
+import { type ClusterPlan, planCluster } from '../cluster.ts'
+import { DISK_CRASH_FLAGS } from '../disk-crashes.ts'
+import type { TopicPlan } from '../workload.ts'
+import { DATA_DIR } from './stored-records.ts'
+
+export const PLAIN_TOPIC = 'events'
+const NODES = 3
+
+export interface DamagePlan extends ClusterPlan {
+  /** Each has one partition. */
+  readonly topics: readonly TopicPlan[]
+}
+
+/** Tiny files and short timeouts, so that a run of a few seconds has many segments and several recoveries. */
+const FLAGS = {
+  ...DISK_CRASH_FLAGS,
+  'log.dirs': DATA_DIR,
+  'log.index.interval.bytes': '200',
+  'log.index.size.max.bytes': '240',
+  'log.roll.ms': '2000',
+  'log.segment.delete.delay.ms': '500',
+  'metadata.log.segment.ms': '2500',
+  'broker.session.timeout.ms': '1500',
+  'broker.heartbeat.interval.ms': '400',
+  'replica.fetch.backoff.ms': '200',
+  'replica.socket.timeout.ms': '2000',
+  'replica.high.watermark.checkpoint.interval.ms': '1500',
+  'controller.quorum.election.timeout.ms': '300',
+  'controller.quorum.election.backoff.max.ms': '300',
+  'controller.quorum.fetch.timeout.ms': '1000',
+  'controller.quorum.request.timeout.ms': '1000',
+  'controller.quorum.retry.backoff.ms': '100',
+}
+
+export function planDamage(random: SeededRandom): DamagePlan {
+  const cluster = planCluster(random, NODES, { hasTransactions: random.below(3) === 0 })
+  const compacted = random.below(3) === 0 ? CLEANUP_TOPICS.filter(({ name }) => isCompacted(name)) : []
+  const flushing = random.below(3) === 0 && { 'log.flush.interval.messages': '1' }
+  return {
+    ...cluster,
+    flags: cluster.flags.map(({ 'replica.selector.class': _, ...flags }) => ({ ...flags, ...FLAGS, ...flushing })),
+    topics: [{ name: PLAIN_TOPIC, configs: {} }, ...compacted].map(({ name, configs }) => ({
+      name,
+      partitions: 1,
+      replicationFactor: NODES,
+      configs: { ...configs, 'internal.segment.bytes': '900' },
+    })),
+  }
+}

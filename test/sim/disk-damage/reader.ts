@@ -1,0 +1,110 @@
+import type { FetchResponse } from '../../../protocol/api/01-fetch.ts'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { attempt, type ClusterClient } from '../cluster-client.ts'
+import { AbortedTransactions } from '../transactions/aborted-transactions.ts'
+import { must } from '../violation.ts'
+import type { World } from '../world.ts'
+import type { ReferenceLog } from './reference-log.ts'
+import { intactBatches, recordsOf, type StoredRecord } from './stored-records.ts'
+
+const READ_COMMITTED = 1
+const FETCH_BYTES = [400, 65_536, 65_536]
+
+type Answer = FetchResponse['responses'][number]['partitions'][number]
+
+/**
+ * A read_committed consumer that verifies checksums, and asks again after any error. Checks that it gets exactly the
+ * committed records, and is led past none of them.
+ */
+export class Reader {
+  readonly log: ReferenceLog
+  position = 0
+  /** The records of committed transactions and outside of transactions, since the last seek. */
+  delivered: StoredRecord[] = []
+  readonly #world: World
+  readonly #client: ClusterClient
+  readonly #topic: string
+
+  constructor(world: World, client: ClusterClient, topic: string, log: ReferenceLog) {
+    this.#world = world
+    this.#client = client
+    this.#topic = topic
+    this.log = log
+  }
+
+  seek(offset: number): void {
+    this.position = offset
+    this.delivered = []
+  }
+
+  /** Sends one Fetch. Returns whether the position has advanced. */
+  async poll(): Promise<boolean> {
+    const [client, topic, fetchOffset] = [this.#client, this.#topic, this.position]
+    const { address, topicId, epoch } = (await client.findLeader(topic, 0, () => true))!
+    const partitions = [
+      { partition: 0, fetchOffset, currentLeaderEpoch: epoch, partitionMaxBytes: client.random.pick(FETCH_BYTES) },
+    ]
+    const body = {
+      maxWaitMs: 0,
+      minBytes: 1,
+      isolationLevel: READ_COMMITTED,
+      topics: [{ topic, topicId, partitions }],
+      forgottenTopicsData: [],
+    }
+    const response = await attempt(() => client.request(address, API_KEY.FETCH, body, { timeoutMs: 1000 }))
+    const answer = response?.responses[0]?.partitions[0]
+    // Consumers answer this error by jumping to the start or the end of the log, and tell the application nothing.
+    must(
+      answer?.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE,
+      'a committed offset is out of range',
+      () => `${this.log.name}: ${address.host} refuses offset ${fetchOffset}`,
+    )
+    if (answer?.errorCode === ErrorCode.CORRUPT_MESSAGE) this.#world.count('readers: got CORRUPT_MESSAGE')
+    if (answer?.errorCode === ErrorCode.NONE) this.#read(answer, address.host)
+    else await client.refresh()
+    return this.position > fetchOffset
+  }
+
+  #read({ records, abortedTransactions }: Answer, host: string): void {
+    const aborted = new AbortedTransactions(abortedTransactions)
+    let at = 0
+    for (const batch of intactBatches(records ?? Buffer.alloc(0))) {
+      if (batch.start !== at) return
+      at = batch.end
+      const isAborted = aborted.has(batch)
+      for (const record of recordsOf(batch)) if (record.offset >= this.position) this.#take(record, isAborted, host)
+      this.#skipTo(batch.nextOffset, host)
+    }
+  }
+
+  #take({ offset, key, value, control }: StoredRecord, isAborted: boolean, host: string): void {
+    this.#skipTo(offset, host)
+    const committed = this.log.at(offset)
+    const where = () => `${this.log.name}: offset ${offset} from ${host}`
+    must(
+      committed !== undefined && committed.key === key && committed.value === value,
+      'a reader got a wrong record',
+      where,
+    )
+    this.position = offset + 1
+    if (control !== undefined) return
+    if (this.log.isAborted(committed)) must(isAborted, 'an aborted record is read as committed', where)
+    else {
+      must(!isAborted, 'a committed record is read as aborted', where)
+      this.delivered.push(committed)
+    }
+  }
+
+  #skipTo(next: number, host: string): void {
+    const { log, position } = this
+    if (next <= position) return
+    must(
+      next <= log.end &&
+        !log.records.some((record) => record.offset >= position && record.offset < next && log.isNeeded(record)),
+      'a reader is led past a record',
+      () => `${log.name}: ${host} leads it from offset ${position} to ${next}`,
+    )
+    this.position = next
+  }
+}
