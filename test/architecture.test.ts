@@ -53,14 +53,16 @@ function wrongReferences(text: string): string[] {
   return found
 }
 
-t.test(
-  'the files that ARCHITECTURE.md names exist, and declare the functions that ARCHITECTURE.md attributes to them',
-  async (t) => {
-    const text = read('ARCHITECTURE.md')
-    t.ok([...text.matchAll(/\.ts`\s`/g)].length > 50, 'functions are named after their files')
+for (const page of ['ARCHITECTURE.md', 'src/tools/README.md']) {
+  t.test(`the files that ${page} names exist, and declare the functions that ${page} attributes to them`, async (t) => {
+    const text = read(page)
+    t.ok(
+      [...text.matchAll(/\.ts`\s`/g)].length > (page === 'ARCHITECTURE.md' ? 50 : 25),
+      'functions are named after their files',
+    )
     t.same(wrongReferences(text), [])
-  },
-)
+  })
+}
 
 t.test('wrongReferences() finds references to missing files and undeclared identifiers in Markdown', async (t) => {
   const partition = '`src/replica/partition.ts`'
