@@ -6,9 +6,9 @@ import { parseMarker } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import type { Steps } from '../../../protocol/steps.ts'
 import { assert } from '../../base/assert.ts'
+import { inHashOrder, javaLongHash } from '../../base/hash.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { AbortedTxn } from '../indexes/txn-index.ts'
-import { JavaHashOrder } from '../java-hash-order.ts'
 import { SlicedSnapshot } from '../sliced-snapshot.ts'
 import { type Verification, Verifications } from '../verifications.ts'
 import { type ProducerBatch, ProducerEntry, toSnapshot } from './producer-entry.ts'
@@ -48,7 +48,8 @@ export class ProducerState {
   /** Time after which an idle producer is forgotten. */
   expirationMs: number
   #producers = new Map<number, ProducerEntry>()
-  readonly #hashOrder = new JavaHashOrder()
+  /** Apache Kafka writes a snapshot in the order of a HashMap, whose capacity never shrinks. */
+  #hashCapacity = 16
   /** Maps the first offset of each open transaction to the id of its producer. */
   readonly #ongoing = new Map<number, number>()
   /**
@@ -228,7 +229,7 @@ export class ProducerState {
     if (entry === undefined) {
       entry = new ProducerEntry(producerId)
       this.#producers.set(producerId, entry)
-      this.#hashOrder.grewTo(this.#producers.size)
+      this.#hashCapacity = Math.max(this.#hashCapacity, this.#producers.size / 0.75)
     }
     return entry
   }
@@ -289,7 +290,8 @@ export class ProducerState {
   takeSnapshot(): void {
     if (this.#endOffset <= (this.snapshots.latest() ?? 0)) return
     this.#cancelSliced()
-    const entries = this.#hashOrder.order([...this.#producers.keys()]).map((id) => toSnapshot(this.#producers.get(id)!))
+    const ids = inHashOrder([...this.#producers.keys()], javaLongHash, this.#hashCapacity)
+    const entries = ids.map((id) => toSnapshot(this.#producers.get(id)!))
     this.snapshots.write(this.#endOffset, encodeProducerSnapshot(entries))
   }
 

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import { isRefusal, type Refusal, refusal } from '../modern/refusal.ts'
-import { inJavaOrder } from './java-order.ts'
 import {
   type InternalTopic,
   inputsOf,
@@ -69,7 +69,8 @@ function summary(topics: readonly string[]): string {
  * @param existing returns the partition count of a topic, 0 if the topic does not exist
  */
 export function layOut(parts: readonly Subtopology[], existing: CountOf): Layout | Refusal {
-  const subtopologies = inJavaOrder(parts, ({ subtopologyId }) => subtopologyId)
+  // In Apache Kafka, the partition counts of some internal topics depend on the order of a HashMap.
+  const subtopologies = inHashOrder(parts, ({ subtopologyId }) => javaHash(subtopologyId))
   const missing = new Set(subtopologies.flatMap(({ sourceTopics }) => sourceTopics.filter((name) => !existing(name))))
   if (missing.size > 0) {
     return notReady(STATUS.MISSING_SOURCE_TOPICS, `Source topics ${summary([...missing].sort())} are missing.`)
@@ -178,7 +179,7 @@ const copartitionGroupsOf = ({ copartitionGroups, sourceTopics, repartitionSourc
  */
 function compareInternalTopics(parts: readonly Subtopology[], counts: Counts, existing: CountOf): Layout | undefined {
   const byName = new Map(parts.flatMap(internalTopicsOf).map((topic) => [topic.name, topic]))
-  const expected = inJavaOrder([...byName.values()], ({ name }) => name).map((topic) => ({
+  const expected = inHashOrder([...byName.values()], ({ name }) => javaHash(name)).map((topic) => ({
     ...topic,
     partitions: topic.partitions || counts.get(topic.name)!,
   }))

@@ -1,14 +1,14 @@
 // Implements the part of kafka-configs that handles users, client ids and IP addresses. The configs of these entities
 // are quotas and, for users, SCRAM passwords.
 import { groupBy } from '../../../base/group-by.ts'
-import { javaHash } from '../../../base/hash.ts'
+import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import type { ScramMechanism } from '../../../metadata/scram.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { alterQuotas, describeQuotas, type QuotaEntity } from '../../../tools/client/quotas.ts'
 import { credentialsOf, MECHANISMS, removePasswords, setPassword } from '../../../tools/client/scram-users.ts'
 import { CommandError } from '../common/command-error.ts'
 import type { Changes, Entity } from './configs-resources.ts'
-import { doubleText, inHashOrder } from './java.ts'
+import { doubleText } from './java.ts'
 import { print } from './tool.ts'
 
 /** Maps each quota entity type to its name in the Kafka protocol and to the label that is printed for it. */

@@ -1,5 +1,5 @@
 // Implements kafka-configs for four entity types: topics, brokers, groups and client metrics.
-import { javaHash } from '../../../base/hash.ts'
+import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import { RESOURCE } from '../../../metadata/image.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import {
@@ -12,7 +12,6 @@ import {
 import { listGroups } from '../../../tools/client/groups.ts'
 import type { GuardOptions } from '../../../tools/client/internal-topics.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
-import { inHashOrder } from './java.ts'
 import { print } from './tool.ts'
 
 export interface Entity {

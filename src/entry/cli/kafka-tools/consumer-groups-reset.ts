@@ -1,4 +1,4 @@
-import { javaHash } from '../../../base/hash.ts'
+import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { alterOffsets } from '../../../tools/client/group-offsets.ts'
 import { describeGroup } from '../../../tools/client/groups.ts'
@@ -7,7 +7,7 @@ import { INACTIVE_STATES, planGroup } from '../groups/groups-reset.ts'
 import { offsetsCsv, readOffsetsCsv } from '../groups/offsets-csv.ts'
 import { targetOf } from '../groups/reset-target.ts'
 import { type CommandLine, UsageError } from './command-line.ts'
-import { columns, inHashOrder, widest } from './java.ts'
+import { columns, widest } from './java.ts'
 import { print, printError } from './tool.ts'
 
 export const RESET_OPTIONS = {

@@ -1,4 +1,4 @@
-import { javaHash } from '../../../base/hash.ts'
+import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { ClientError } from '../../../tools/client/client-error.ts'
 import { deleteOffsets } from '../../../tools/client/group-offsets.ts'
@@ -9,7 +9,7 @@ import { type CommandLine, UsageError } from './command-line.ts'
 import { CONNECTION_OPTIONS, connected } from './connection.ts'
 import { describe } from './consumer-groups-describe.ts'
 import { checkReset, RESET_OPTIONS, reset } from './consumer-groups-reset.ts'
-import { columns, exceptionMessage, exceptionText, inHashOrder, javaText, pascalCase, widest } from './java.ts'
+import { columns, exceptionMessage, exceptionText, javaText, pascalCase, widest } from './java.ts'
 import { print, printError, type Tool } from './tool.ts'
 
 type Action = (client: Client, line: CommandLine, groups: readonly string[]) => Promise<void>

@@ -1,5 +1,5 @@
 // This file imitates the Java behaviour that is visible in the output of Apache Kafka's tools, such as exception names
-// and the iteration order of a HashMap.
+// and the format of numbers.
 import { ErrorCode, errorMessage, errorName } from '../../../../protocol/errors.ts'
 import { JavaPattern } from '../../../base/patterns/java-pattern.ts'
 import { ClientError } from '../../../tools/client/client-error.ts'
@@ -49,17 +49,6 @@ export const javaText = (error: Error, word = exceptionText): string =>
 
 export const pascalCase = (name: string): string =>
   name.toLowerCase().replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase())
-
-/**
- * Returns the items in the order in which a Java HashMap would iterate over them. This assumes that the map was created
- * with the initial capacity `capacity`, and that the items were inserted one by one.
- */
-export function inHashOrder<T>(items: readonly T[], hashOf: (item: T) => number, capacity = 16): T[] {
-  let size = 1
-  while (size < capacity || items.length > size * 0.75) size *= 2
-  const bucketOf = (hash: number) => (hash ^ (hash >>> 16)) & (size - 1)
-  return items.toSorted((one, other) => bucketOf(hashOf(one)) - bucketOf(hashOf(other)))
-}
 
 /** Returns a predicate that tests topic names against a regular expression, in which a comma means the same as `|`. */
 export function topicMatcher(text: string): (topic: string) => boolean {

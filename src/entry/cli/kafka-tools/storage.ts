@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { javaHash } from '../../../base/hash.ts'
+import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import { createSystem } from '../../../base/system/create-system.ts'
 import { FEATURE, METADATA_VERSION } from '../../../metadata/features.ts'
 import type { BrokerConfig } from '../../../node/config/config.ts'
@@ -14,7 +14,6 @@ import {
 import { CommandError } from '../common/command-error.ts'
 import { configOf, firstVoters, metaText } from '../storage.ts'
 import type { CommandLine } from './command-line.ts'
-import { inHashOrder } from './java.ts'
 import { commandOf, print, type Tool } from './tool.ts'
 
 const LATEST_RELEASE = '4.4-IV2'

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import { ZERO_UUID } from '../../../../protocol/wire/uuid.ts'
-import { javaHash } from '../../../base/hash.ts'
+import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import type { Client, TopicMetadata } from '../../../tools/client/client.ts'
 import { guardInternalTopics } from '../../../tools/client/internal-topics.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
@@ -10,7 +10,7 @@ import { CommandError } from '../common/command-error.ts'
 import { overridesText, topicDescriptions } from '../topics/topic-description.ts'
 import { type CommandLine, isInteger, UsageError } from './command-line.ts'
 import { ALLOW_INTERNAL_OPTION, CONNECTION_OPTIONS, connected } from './connection.ts'
-import { exceptionMessage, inHashOrder, javaText, topicMatcher } from './java.ts'
+import { exceptionMessage, javaText, topicMatcher } from './java.ts'
 import { print, type Tool } from './tool.ts'
 
 const MAX_REPLICATION_FACTOR = 32_767
