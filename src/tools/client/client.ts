@@ -1,29 +1,18 @@
 import { API_KEY, type ApiKey, type ApiOf } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorMessage, errorName } from '../../../protocol/errors.ts'
+import { isSameClusterId } from '../../../protocol/wire/uuid.ts'
 import type { HostPort } from '../../base/network.ts'
 import type { System } from '../../base/ports.ts'
 import type { SlabPool } from '../../base/slabs.ts'
 import { pause } from '../../base/time.ts'
-import { type ClientSecurity, Connector } from '../../net/connector.ts'
-import { formatHostPort } from '../../net/listener.ts'
+import type { ClientSecurity } from '../../net/connector.ts'
 import { type Peer, PeerError, type SendOptions } from '../../net/peer.ts'
 import { ClientError } from './client-error.ts'
+import { COORDINATOR_PENDING, isCoordinatorPending, retrying } from './retry.ts'
+import { connect, Servers } from './servers.ts'
 
-/** The default time limit for connecting to a broker and for receiving its first response. */
-const CONNECT_TIMEOUT_MS = 10_000
 /** The default request timeout. The first request on a connection uses the connect timeout instead. */
 const REQUEST_TIMEOUT_MS = 30_000
-
-const RETRY_MS = 100
-const RECONNECT_MS = 250
-/** The codes of connection errors (PeerError) that are caused by wrong client settings. A retry would fail again. */
-const LASTING_FAILURES: readonly string[] = ['EAUTH', 'ETLS', 'EPROTOCOL', 'EVERSION']
-/** The error codes which mean that a coordinator is still being elected, or is still loading its state. */
-export const COORDINATOR_PENDING: ReadonlySet<number> = new Set([
-  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  ErrorCode.NOT_COORDINATOR,
-])
 
 /**
  * The kinds of coordinators. `probe` checks whether a coordinator has finished loading its state: it sends a describe
@@ -59,6 +48,8 @@ export interface ClientOptions {
    * `onFirst` with the reason for the failure.
    */
   readonly retry?: { readonly forMs: number; onFirst(reason: string): void } | undefined
+  /** Called once when an operation has failed for some seconds, and is still being retried. */
+  readonly onStalled?: ((reason: string) => void) | undefined
   /**
    * A hint that is appended to the error message if the bootstrap server closes the connection instead of answering.
    */
@@ -100,7 +91,9 @@ export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose
 export type Sender = Pick<Connection, 'send' | 'timeoutMs'>
 
 type Open = (nodeId: number, address: HostPort) => Promise<Transport>
-type Settings = Pick<ClientOptions, 'software' | 'timeoutMs' | 'closedHint' | 'isBesideBroker'> & {
+type Settings = Pick<ClientOptions, 'software' | 'timeoutMs' | 'closedHint' | 'isBesideBroker' | 'onStalled'> & {
+  /** Without this, the client cannot replace its bootstrap connection. */
+  readonly servers?: Servers
   readonly metadataVersion?: () => number | undefined
 }
 
@@ -109,10 +102,20 @@ export class Connection {
   /** The time limit for a request. It is also sent to the broker, in the request's `timeoutMs` field. */
   readonly timeoutMs: number
   readonly #peer: Transport
+  #inFlight = 0
+  #isRetired = false
+  #isClosed = false
 
   constructor(peer: Transport, timeoutMs: number) {
     this.#peer = peer
     this.timeoutMs = timeoutMs
+    peer.onClose(() => {
+      this.#isClosed = true
+    })
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
   }
 
   get versions(): Peer['versions'] {
@@ -123,12 +126,27 @@ export class Connection {
     this.#peer.onClose(hook)
   }
 
-  send<Key extends ApiKey>(
+  async send<Key extends ApiKey>(
     key: Key,
     body: ApiOf<Key>['request']['Input'],
     options: SendOptions = {},
   ): Promise<ApiOf<Key>['response']['T']> {
-    return this.#peer.send(key, body, { timeoutMs: this.timeoutMs, ...options })
+    this.#inFlight++
+    try {
+      return await this.#peer.send(key, body, { timeoutMs: this.timeoutMs, ...options })
+    } catch (error) {
+      // Later requests would wait behind this one, and a machine that has lost power never closes its connections.
+      if (error instanceof PeerError && error.code === 'ETIMEDOUT') this.retire()
+      throw error
+    } finally {
+      if (--this.#inFlight === 0 && this.#isRetired) this.close()
+    }
+  }
+
+  /** Closes the connection as soon as no request is waiting for a response. */
+  retire(): void {
+    this.#isRetired = true
+    if (this.#inFlight === 0) this.close()
   }
 
   sendOneWay<Key extends ApiKey>(
@@ -144,14 +162,21 @@ export class Connection {
   }
 }
 
-/** Client of one cluster. Sends requests to the bootstrap server, to other brokers and to coordinators. */
+/**
+ * Client of one cluster. Sends requests to the bootstrap server, to other brokers and to coordinators. A closed
+ * connection is replaced at its next use, and any broker can become the bootstrap server. A request whose connection
+ * fails is not sent again: `retrying` does that for operations that are safe to repeat.
+ */
 export class Client {
   readonly system: System
   /** The time limit for a request. The limit is also sent to the broker, in the request's `timeoutMs` field. */
   readonly timeoutMs: number
   readonly software: ClientOptions['software']
   readonly isBesideBroker: boolean
-  readonly #bootstrap: Connection
+  readonly onStalled: ClientOptions['onStalled']
+  #bootstrap: Connection
+  #reconnecting: Promise<void> | undefined
+  #clusterId: string | null = null
   readonly #options: Settings
   readonly #open: Open
   readonly #connections = new Map<string, Promise<Connection>>()
@@ -164,6 +189,7 @@ export class Client {
     this.timeoutMs = options.timeoutMs ?? REQUEST_TIMEOUT_MS
     this.software = options.software
     this.isBesideBroker = options.isBesideBroker ?? false
+    this.onStalled = options.onStalled
     this.#options = options
     this.#open = open
     this.#bootstrap = new Connection(bootstrap, this.timeoutMs)
@@ -181,26 +207,11 @@ export class Client {
    * Tries the servers in order, and connects to the first one that answers. Throws ClientError if no connection
    * succeeds.
    */
-  static async connect(system: System, servers: readonly HostPort[], options: ClientOptions): Promise<Client> {
+  static async connect(system: System, addresses: readonly HostPort[], options: ClientOptions): Promise<Client> {
     const open: Open = (_, address) => connect(system, address, options)
-    const { retry } = options
-    const deadline = system.clock.monotonicMs() + (retry?.forMs ?? 0)
-    for (let attempt = 0; ; attempt++) {
-      const failures: Error[] = []
-      for (const server of servers) {
-        try {
-          const settings = { ...options, metadataVersion: () => options.metadataVersion?.(server) }
-          return new Client(system, await connect(system, server, options), open, settings)
-        } catch (error) {
-          failures.push(error as Error)
-        }
-      }
-      const reasons = failures.map(({ message }) => message).join('; ')
-      const reason = failures.length === 1 ? reasons : `Cannot connect to any bootstrap server: ${reasons}`
-      if (system.clock.monotonicMs() >= deadline || !failures.some(mayPass)) throw new ClientError(reason)
-      if (attempt === 0) retry?.onFirst(reason)
-      await pause(system.timers, RECONNECT_MS)
-    }
+    const servers = new Servers(system, addresses, options)
+    const metadataVersion = () => options.metadataVersion?.(servers.current!)
+    return new Client(system, await servers.connectFirst(), open, { ...options, servers, metadataVersion })
   }
 
   /** The addresses of the live brokers in the most recent Metadata response, by node id. */
@@ -208,9 +219,24 @@ export class Client {
     return this.#brokers
   }
 
-  /** Calls `hook` when the connection to the bootstrap server has closed. The client is of no use after that. */
+  /** Calls `hook` when the connection to the present bootstrap server has closed. */
   onClose(hook: () => void): void {
     this.#bootstrap.onClose(hook)
+  }
+
+  /** Makes the next broker the bootstrap server. */
+  leaveBootstrapServer(): void {
+    if (this.#options.servers !== undefined) this.#bootstrap.retire()
+  }
+
+  async #reconnect(servers: Servers): Promise<void> {
+    try {
+      this.#bootstrap = new Connection(await servers.connectNext(), this.timeoutMs)
+      this.#allTopics = undefined
+      if (this.#isClosed) this.#bootstrap.close()
+    } finally {
+      this.#reconnecting = undefined
+    }
   }
 
   /**
@@ -234,11 +260,20 @@ export class Client {
       topics: names?.map((name) => ({ name })) ?? null,
       allowAutoTopicCreation: create,
     })
+    this.#ensureSameCluster(response.clusterId)
     this.#brokers = new Map(response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]))
+    this.#options.servers?.learn(this.#brokers)
     return response.topics.map(({ errorCode, name, ...topic }) => {
       check(errorCode, `Topic ${name}`)
       return { ...topic, name: name ?? '' }
     })
+  }
+
+  /** A broker without a data directory restarts as a new cluster, in which the old offsets mean other records. */
+  #ensureSameCluster(clusterId: string | null): void {
+    this.#clusterId ??= clusterId
+    if (clusterId !== null && !isSameClusterId(clusterId, this.#clusterId!))
+      throw new ClientError(`Cluster ${this.#clusterId} has been replaced by cluster ${clusterId} at the same address.`)
   }
 
   /** Sends a request to the bootstrap server. */
@@ -247,10 +282,15 @@ export class Client {
     body: ApiOf<Key>['request']['Input'],
     options?: SendOptions,
   ): Promise<ApiOf<Key>['response']['T']> {
+    const { servers, closedHint } = this.#options
+    if (this.#bootstrap.isClosed && servers !== undefined) {
+      this.#ensureOpen()
+      this.#reconnecting ??= this.#reconnect(servers)
+      await this.#reconnecting
+    }
     try {
       return await this.#bootstrap.send(key, body, options)
     } catch (error) {
-      const { closedHint } = this.#options
       // If the server hangs up before its first Metadata response, append a hint about the likely cause (`closedHint`)
       // to the error message. After that response the hint would be misleading, because the server has already accepted
       // this client.
@@ -287,10 +327,14 @@ export class Client {
     return this.#connection(nodeId, `${nodeId} second`)
   }
 
-  async #connection(nodeId: number, key: string): Promise<Connection> {
+  #ensureOpen(): void {
     // Unfinished work may still use a closed client. A connection opened now would never be closed, and would keep the
     // process alive.
     if (this.#isClosed) throw new ClientError('The connection to the cluster has been closed.')
+  }
+
+  async #connection(nodeId: number, key: string): Promise<Connection> {
+    this.#ensureOpen()
     const address = this.#brokers.get(nodeId)
     if (!address) throw new ClientError(`Broker ${nodeId} is not available.`, ErrorCode.BROKER_NOT_AVAILABLE)
     const known = this.#connections.get(key)
@@ -315,7 +359,12 @@ export class Client {
     const ids = [...this.#brokers.keys()].sort((one, other) => one - other)
     const responses = ids.map(async (nodeId) => {
       const broker = await this.broker(nodeId)
-      return [nodeId, await this.#unlessPending(() => ask(broker))] as const
+      const askLoaded = async () => {
+        const response = await ask(broker)
+        if (COORDINATOR_PENDING.has(response.errorCode)) check(response.errorCode, `Broker ${nodeId}`)
+        return response
+      }
+      return [nodeId, await retrying(this, askLoaded, { passes: isCoordinatorPending })] as const
     })
     return new Map(await Promise.all(responses))
   }
@@ -332,42 +381,21 @@ export class Client {
    * Returns the coordinator of a group or transactional id, after waiting for the coordinator to load its state. Throws
    * ClientError if the lookup fails or the coordinator is not ready within the client's timeout.
    */
-  async findCoordinator(kind: CoordinatorKind, key: string): Promise<Coordinator> {
-    const { errorCode, coordinator } = await this.#unlessPending(() => this.#tryFindCoordinator(kind, key))
-    check(errorCode, `${COORDINATORS[kind].about} ${key}`)
-    return coordinator!
+  findCoordinator(kind: CoordinatorKind, key: string): Promise<Coordinator> {
+    return retrying(this, () => this.#askForCoordinator(kind, key), { passes: isCoordinatorPending })
   }
 
-  async #tryFindCoordinator(
-    kind: CoordinatorKind,
-    key: string,
-  ): Promise<{ errorCode: number; coordinator?: Coordinator }> {
-    const { keyType, probe } = COORDINATORS[kind]
+  async #askForCoordinator(kind: CoordinatorKind, key: string): Promise<Coordinator> {
+    const { keyType, about, probe } = COORDINATORS[kind]
     const request = { keyType, coordinatorKeys: [key] }
     const response = await this.send(API_KEY.FIND_COORDINATOR, request, { version: 4 })
     const { errorCode, nodeId, host, port } = response.coordinators[0]!
-    if (errorCode !== ErrorCode.NONE) return { errorCode }
+    check(errorCode, `${about} ${key}`)
     this.#brokers.set(nodeId, { host, port })
     const connection = await this.broker(nodeId)
     const described = (await probe(connection, key)) ?? ErrorCode.NONE
-    return {
-      errorCode: COORDINATOR_PENDING.has(described) ? described : ErrorCode.NONE,
-      coordinator: { nodeId, connection },
-    }
-  }
-
-  /**
-   * Sends a request, and retries it while the response says that the coordinator is being elected or is still loading.
-   * The retries end when the client's timeout has passed.
-   */
-  async #unlessPending<Response extends { errorCode: number }>(ask: () => Promise<Response>): Promise<Response> {
-    const { clock } = this.system
-    const deadline = clock.monotonicMs() + this.timeoutMs
-    for (;;) {
-      const response = await ask()
-      if (!COORDINATOR_PENDING.has(response.errorCode) || clock.monotonicMs() >= deadline) return response
-      await this.pause(RETRY_MS)
-    }
+    if (COORDINATOR_PENDING.has(described)) check(described, `${about} ${key}`)
+    return { nodeId, connection }
   }
 
   pause(delayMs: number): Promise<void> {
@@ -395,30 +423,5 @@ export function errorText(about: string, errorCode: number, message?: string | n
   return `${text} (${errorName(errorCode)})`
 }
 
-/** Returns whether the error is a temporary connection failure, so that a retry may succeed. */
-export const mayPass = (error: Error): boolean => error instanceof PeerError && !LASTING_FAILURES.includes(error.code)
-
 /** Returns whether the error means that the broker and this client have no version of the request's API in common. */
 export const lacksApi = (error: Error): boolean => error instanceof PeerError && error.code === 'EVERSION'
-
-async function connect(system: System, address: HostPort, options: ClientOptions): Promise<Peer> {
-  const { clientId, software, security, timeoutMs, slabs } = options
-  const limitMs = timeoutMs ?? CONNECT_TIMEOUT_MS
-  const limits = { connectTimeoutMs: limitMs, requestTimeoutMs: limitMs }
-  try {
-    return await new Connector(system, security).connect(address, {
-      clientId,
-      software,
-      ...limits,
-      ...(slabs && { slabs }),
-    })
-  } catch (error) {
-    if (!(error instanceof PeerError) || error.code !== 'ETIMEDOUT') throw error
-    const where = formatHostPort(address)
-    throw new PeerError(
-      error.code,
-      `${where} did not answer within ${limitMs / 1000} s: the broker may be starting, or waiting for its controllers`,
-      error,
-    )
-  }
-}

@@ -1,13 +1,13 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Timer } from '../../base/time.ts'
-import { PeerError } from '../../net/peer.ts'
 import { type Client, type Connection, check } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { partitionsOf } from './consumer-protocol.ts'
 import { type CommittedOffset, commitOffsets, offsetsOfGroup } from './group-offsets.ts'
 import { removeMembers } from './groups.ts'
 import { assignRanges, encodeSubscription } from './range-assignor.ts'
+import { isPassing, retrying } from './retry.ts'
 
 const PROTOCOL_TYPE = 'consumer'
 /**
@@ -21,16 +21,13 @@ const REBALANCE_TIMEOUT_MS = 60_000
 const HEARTBEAT_MS = 3_000
 
 /**
- * The errors after which the member must join again. They mean that the member's generation has ended, that the
- * coordinator has moved, or that the member has been removed from the group.
+ * The errors after which the member must join again. They mean that the member's generation has ended, or that
+ * the member has been removed from the group.
  */
 const REJOIN: ReadonlySet<number> = new Set([
   ErrorCode.REBALANCE_IN_PROGRESS,
   ErrorCode.ILLEGAL_GENERATION,
   ErrorCode.UNKNOWN_MEMBER_ID,
-  ErrorCode.NOT_COORDINATOR,
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
 ])
 
 /** Member of a classic consumer group. */
@@ -59,12 +56,12 @@ export class GroupConsumer {
   async join(): Promise<{ topic: string; partition: number; committed: number | undefined }[]> {
     this.#heartbeat?.cancel()
     for (;;) {
-      this.#coordinator = await this.#client.coordinator(this.#groupId)
-      const assignment = await this.#joinOnce(this.#coordinator)
+      const assignment = await this.#withCoordinator((coordinator) => this.#joinOnce(coordinator))
       if (assignment === undefined) continue
       this.#mustRejoin = false
       this.#scheduleHeartbeat()
-      const committed = await offsetsOfGroup(this.#coordinator, { groupId: this.#groupId, type: 'classic' })
+      const group = { groupId: this.#groupId, type: 'classic' } as const
+      const committed = await this.#withCoordinator((coordinator) => offsetsOfGroup(coordinator, group))
       return partitionsOf({ memberAssignment: assignment })
         .filter(({ topic }) => this.#topics.includes(topic))
         .map(({ topic, partition }) => ({
@@ -73,6 +70,20 @@ export class GroupConsumer {
           committed: committed.find((one) => one.topic === topic && one.partition === partition)?.offset,
         }))
     }
+  }
+
+  /** Runs `step`, and follows the coordinator if it moves. The new coordinator knows the member and its generation. */
+  #withCoordinator<T>(step: (coordinator: Connection) => Promise<T>): Promise<T> {
+    const attempt = async () => {
+      try {
+        this.#coordinator ??= await this.#client.coordinator(this.#groupId)
+        return await step(this.#coordinator)
+      } catch (error) {
+        this.#coordinator = undefined
+        throw error
+      }
+    }
+    return retrying(this.#client, attempt)
   }
 
   /**
@@ -116,9 +127,10 @@ export class GroupConsumer {
 
   async commit(offsets: readonly CommittedOffset[]): Promise<void> {
     if (offsets.length === 0) return
-    for (const { errorCode } of await commitOffsets(this.#coordinator!, this.#groupId, offsets, this.#identity())) {
-      if (this.#needsRejoin(errorCode)) this.#mustRejoin = true
-    }
+    await this.#withCoordinator(async (coordinator) => {
+      for (const { errorCode } of await commitOffsets(coordinator, this.#groupId, offsets, this.#identity()))
+        if (this.#needsRejoin(errorCode)) this.#mustRejoin = true
+    })
   }
 
   /**
@@ -131,17 +143,20 @@ export class GroupConsumer {
     try {
       await removeMembers(this.#coordinator, this.#groupId, [this.#memberId])
     } catch (error) {
-      // A connection error can be ignored: if LeaveGroup is not delivered, the coordinator removes the member after the
+      // A passing error can be ignored: if LeaveGroup is not delivered, the coordinator removes the member after the
       // session timeout.
-      if (!(error instanceof PeerError)) throw error
+      if (!isPassing(error)) throw error
     }
   }
 
   #scheduleHeartbeat(): void {
+    this.#heartbeat?.cancel()
     this.#heartbeat = this.#client.system.timers.after(HEARTBEAT_MS, async () => {
       try {
-        const { errorCode } = await this.#coordinator!.send(API_KEY.HEARTBEAT, this.#identity())
-        if (this.#needsRejoin(errorCode)) this.#mustRejoin = true
+        await this.#withCoordinator(async (coordinator) => {
+          const { errorCode } = await coordinator.send(API_KEY.HEARTBEAT, this.#identity())
+          if (this.#needsRejoin(errorCode)) this.#mustRejoin = true
+        })
       } catch {
         // The heartbeat failed, so rejoin: `join` either finds the new coordinator or reports why it cannot.
         this.#mustRejoin = true

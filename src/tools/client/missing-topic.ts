@@ -1,7 +1,8 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
-import type { Client } from './client.ts'
+import type { Client, TopicMetadata } from './client.ts'
 import { ClientError } from './client-error.ts'
+import { isPassingForTopic, NoProgress, retrying } from './retry.ts'
 
 /** Matches the sentence with which `errorText` reports a missing topic. */
 const MISSING = /There is no topic (\S+)\.(?= \()/g
@@ -23,4 +24,22 @@ export async function withNearestTopic(client: Client, error: unknown): Promise<
     return nearest && nearest !== missing ? `${sentence} Did you mean ${nearest}?` : sentence
   })
   return new ClientError(message, error.errorCode, error.brokerMessage)
+}
+
+/**
+ * Waits until a topic exists and returns its metadata, or undefined if `patienceMs` passes first. With `create`, the
+ * broker is asked to auto-create the topic.
+ */
+export async function awaitTopic(
+  client: Client,
+  name: string,
+  { patienceMs, create }: { patienceMs: number; create: boolean },
+): Promise<TopicMetadata | undefined> {
+  try {
+    const options = { forMs: patienceMs, passes: isPassingForTopic }
+    return (await retrying(client, () => client.topics([name], { create }), options))[0]
+  } catch (error) {
+    if (error instanceof NoProgress && error.errorCode !== undefined) return undefined
+    throw error
+  }
 }

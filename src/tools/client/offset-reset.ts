@@ -1,8 +1,9 @@
 import type { Client } from './client.ts'
 import { ClientError } from './client-error.ts'
-import type { CommittedOffset } from './group-offsets.ts'
+import { type CommittedOffset, offsetsOfGroup } from './group-offsets.ts'
+import { describeGroup } from './groups.ts'
 import { OFFSET_OF, offsetsAt } from './offsets.ts'
-import { type LedPartition, partitionKey, partitionText } from './topic-partitions.ts'
+import { type LedPartition, ledPartitions, namedPartitions, partitionKey, partitionText } from './topic-partitions.ts'
 
 /** Position to which offsets are reset. */
 export type ResetTarget =
@@ -17,6 +18,41 @@ export interface OffsetChange {
   /** The group's committed offset before the reset, or undefined if no offset has been committed. */
   readonly current: number | undefined
   readonly offset: number
+}
+
+/** The group states in which a group has no members, so that its offsets may be reset. */
+export const INACTIVE_STATES = ['Empty', 'Dead']
+
+export interface GroupChange extends OffsetChange {
+  readonly group: string
+}
+
+interface Scope {
+  readonly target: ResetTarget
+  readonly topic: readonly string[]
+  readonly allTopics: boolean
+  readonly rows: readonly (CommittedOffset & { readonly group?: string | undefined })[] | undefined
+}
+
+/**
+ * Computes the offsets that a reset would give a group, without committing them. Throws ClientError if the group has
+ * members.
+ */
+export async function planGroup(client: Client, group: string, { target, topic, allTopics, rows }: Scope) {
+  const coordinator = await client.coordinator(group)
+  const info = await describeGroup(coordinator, group)
+  if (!INACTIVE_STATES.includes(info.state))
+    throw new ClientError(`Group ${group} has members (${info.state}): stop its consumers, then reset its offsets.`)
+  const committed = await offsetsOfGroup(coordinator, info)
+  const ownRows = rows?.filter((row) => row.group === undefined || row.group === group)
+  const names = ownRows?.map(({ topic, partition }) => `${topic}:${partition}`) ?? topic
+  const partitions = allTopics
+    ? ledPartitions(await client.topics([...new Set(committed.map(({ topic }) => topic))])).filter((partition) =>
+        committed.some((one) => partitionKey(one) === partitionKey(partition)),
+      )
+    : await namedPartitions(client, names)
+  const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: ownRows ?? [] })
+  return { info, notes, changes: changes.map((change): GroupChange => ({ group, ...change })) }
 }
 
 interface ResetInput {

@@ -1,4 +1,5 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
+import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Connection } from './client.ts'
 import { type GuardOptions, guardInternalTopics } from './internal-topics.ts'
@@ -9,6 +10,14 @@ import { partitionText, type TopicPartition } from './topic-partitions.ts'
 const VERSION_WITH_NAMES = 9
 
 export const ACKS = { NONE: 0, LEADER: 1, ALL: -1 } as const
+export const ACKS_BY_NAME = { 0: ACKS.NONE, 1: ACKS.LEADER, all: ACKS.ALL } as const
+export const CODECS = {
+  none: Codec.NONE,
+  gzip: Codec.GZIP,
+  snappy: Codec.SNAPPY,
+  lz4: Codec.LZ4,
+  zstd: Codec.ZSTD,
+} as const
 
 export interface BatchToProduce extends TopicPartition {
   /**
@@ -30,7 +39,7 @@ export interface ProduceOptions extends GuardOptions {
 }
 
 /**
- * Writes one batch to the leader of its partition. With acks=0 there is no response, and the base offset is -1.
+ * Writes one batch to the leader of its partition. With acks=0 the base offset is -1, and a refusal is a PeerError.
  * @throws InternalTopicError if the topic is internal and `options` does not allow writing to it
  */
 export async function produceBatch(
@@ -46,6 +55,9 @@ export async function produceBatch(
   const request = { acks, timeoutMs, topicData: [{ ...target, partitionData: [{ index: partition, records }] }] }
   if (acks === ACKS.NONE) {
     await leader.sendOneWay(API_KEY.PRODUCE, request, version)
+    // A broker handles the requests of a connection in order, and closes it if it refuses a batch with acks=0. So the
+    // response to any later request shows that the batch has been appended.
+    await leader.send(API_KEY.METADATA, { topics: [], allowAutoTopicCreation: false })
     return { about, errorCode: ErrorCode.NONE, baseOffset: -1 }
   }
   const { responses } = await leader.send(API_KEY.PRODUCE, request, version)

@@ -1,13 +1,9 @@
-import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { AbortedTransactions } from '../../../protocol/records/aborted-transactions.ts'
-import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
 import { type Client, type Connection, check } from './client.ts'
+import { fetchPartitions } from './fetch.ts'
 import { ISOLATION, type IsolationLevel } from './offsets.ts'
-import { type LedPartition, NO_LEADER, nestedInTopics, partitionText, type TopicPartition } from './topic-partitions.ts'
-
-/** The version of Fetch to send. This version identifies topics by name, so no topic ids are needed. */
-const FETCH_VERSION = 11
+import { type LedPartition, leaderOf, positionText, type TopicPartition } from './topic-partitions.ts'
 
 export interface ReadBatch {
   readonly batch: BatchView
@@ -31,31 +27,21 @@ export async function readBatches(
   offset: number,
   maxBytes: number,
 ): Promise<ReadBatch[]> {
-  if (from.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(from))
-  const leader = await client.broker(from.leaderId)
+  const leader = await leaderOf(client, from)
+  const position = { ...from, offset }
   const fetch = async (isolationLevel: IsolationLevel) => {
-    const partitions = [{ partition: from.partition, fetchOffset: offset, partitionMaxBytes: maxBytes }]
-    const request = { maxWaitMs: 0, minBytes: 0, maxBytes, isolationLevel, forgottenTopicsData: [] }
-    const topics = [{ topic: from.topic, partitions }]
-    const { errorCode, responses } = await leader.send(
-      API_KEY.FETCH,
-      { ...request, topics },
-      { version: FETCH_VERSION },
-    )
-    const answer = responses[0]?.partitions[0]
+    const [answer] = (await fetchPartitions(leader, [position], { isolationLevel, maxBytes })).partitions
     // If a consumer has exceeded its quota, the broker's response contains no partitions. Report such a response as an
     // error, so that the caller does not mistake it for the end of the log.
-    check(answer?.errorCode ?? (errorCode || ErrorCode.THROTTLING_QUOTA_EXCEEDED), partitionText(from))
-    return { ...answer!, all: [...batches(answer!.records ?? Buffer.alloc(0))] }
+    check(answer?.errorCode ?? ErrorCode.THROTTLING_QUOTA_EXCEEDED, positionText(position))
+    return answer!
   }
   const stable = await fetch(ISOLATION.READ_COMMITTED)
-  if (stable.all.length === 0 && offset < stable.highWatermark) {
-    const { all } = await fetch(ISOLATION.READ_UNCOMMITTED)
-    return all.map((batch): ReadBatch => ({ batch, transaction: 'unstable' }))
+  if (stable.batches.length === 0 && offset < stable.highWatermark) {
+    const { batches } = await fetch(ISOLATION.READ_UNCOMMITTED)
+    return batches.map(({ batch }): ReadBatch => ({ batch, transaction: 'unstable' }))
   }
-  const aborted = new AbortedTransactions(stable.abortedTransactions ?? [])
-  return stable.all.map((batch): ReadBatch => {
-    const isAborted = aborted.has(batch)
+  return stable.batches.map(({ batch, isAborted }): ReadBatch => {
     return { batch, transaction: isAborted ? 'aborted' : batch.isTransactional ? 'committed' : null }
   })
 }
@@ -81,26 +67,11 @@ export async function fetchCommitted(
   positions: readonly (TopicPartition & { readonly offset: number })[],
   maxBytes: number,
 ): Promise<{ partitions: CommittedBatches[]; throttleTimeMs: number }> {
-  const topics = nestedInTopics(positions, ({ partition, offset }) => {
-    return { partition, fetchOffset: offset, partitionMaxBytes: maxBytes }
-  }).map(({ name, partitions }) => ({ topic: name, partitions }))
-  const request = { maxWaitMs: 0, minBytes: 0, maxBytes, isolationLevel: ISOLATION.READ_COMMITTED, topics }
-  const response = await leader.send(API_KEY.FETCH, { ...request, forgottenTopicsData: [] }, { version: FETCH_VERSION })
-  check(response.errorCode, 'Fetch')
-  const partitions = response.responses.flatMap(({ topic, partitions }) =>
-    partitions.map(({ partitionIndex: partition, errorCode, records, abortedTransactions }) => {
-      const all = [...batches(records ?? Buffer.alloc(0))]
-      const aborted = new AbortedTransactions(abortedTransactions ?? [])
-      const committed = all.filter((batch) => !aborted.has(batch))
-      return {
-        topic,
-        partition,
-        errorCode,
-        batches: committed,
-        next: all.at(-1)?.nextOffset,
-        bytes: records?.length ?? 0,
-      }
-    }),
-  )
-  return { partitions, throttleTimeMs: response.throttleTimeMs }
+  const fetched = await fetchPartitions(leader, positions, { isolationLevel: ISOLATION.READ_COMMITTED, maxBytes })
+  const partitions = fetched.partitions.map(({ batches, ...partition }) => ({
+    ...partition,
+    batches: batches.filter(({ isAborted }) => !isAborted).map(({ batch }) => batch),
+    next: batches.at(-1)?.batch.nextOffset,
+  }))
+  return { ...fetched, partitions }
 }

@@ -1,23 +1,27 @@
-import type { Codec } from '../../../protocol/compression/index.ts'
-import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { RecordInput } from '../../../protocol/records/build.ts'
 import { partitionOfKey } from '../../../protocol/records/partitioner.ts'
 import type { NewRecord } from '../../base/json/record-json.ts'
-import type { Client, TopicMetadata } from './client.ts'
-import { checkAll } from './outcomes.ts'
-import { type ProduceOptions, produceBatch } from './produce.ts'
+import { BatchFiller, upperSizeOf } from './batch-filler.ts'
+import { type Batch, BatchSender, type SenderOptions, UnknownOutcome } from './batch-sender.ts'
+import type { Client } from './client.ts'
+import { ClientError } from './client-error.ts'
+import { topicConfigs } from './configs.ts'
+import { guardInternalTopics } from './internal-topics.ts'
+import { ACKS } from './produce.ts'
+import { errorCodeOf, retrying } from './retry.ts'
 import { partitionKey } from './topic-partitions.ts'
 
 /**
  * The approximate maximum size of a batch, in bytes. A record that is larger than this is sent in a batch of its own.
  */
 export const BATCH_BYTES = 256 * 1024
-/**
- * An upper bound for the encoding overhead of one record or header, in bytes: its length fields, offset and timestamp.
- */
-const OVERHEAD_BYTES = 32
+const TOO_LARGE: ReadonlySet<number | undefined> = new Set([
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+])
 
-interface ProducerOptions extends ProduceOptions {
-  readonly codec: Codec
+interface ProducerOptions extends SenderOptions {
   /**
    * If true, all records without a key go to the same partition until the next flush, which preserves their order. This
    * is sticky partitioning (KIP-480).
@@ -25,13 +29,8 @@ interface ProducerOptions extends ProduceOptions {
   readonly isSticky?: boolean
   /** Called after each batch, with the number of records sent so far. */
   onSent?(sent: number): void
-}
-
-interface Batch {
-  readonly topic: TopicMetadata
-  readonly partition: number
-  readonly records: RecordInput[]
-  bytes: number
+  /** With acks=0, the producer goes on after a batch that may be lost, and calls this with a message for the user. */
+  onUnconfirmed(message: string): void
 }
 
 /** Gathers records into batches, and sends the batches to their leaders in order. */
@@ -42,61 +41,98 @@ export class RecordProducer {
   heldBytes = 0
   readonly #client: Client
   readonly #options: ProducerOptions
-  #batches: Batch[] = []
-  /** Maps each partition to its newest unsent batch. New records are added to that batch until it is full. */
-  readonly #open = new Map<string, Batch>()
+  readonly #sender: BatchSender
+  /** The records that wait for `flush`, by partition. */
+  readonly #held = new Map<string, Batch & { readonly records: RecordInput[] }>()
+  /** The batch size for each topic of which a limit is known. */
+  readonly #limits = new Map<string, number>()
+  #unconfirmed = 0
   #round: number
 
   constructor(client: Client, options: ProducerOptions) {
     this.#client = client
     this.#options = options
+    this.#sender = new BatchSender(client, options)
     // With sticky partitioning, the first partition is chosen at random. If it were always partition 0, every
     // short-lived producer would write only to that partition.
     this.#round = options.isSticky ? client.system.random.below(2 ** 16) : 0
+  }
+
+  /** Looks up a topic, which the broker may create. This must precede the topic's first record. */
+  async open(topic: string): Promise<void> {
+    // The metadata request could already create a protected topic.
+    guardInternalTopics('produce', [topic], this.#options)
+    await this.#sender.lookUp([topic], { create: true })
+    if (this.#options.acks !== ACKS.NONE) return
+    // With acks=0, no response would say that a batch is too large.
+    const configs = await retrying(this.#client, () => topicConfigs(this.#client, [topic], ['max.message.bytes']))
+    this.#limits.set(topic, Math.min(Number(configs.get(topic)?.[0]?.value ?? BATCH_BYTES), BATCH_BYTES))
+  }
+
+  /** Returns the number of a topic's partitions, or undefined if the topic has not been opened. */
+  partitionCount(topic: string): number | undefined {
+    return this.#sender.topics.get(topic)?.partitions.length
   }
 
   /**
    * Queues a record. If the record names no partition, the hash of its key selects one, as in Kafka's Java client.
    * Records without a key are spread round-robin over the partitions, unless sticky partitioning is on.
    */
-  add(topic: TopicMetadata, record: NewRecord): void {
+  add(topic: string, record: NewRecord): void {
     const { key, value, headers, timestamp = this.#client.system.clock.wallMs() } = record
-    const count = topic.partitions.length
+    const count = this.partitionCount(topic)!
     const partition = record.partition ?? (key ? partitionOfKey(key, count) : this.#round % count)
     if (record.partition === undefined && !key && !this.#options.isSticky) this.#round++
-    const bytes = [record, ...headers].reduce((sum, one) => sum + sizeOf(one), 0)
-    const name = partitionKey({ topic: topic.name, partition })
-    let batch = this.#open.get(name)
-    if (batch === undefined || batch.bytes + bytes > BATCH_BYTES) {
-      batch = { topic, partition, records: [], bytes: 0 }
-      this.#open.set(name, batch)
-      this.#batches.push(batch)
-    }
-    batch.records.push({ timestamp, key, value, headers })
-    batch.bytes += bytes
-    this.heldBytes += bytes
+    const name = partitionKey({ topic, partition })
+    if (!this.#held.has(name)) this.#held.set(name, { topic, partition, records: [] })
+    const input = { timestamp, key, value, headers }
+    this.#held.get(name)!.records.push(input)
+    this.heldBytes += upperSizeOf(input)
   }
 
   async flush(): Promise<void> {
-    const batches = this.#batches
-    this.#batches = []
-    if (this.#options.isSticky && batches.length > 0) this.#round++
-    this.#open.clear()
+    const held = [...this.#held.values()]
+    if (held.length === 0) return
+    if (this.#options.isSticky) this.#round++
+    this.#held.clear()
     this.heldBytes = 0
-    for (const batch of batches) {
-      await this.#send(batch)
-      this.sent += batch.records.length
+    // Leaders may have moved while the input paused. With acks=0, a batch to an old leader is lost.
+    await this.#sender.lookUp([...new Set(held.map(({ topic }) => topic))])
+    for (const batch of held) await this.#sendInParts(batch)
+  }
+
+  /** Sends the remaining records. Throws ClientError if any record may have been lost. */
+  async finish(): Promise<void> {
+    await this.flush()
+    if (this.#unconfirmed > 0)
+      throw new ClientError(`Records that may have been lost with acks=0: ${this.#unconfirmed}.`)
+  }
+
+  async #sendInParts(batch: Batch): Promise<void> {
+    const limitOf = () => this.#limits.get(batch.topic) ?? BATCH_BYTES
+    const limit = limitOf()
+    const parts: Batch[] = []
+    const filler = new BatchFiller((records) => parts.push({ ...batch, records }))
+    for (const record of batch.records) filler.add(record, limit)
+    filler.closeBatch()
+    for (const part of parts) await (limitOf() < limit ? this.#sendInParts(part) : this.#send(part))
+  }
+
+  async #send(batch: Batch): Promise<void> {
+    const { topic, records } = batch
+    try {
+      await this.#sender.send(batch)
+      this.sent += records.length
       this.#options.onSent?.(this.sent)
+    } catch (error) {
+      if (TOO_LARGE.has(errorCodeOf(error)) && records.length > 1) {
+        this.#limits.set(topic, records.reduce((sum, record) => sum + upperSizeOf(record), 0) / 2)
+        return this.#sendInParts(batch)
+      }
+      if (!(error instanceof UnknownOutcome) || this.#options.acks !== ACKS.NONE) throw error
+      this.#unconfirmed += records.length
+      this.#options.onUnconfirmed(error.message)
+      await this.#sender.lookUp([topic])
     }
   }
-
-  async #send({ topic, partition, records }: Batch): Promise<void> {
-    const leaderId = topic.partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1
-    const leader = await this.#client.broker(leaderId)
-    const batch = { topic: topic.name, partition, records: buildBatch({ records, codec: this.#options.codec }) }
-    checkAll([await produceBatch(leader, batch, this.#options)])
-  }
 }
-
-const sizeOf = ({ key, value }: { key: Buffer | string | null; value: Buffer | null }): number =>
-  OVERHEAD_BYTES + Buffer.byteLength(key ?? '') + (value?.length ?? 0)

@@ -1,5 +1,6 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { groupBy } from '../../base/group-by.ts'
-import type { Client, TopicMetadata } from './client.ts'
+import { type Client, type Connection, check, type TopicMetadata } from './client.ts'
 import { ClientError } from './client-error.ts'
 
 export const NO_LEADER = -1
@@ -17,6 +18,25 @@ export interface LedPartition extends TopicPartition {
 export const partitionKey = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
 
 export const partitionText = ({ topic, partition }: TopicPartition): string => `Topic ${topic}, partition ${partition}`
+
+export const positionText = (position: TopicPartition & { readonly offset: number }): string =>
+  `${partitionText(position)}, offset ${position.offset}`
+
+/** Returns the connection to a partition's leader. Throws ClientError if the partition has no leader. */
+export async function leaderOf(client: Client, partition: LedPartition): Promise<Connection> {
+  if (partition.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(partition))
+  return client.broker(partition.leaderId)
+}
+
+/** Asks for the present leaders of the partitions, and returns a function that looks up one of them. */
+export async function findLeaders(
+  client: Client,
+  partitions: readonly TopicPartition[],
+): Promise<(partition: TopicPartition) => number> {
+  const topics = await client.topics([...new Set(partitions.map(({ topic }) => topic))])
+  const leaders = new Map(ledPartitions(topics).map((one) => [partitionKey(one), one.leaderId]))
+  return (partition) => leaders.get(partitionKey(partition)) ?? NO_LEADER
+}
 
 /**
  * Returns the partitions named by texts such as `orders` or `orders:0,2`, sorted by topic and partition. Throws

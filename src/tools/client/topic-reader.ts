@@ -1,30 +1,14 @@
-import { API_KEY, type ApiOf } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { AbortedTransactions } from '../../../protocol/records/aborted-transactions.ts'
-import { batches, TimestampType } from '../../../protocol/records/batch.ts'
+import { TimestampType } from '../../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../../protocol/records/record.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { PeerError } from '../../net/peer.ts'
-import { type Client, check, errorText } from './client.ts'
-import { ClientError } from './client-error.ts'
+import { type Client, check } from './client.ts'
+import { type FetchedPartition, fetchPartitions } from './fetch.ts'
 import { type IsolationLevel, OFFSET_OF, offsetsAt } from './offsets.ts'
-import { ledPartitions, NO_LEADER, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
+import { isPassing, isPassingForTopic, Retries } from './retry.ts'
+import { findLeaders, leaderOf, partitionKey, partitionText, positionText } from './topic-partitions.ts'
 
-const MAX_WAIT_MS = 500
-const MAX_BYTES = 32 * 1024 * 1024
-const PARTITION_MAX_BYTES = 1024 * 1024
-const RETRY_MS = 200
-/** The version of Fetch to send. This version identifies topics by name, so no topic ids are needed. */
-const FETCH_VERSION = 11
-
-/** The error codes which mean that the partition's leader has changed, or is about to change. */
-export const LEADER_CHANGED: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_LEADER_OR_FOLLOWER,
-  ErrorCode.LEADER_NOT_AVAILABLE,
-  ErrorCode.FENCED_LEADER_EPOCH,
-  ErrorCode.UNKNOWN_LEADER_EPOCH,
-  ErrorCode.KAFKA_STORAGE_ERROR,
-])
+const LIMITS = { maxWaitMs: 500, maxBytes: 32 * 1024 * 1024, partitionMaxBytes: 1024 * 1024 }
 
 export interface Position {
   readonly topic: string
@@ -68,23 +52,28 @@ interface ReaderOptions {
   onNote?(text: string): void
 }
 
-type Answer = ApiOf<typeof API_KEY.FETCH>['response']['T']['responses'][number]['partitions'][number]
-
-/** Reads partitions from their leaders, and follows leader changes. */
+/**
+ * Reads partitions from their leaders, and follows leader changes. While a partition fails, the others are still read.
+ * Reading ends with an error once it has failed for the client's time limit.
+ */
 export class TopicReader {
   readonly positions: readonly Position[]
   readonly #client: Client
   readonly #options: ReaderOptions
-  /**
-   * This field is set while a partition has no known leader. It holds the error that caused this state, and the
-   * deadline after which reading fails.
-   */
-  #lost: { readonly error: Error; readonly deadline: number } | undefined
+  readonly #retries: Retries
+  /** The partitions that the last `read` could not fetch. */
+  #failures = new Map<Position, Error>()
 
   constructor(client: Client, positions: readonly Position[], options: ReaderOptions) {
     this.#client = client
     this.#options = options
     this.positions = positions
+    this.#retries = new Retries(client, { passes: isPassingForTopic })
+  }
+
+  /** Throws if the last `read` could not fetch a partition, so that its silence is not taken for its end. */
+  ensureAllRead(): void {
+    for (const failure of this.#failures.values()) throw failure
   }
 
   get isAtEnd(): boolean {
@@ -99,68 +88,50 @@ export class TopicReader {
    *   do not take up room in the response
    */
   async read(stopsAtEnd: boolean): Promise<Fetched[]> {
-    if (this.#lost !== undefined) await this.#findLeaders(this.#lost)
+    const failed = this.#failures
+    const [failure] = failed.values()
+    if (failure !== undefined) await this.#findLeaders(failure)
+    this.#failures = new Map()
     const unfinished = this.positions.filter(({ offset, end }) => !stopsAtEnd || offset < end)
-    const byLeader = groupBy(unfinished, ({ leaderId }) => leaderId)
-    const [leaderless] = byLeader.get(NO_LEADER) ?? []
-    if (leaderless) this.#lose(new ClientError(errorText(partitionText(leaderless), ErrorCode.LEADER_NOT_AVAILABLE)))
-    byLeader.delete(NO_LEADER)
-    const fetched = await Promise.all([...byLeader].map(([leaderId, positions]) => this.#fetch(leaderId, positions)))
+    const byLeader = [...groupBy(unfinished, ({ leaderId }) => leaderId).values()]
+    const fetched = await Promise.all(byLeader.map((led) => this.#fetch(led).catch((error) => this.#fail(led, error))))
+    if (![...failed.keys()].some((position) => this.#failures.has(position))) this.#retries.progressed()
     return fetched.flat()
   }
 
-  #lose(error: Error): void {
-    this.#lost ??= { error, deadline: this.#client.system.clock.monotonicMs() + this.#client.timeoutMs }
+  #fail(positions: readonly Position[], error: Error): Fetched[] {
+    if (!isPassingForTopic(error)) throw error
+    for (const position of positions) this.#failures.set(position, error)
+    return []
   }
 
-  async #findLeaders({ error, deadline }: { error: Error; deadline: number }): Promise<void> {
-    await this.#client.pause(RETRY_MS)
-    const names = [...new Set(this.positions.map(({ topic }) => topic))]
-    const topics = await this.#client.topics(names).catch(() => Promise.reject(error))
-    const leaders = new Map(ledPartitions(topics).map((one) => [partitionKey(one), one.leaderId]))
-    for (const position of this.positions) position.leaderId = leaders.get(partitionKey(position)) ?? NO_LEADER
-    if (this.positions.every(({ leaderId }) => leaderId !== NO_LEADER)) this.#lost = undefined
-    else if (this.#client.system.clock.monotonicMs() >= deadline) throw error
-  }
-
-  async #fetch(leaderId: number, positions: readonly Position[]): Promise<Fetched[]> {
-    const topics = nestedInTopics(positions, ({ partition, offset }) => ({
-      partition,
-      fetchOffset: offset,
-      partitionMaxBytes: PARTITION_MAX_BYTES,
-    }))
-    const request = {
-      maxWaitMs: MAX_WAIT_MS,
-      minBytes: 1,
-      maxBytes: MAX_BYTES,
-      isolationLevel: this.#options.isolationLevel,
-      topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })),
-      forgottenTopicsData: [],
-    }
+  async #findLeaders(failure: Error): Promise<void> {
+    await this.#retries.after(failure)
     try {
-      const leader = await this.#client.broker(leaderId)
-      const { responses } = await leader.send(API_KEY.FETCH, request, { version: FETCH_VERSION })
-      const byKey = new Map(positions.map((position) => [partitionKey(position), position]))
-      const fetched = responses.flatMap(({ topic, partitions }) =>
-        partitions.map((answer) =>
-          this.#fetched(byKey.get(partitionKey({ topic, partition: answer.partitionIndex }))!, answer),
-        ),
-      )
-      return (await Promise.all(fetched)).flat()
+      const leaderIdOf = await findLeaders(this.#client, this.positions)
+      for (const position of this.positions) position.leaderId = leaderIdOf(position)
     } catch (error) {
-      if (!(error instanceof PeerError)) throw error
-      this.#lose(error)
-      return []
+      if (!isPassing(error)) throw error
+      // The old leader's address may belong to another cluster by now, so nothing is fetched without new metadata.
+      return this.#findLeaders(error as Error)
     }
   }
 
-  async #fetched(position: Position, answer: Answer): Promise<Fetched[]> {
+  async #fetch(positions: readonly Position[]): Promise<Fetched[]> {
+    const leader = await leaderOf(this.#client, positions[0]!)
+    const { isolationLevel } = this.#options
+    const { partitions } = await fetchPartitions(leader, positions, { ...LIMITS, isolationLevel })
+    const byKey = new Map(positions.map((position) => [partitionKey(position), position]))
+    const fetched = partitions.map((answer) => {
+      const position = byKey.get(partitionKey(answer))!
+      return this.#fetched(position, answer).catch((error) => this.#fail([position], error))
+    })
+    return (await Promise.all(fetched)).flat()
+  }
+
+  async #fetched(position: Position, answer: FetchedPartition): Promise<Fetched[]> {
     const { errorCode } = answer
     const where = partitionText(position)
-    if (LEADER_CHANGED.has(errorCode)) {
-      this.#lose(new ClientError(errorText(where, errorCode)))
-      return []
-    }
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
       const first = await offsetsAt(this.#client, [position], OFFSET_OF.EARLIEST)
       const [start] = [...first.values()]
@@ -170,7 +141,7 @@ export class TopicReader {
         return []
       }
     }
-    check(errorCode, where)
+    check(errorCode, positionText(position))
     return [{ position, ...decode(answer, position.offset, this.#options) }]
   }
 }
@@ -180,16 +151,14 @@ export class TopicReader {
  * out.
  */
 function decode(
-  answer: Answer,
+  answer: FetchedPartition,
   offset: number,
   { keepsAborted, headers = true }: ReaderOptions,
 ): { records: FetchedRecord[]; next: number } {
   const records: FetchedRecord[] = []
   let next = offset
-  const aborted = new AbortedTransactions(answer.abortedTransactions ?? [])
-  for (const batch of batches(answer.records ?? Buffer.alloc(0))) {
+  for (const { batch, isAborted } of answer.batches) {
     next = Math.max(next, batch.nextOffset)
-    const isAborted = aborted.has(batch)
     if (batch.isControl || (isAborted && !keepsAborted)) continue
     const hasAppendTime = batch.timestampType === TimestampType.LOG_APPEND_TIME
     const marks = { ...(isAborted && { isAborted }), ...(hasAppendTime && { hasAppendTime }) }

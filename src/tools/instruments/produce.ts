@@ -7,6 +7,7 @@ import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import { ownLoopTurn } from '../../base/system/loop-turns.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from '../../log/topic-config.ts'
 import type { TopicImage } from '../../metadata/image.ts'
+import { BatchFiller, upperSizeOf } from '../client/batch-filler.ts'
 import { ACKS, produceBatch } from '../client/produce.ts'
 import { lookUpTopics } from '../client/topics.ts'
 import { applied } from './cluster-admin.ts'
@@ -18,9 +19,6 @@ import { connectionTo } from './local-connection.ts'
 
 /** The time limit for the replication of one batch. */
 const TIMEOUT_MS = 10_000
-/** Upper bounds for the encoded size of a record and of a header, in bytes, not counting their keys and values. */
-const RECORD_OVERHEAD = 36
-const HEADER_OVERHEAD = 10
 
 /**
  * Pending records are encoded into batches once this many records and headers have accumulated. Keeping more of them as
@@ -141,12 +139,6 @@ interface Placed extends RecordInput {
 
 const maxBatchBytes = (config: TopicConfig): number => Math.min(config['max.message.bytes'], segmentBytes(config))
 
-const upperSizeOf = ({ key, value, headers = [] }: RecordInput): number =>
-  headers.reduce(
-    (sum, header) => sum + HEADER_OVERHEAD + Buffer.byteLength(header.key) + (header.value?.length ?? 0),
-    RECORD_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0),
-  )
-
 function check(record: Placed, config: TopicConfig, brokerMs: number): void {
   const refuse = (problem: string) => new RangeError(`${record.place}: ${problem}`)
   if (record.key === null && isCompacted(config)) throw refuse('a record of a compacted topic needs a key')
@@ -173,8 +165,10 @@ interface EncodedBatch {
 class PartitionBatches {
   readonly leader: Leader
   readonly closed: EncodedBatch[] = []
-  #open: Placed[] = []
-  #openBytes = BATCH_OVERHEAD
+  readonly #filler = new BatchFiller<Placed>((records) => {
+    const positions = records.map(({ position }) => position)
+    this.closed.push({ bytes: buildBatch({ records }), positions, place: records[0]!.place })
+  })
 
   constructor(leader: Leader) {
     this.leader = leader
@@ -187,19 +181,11 @@ class PartitionBatches {
   add(record: Placed, brokerMs: number): void {
     const { config } = this.leader.partition.log
     check(record, config, brokerMs)
-    const bytes = upperSizeOf(record)
-    if (this.#openBytes + bytes > maxBatchBytes(config)) this.closeBatch()
-    this.#open.push(record)
-    this.#openBytes += bytes
+    this.#filler.add(record, maxBatchBytes(config))
   }
 
   closeBatch(): void {
-    const records = this.#open
-    if (records.length === 0) return
-    const positions = records.map(({ position }) => position)
-    this.closed.push({ bytes: buildBatch({ records }), positions, place: records[0]!.place })
-    this.#open = []
-    this.#openBytes = BATCH_OVERHEAD
+    this.#filler.closeBatch()
   }
 }
 

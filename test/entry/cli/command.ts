@@ -43,8 +43,12 @@ for (const name of ['stdin', 'stdout', 'stderr'] as const) {
  * Runs a command in this process, which saves the start-up time of Node.js. Tests of signals, closed pipes, --help and
  * --version need a separate process: see `run` in ../node/broker-process.ts.
  */
-export async function runCommand(args: readonly string[], input: string | Buffer = ''): Promise<CommandResult> {
-  const streams = { stdin: Readable.from([Buffer.from(input)]), stdout: new Output(), stderr: new Output() }
+export async function runCommand(
+  args: readonly string[],
+  input: string | Buffer | Readable = '',
+): Promise<CommandResult> {
+  const stdin = input instanceof Readable ? input : Readable.from([Buffer.from(input)])
+  const streams = { stdin, stdout: new Output(), stderr: new Output() }
   const succeeded = await current.run(streams, () => runProgram(args))
   return { code: succeeded ? 0 : 1, stdout: streams.stdout.text, stderr: streams.stderr.text }
 }

@@ -6,6 +6,7 @@ import { InternalTopicError } from '../../../tools/client/internal-topics.ts'
 import { withNearestTopic } from '../../../tools/client/missing-topic.ts'
 import { CommandError } from './command-error.ts'
 import type { Bootstrap } from './options.ts'
+import { warn } from './progress.ts'
 
 const CLIENT_ID = 'odradek-cli'
 const SOFTWARE = { name: 'odradek', version: VERSION }
@@ -21,7 +22,8 @@ export async function withClient<T>(
 ): Promise<T> {
   const addresses = parseServers(servers)
   const closedHint = security.login === undefined ? SASL_HINT : undefined
-  const options = { clientId, software: SOFTWARE, security, timeoutMs, retry, slabs, closedHint }
+  const onStalled = (reason: string) => warn(`still trying: ${reason}`)
+  const options = { clientId, software: SOFTWARE, security, timeoutMs, retry, slabs, closedHint, onStalled }
   // The client's own timers do not keep the process running. Without this interval, the process would exit while the
   // client waits for a retry and has no open connection.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)

@@ -4,9 +4,10 @@ import type { Client } from '../../../tools/client/client.ts'
 import { GroupConsumer } from '../../../tools/client/group-consumer.ts'
 import { describeGroup } from '../../../tools/client/groups.ts'
 import { ISOLATION } from '../../../tools/client/offsets.ts'
+import { retrying } from '../../../tools/client/retry.ts'
 import { ShareConsumer } from '../../../tools/client/share-consumer.ts'
 import { namedPartitions, partitionKey } from '../../../tools/client/topic-partitions.ts'
-import { TopicReader } from '../../../tools/client/topic-reader.ts'
+import { type Position, TopicReader } from '../../../tools/client/topic-reader.ts'
 import { CommandError } from '../common/command-error.ts'
 import { stopSignal } from '../common/stop-signal.ts'
 import type { Printer } from './consume-printer.ts'
@@ -33,10 +34,8 @@ export async function consume(
   printer: Printer,
   { topics, partition }: { topics: readonly string[]; partition: number | undefined },
 ): Promise<void> {
-  const partitions = await namedPartitions(
-    client,
-    topics.map((topic) => (partition === undefined ? topic : `${topic}:${partition}`)),
-  )
+  const names = topics.map((topic) => (partition === undefined ? topic : `${topic}:${partition}`))
+  const partitions = await retrying(client, () => namedPartitions(client, names))
   const reader = new TopicReader(client, await startPositions(client, partitions, range), readerOptions(range))
   while (!printer.isDone(reader)) await printer.print(reader)
   printer.summarize()
@@ -50,12 +49,14 @@ export async function consumeInGroup(
   options: Membership,
 ): Promise<void> {
   const { topics, group, commits } = options
-  const all = await namedPartitions(client, topics)
-  const { type } = await describeGroup(await client.coordinator(group), group)
+  const all = await retrying(client, () => namedPartitions(client, topics))
+  const { type } = await retrying(client, async () => describeGroup(await client.coordinator(group), group))
   if (type === 'share') return consumeInShareGroup(client, range, printer, options)
   const member = new GroupConsumer(client, group, [...new Set(topics)])
   const stop = stopSignal()
+  const commit = (offsets: readonly Position[]) => member.commit(commits ? offsets : [])
   let isWarned = false
+  let positions: readonly Position[] = []
   try {
     while (stop.signal === undefined) {
       const assigned = await Promise.race([member.join(), stop.received])
@@ -63,18 +64,19 @@ export async function consumeInGroup(
       const committed = new Map(assigned.map((one) => [partitionKey(one), one.committed]))
       const partitions = all.filter((one) => committed.has(partitionKey(one)))
       const continued = assigned.find((one) => one.committed !== undefined)
-      if (!isWarned && options.isStartNamed && continued !== undefined) {
+      if (!isWarned && positions.length === 0 && options.isStartNamed && continued !== undefined) {
         isWarned = true
         process.stderr.write(`${startIgnored(group, continued.topic)}\n`)
       }
-      const positions = await startPositions(client, partitions, range, committed)
+      await commit(keepPositions(positions, committed))
+      positions = await startPositions(client, partitions, range, committed)
       const reader = new TopicReader(client, positions, readerOptions(range))
       while (!member.mustRejoin && stop.signal === undefined) {
         if (printer.isDone(reader)) return
         const before = positions.map(({ offset }) => offset)
         if (positions.length === 0) await client.pause(IDLE_MS)
         else await printer.print(reader)
-        if (commits) await member.commit(positions.filter(({ offset }, index) => offset !== before[index]))
+        await commit(positions.filter(({ offset }, index) => offset !== before[index]))
       }
     }
   } finally {
@@ -82,6 +84,18 @@ export async function consumeInGroup(
     printer.summarize()
     stop.resend()
   }
+}
+
+/**
+ * Lets a member go on where it was in the partitions that it keeps after a rebalance. The group may have refused the last
+ * commit, or may have no offset, in which case a new start at the end would skip records. Raises the offsets in
+ * `committed`, and returns the positions that were ahead of them.
+ */
+function keepPositions(positions: readonly Position[], committed: Map<string, number | undefined>): Position[] {
+  const kept = positions.filter((one) => committed.has(partitionKey(one)))
+  const ahead = kept.filter((one) => one.offset > (committed.get(partitionKey(one)) ?? -1))
+  for (const one of ahead) committed.set(partitionKey(one), one.offset)
+  return ahead
 }
 
 /**
@@ -99,7 +113,7 @@ async function consumeInShareGroup(client: Client, range: Range, printer: Printe
   const stop = stopSignal()
   try {
     let isAtEnd = false
-    while (stop.signal === undefined && !printer.isDone({ isAtEnd })) {
+    while (stop.signal === undefined && !printer.isDone({ isAtEnd, ensureAllRead: () => member.ensureAllRead() })) {
       isAtEnd = await member.poll(
         () => printer.left,
         (records, source) => printer.write(records, source),

@@ -45,10 +45,11 @@ export class Printer {
     return chosen.length
   }
 
-  isDone(reader: Pick<TopicReader, 'isAtEnd'>): boolean {
+  isDone(reader: Pick<TopicReader, 'isAtEnd' | 'ensureAllRead'>): boolean {
     const nowMs = performance.now()
     this.#idleSinceMs ??= nowMs
     const isIdle = nowMs - this.#idleSinceMs > (this.#options.idleMs ?? Number.POSITIVE_INFINITY)
+    if (isIdle && this.left > 0) reader.ensureAllRead()
     return this.left <= 0 || isIdle || (this.#options.exit && reader.isAtEnd)
   }
 

@@ -1,7 +1,13 @@
 import { ErrorCode, errorName } from '../../../../protocol/errors.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
-import { type LedPartition, partitionKey } from '../../../tools/client/topic-partitions.ts'
+import { isPassingForTopic, retrying } from '../../../tools/client/retry.ts'
+import {
+  findLeaders,
+  type LedPartition,
+  partitionKey,
+  type TopicPartition,
+} from '../../../tools/client/topic-partitions.ts'
 import type { Position } from '../../../tools/client/topic-reader.ts'
 import { CommandError } from '../common/command-error.ts'
 import { parseTime } from '../common/times.ts'
@@ -64,11 +70,25 @@ function parseOffset(text: string): Start {
  * Returns the offsets at which reading starts and stops in each partition. `committed` holds a group's committed
  * offsets, keyed by `partitionKey`. If a partition has a committed offset, that offset is used instead of `start`.
  */
-export async function startPositions(
+export function startPositions(
+  client: Client,
+  partitions: readonly TopicPartition[],
+  range: Range,
+  committed: ReadonlyMap<string, number | undefined> = new Map(),
+): Promise<Position[]> {
+  const lookUp = async () => {
+    const leaderIdOf = await findLeaders(client, partitions)
+    const led = partitions.map((one) => ({ ...one, leaderId: leaderIdOf(one) }))
+    return positionsAtLeaders(client, led, range, committed)
+  }
+  return retrying(client, lookUp, { passes: isPassingForTopic })
+}
+
+async function positionsAtLeaders(
   client: Client,
   partitions: readonly LedPartition[],
   { start, untilMs, isolationLevel }: Range,
-  committed: ReadonlyMap<string, number | undefined> = new Map(),
+  committed: ReadonlyMap<string, number | undefined>,
 ): Promise<Position[]> {
   const firsts = await offsetsAt(client, partitions, OFFSET_OF.EARLIEST)
   const ends = await offsetsAt(client, partitions, OFFSET_OF.LATEST, isolationLevel)

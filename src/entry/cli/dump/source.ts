@@ -1,25 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ErrorCode } from '../../../../protocol/errors.ts'
 import { SlabPool } from '../../../base/slabs.ts'
 import { formatHostPort } from '../../../net/listener.ts'
-import { type Client, COORDINATOR_PENDING, mayPass } from '../../../tools/client/client.ts'
-import { ClientError } from '../../../tools/client/client-error.ts'
-import { LEADER_CHANGED } from '../../../tools/client/topic-reader.ts'
+import type { Client } from '../../../tools/client/client.ts'
+import { isPassing } from '../../../tools/client/retry.ts'
 import { CommandError } from '../common/command-error.ts'
 import type { Bootstrap } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
 
 const CLIENT_ID = 'odradek-dump'
 const RETRY_MS = 200
-/** The temporary errors that occur while a leader or a coordinator moves. `odradek dump` retries after them. */
-const PASSING: ReadonlySet<number | undefined> = new Set([
-  ...LEADER_CHANGED,
-  ...COORDINATOR_PENDING,
-  ErrorCode.BROKER_NOT_AVAILABLE,
-  ErrorCode.OFFSET_NOT_AVAILABLE,
-  ErrorCode.REPLICA_NOT_AVAILABLE,
-  ErrorCode.REQUEST_TIMED_OUT,
-])
 
 /**
  * The cluster from which `odradek dump` copies data. The copying continues if a broker fails, even if that broker is
@@ -85,6 +74,3 @@ export class Source {
     for (const address of brokers.values()) this.#brokers.add(formatHostPort(address))
   }
 }
-
-const isPassing = (error: Error): boolean =>
-  error instanceof ClientError ? PASSING.has(error.errorCode) : mayPass(error)

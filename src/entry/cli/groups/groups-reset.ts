@@ -1,17 +1,11 @@
 import type { Argv } from 'yargs'
-import type { Client } from '../../../tools/client/client.ts'
-import { alterOffsets, offsetsOfGroup } from '../../../tools/client/group-offsets.ts'
-import { describeGroup } from '../../../tools/client/groups.ts'
-import { newOffsets, type OffsetChange, type ResetTarget } from '../../../tools/client/offset-reset.ts'
-import { ledPartitions, namedPartitions, partitionKey } from '../../../tools/client/topic-partitions.ts'
+import { alterOffsets } from '../../../tools/client/group-offsets.ts'
+import { type GroupChange, planGroup } from '../../../tools/client/offset-reset.ts'
 import { CommandError } from '../common/command-error.ts'
 import { type BootstrapArguments, table } from '../common/options.ts'
 import { withClient } from '../common/with-client.ts'
-import { type FileOffset, offsetsCsv, readOffsetsCsv } from './offsets-csv.ts'
+import { offsetsCsv, readOffsetsCsv } from './offsets-csv.ts'
 import { targetOf } from './reset-target.ts'
-
-/** The group states in which a group has no members, so that its offsets may be reset. */
-export const INACTIVE_STATES = ['Empty', 'Dead']
 
 export interface ResetArguments extends BootstrapArguments {
   groups: string[]
@@ -60,10 +54,6 @@ export const resetOptions = (yargs: Argv) =>
     .option('export', { ...flag, describe: 'print the new offsets as CSV, for --from-file' })
     .option('json', { ...flag, describe: 'print the new offsets as JSON' })
 
-interface GroupChange extends OffsetChange {
-  readonly group: string
-}
-
 /** Implements `odradek groups reset-offsets`, which changes the committed offsets of groups that have no members. */
 export async function resetOffsets(args: ResetArguments): Promise<void> {
   const { bootstrapServer, groups, topic, allTopics, fromFile, dryRun, execute } = args
@@ -82,6 +72,7 @@ export async function resetOffsets(args: ResetArguments): Promise<void> {
     // All groups are checked before the first one is changed.
     const plans = []
     for (const group of groups) plans.push(await planGroup(client, group, { target, topic, allTopics, rows }))
+    for (const note of plans.flatMap(({ notes }) => notes)) process.stderr.write(`${note}\n`)
     if (execute)
       for (const { info, changes } of plans) await alterOffsets(await client.coordinator(info.groupId), info, changes)
     return plans.flatMap((plan) => plan.changes)
@@ -89,35 +80,6 @@ export async function resetOffsets(args: ResetArguments): Promise<void> {
   process.stdout.write(formatted(changes, args))
   if (!execute && !args.export && !args.json)
     process.stderr.write('Nothing was changed: add --execute to commit these offsets.\n')
-}
-
-interface Scope {
-  readonly target: ResetTarget
-  readonly topic: readonly string[]
-  readonly allTopics: boolean
-  readonly rows: readonly FileOffset[] | undefined
-}
-
-/**
- * Computes the offsets that a reset would give a group, without committing them. Throws CommandError if the group has
- * members.
- */
-export async function planGroup(client: Client, group: string, { target, topic, allTopics, rows }: Scope) {
-  const coordinator = await client.coordinator(group)
-  const info = await describeGroup(coordinator, group)
-  if (!INACTIVE_STATES.includes(info.state))
-    throw new CommandError(`Group ${group} has members (${info.state}): stop its consumers, then reset its offsets.`)
-  const committed = await offsetsOfGroup(coordinator, info)
-  const ownRows = rows?.filter((row) => row.group === undefined || row.group === group)
-  const names = ownRows?.map(({ topic, partition }) => `${topic}:${partition}`) ?? topic
-  const partitions = allTopics
-    ? ledPartitions(await client.topics([...new Set(committed.map(({ topic }) => topic))])).filter((partition) =>
-        committed.some((one) => partitionKey(one) === partitionKey(partition)),
-      )
-    : await namedPartitions(client, names)
-  const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: ownRows ?? [] })
-  for (const note of notes) process.stderr.write(`${note}\n`)
-  return { info, changes: changes.map((change): GroupChange => ({ group, ...change })) }
 }
 
 function formatted(changes: readonly GroupChange[], { groups, export: asCsv, json }: ResetArguments): string {

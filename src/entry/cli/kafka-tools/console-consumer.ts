@@ -1,5 +1,7 @@
 import type { Client } from '../../../tools/client/client.ts'
+import { awaitTopic } from '../../../tools/client/missing-topic.ts'
 import { ISOLATION } from '../../../tools/client/offsets.ts'
+import { retrying } from '../../../tools/client/retry.ts'
 import { CommandError } from '../common/command-error.ts'
 import { stopSignal } from '../common/stop-signal.ts'
 import { consume, consumeInGroup } from '../consume/consume-loops.ts'
@@ -7,7 +9,7 @@ import { Printer } from '../consume/consume-printer.ts'
 import type { Range } from '../consume/consume-range.ts'
 import { type CommandLine, UsageError } from './command-line.ts'
 import { CONNECTION_OPTIONS, connected, type Properties } from './connection.ts'
-import { awaitTopic, isTrue, printDeprecations, propertiesOf } from './console-options.ts'
+import { isTrue, printDeprecations, propertiesOf } from './console-options.ts'
 import { topicMatcher } from './java.ts'
 import { messageFormatter } from './message-formatter.ts'
 import { printError, type Tool } from './tool.ts'
@@ -163,7 +165,8 @@ async function awaitTopics(client: Client, line: CommandLine, create: boolean): 
   const matches = topicMatcher(line.required('include'))
   const deadline = performance.now() + patienceMs
   for (;;) {
-    const found = (await client.topics(null)).filter(({ name, isInternal }) => !isInternal && matches(name))
+    const all = await retrying(client, () => client.topics(null))
+    const found = all.filter(({ name, isInternal }) => !isInternal && matches(name))
     if (found.length > 0 || performance.now() >= deadline) return found.map(({ name }) => name)
     await client.pause(POLL_MS)
   }

@@ -1,10 +1,10 @@
 import type { Client } from '../../../tools/client/client.ts'
 import { guardInternalTopics } from '../../../tools/client/internal-topics.ts'
-import { ACKS } from '../../../tools/client/produce.ts'
+import { awaitTopic } from '../../../tools/client/missing-topic.ts'
+import { ACKS, ACKS_BY_NAME, CODECS } from '../../../tools/client/produce.ts'
 import { BATCH_BYTES, RecordProducer } from '../../../tools/client/record-producer.ts'
 import { CommandError } from '../common/command-error.ts'
 import { linesOf } from '../produce/lines.ts'
-import { CODECS } from '../produce/produce.ts'
 import { withPauses } from '../produce/produce-input.ts'
 import type { CommandLine } from './command-line.ts'
 import {
@@ -15,9 +15,9 @@ import {
   PATIENCE_MS,
   type Properties,
 } from './connection.ts'
-import { awaitTopic, printDeprecations, propertiesOf } from './console-options.ts'
+import { isTrue, printDeprecations, propertiesOf } from './console-options.ts'
 import { lineReader } from './line-reader.ts'
-import type { Tool } from './tool.ts'
+import { printError, type Tool } from './tool.ts'
 
 const LINGER_MS = 1000
 const DEPRECATED = {
@@ -25,7 +25,7 @@ const DEPRECATED = {
   'producer.config': 'command-config',
   property: 'reader-property',
 }
-const ACKS_BY_NAME = { 0: ACKS.NONE, 1: ACKS.LEADER, '-1': ACKS.ALL, all: ACKS.ALL }
+const JAVA_ACKS = { ...ACKS_BY_NAME, '-1': ACKS.ALL }
 const TUNING = [
   'batch-size',
   'max-memory-bytes',
@@ -82,12 +82,13 @@ function choice<T>(values: Readonly<Record<string, T>>, key: string, name: strin
 
 function producerOptions(line: CommandLine, properties: Properties) {
   return {
-    acks: choice(ACKS_BY_NAME, 'acks', line.text('request-required-acks') ?? properties.acks ?? 'all'),
+    acks: choice(JAVA_ACKS, 'acks', line.text('request-required-acks') ?? properties.acks ?? 'all'),
     codec: choice(
       CODECS,
       'compression.type',
       line.has('compression-codec') ? line.text('compression-codec') || 'gzip' : 'none',
     ),
+    isIdempotent: isTrue(properties['enable.idempotence'] ?? 'true'),
     allowInternal: line.has('allow-internal'),
   }
 }
@@ -101,7 +102,7 @@ async function produce(
   const options = producerOptions(line, properties)
   guardInternalTopics('produce', [name], options)
   const read = lineReader(propertiesOf(line, 'reader-config', 'reader-property'))
-  const producer = new RecordProducer(client, { ...options, isSticky: true })
+  const producer = new RecordProducer(client, { ...options, isSticky: true, onUnconfirmed: printError })
   const isTyped = process.stdin.isTTY && process.stdout.isTTY
   const prompt = () => isTyped && process.stdout.write('>')
   try {
@@ -112,12 +113,12 @@ async function produce(
     )) {
       if (lines === undefined) await producer.flush()
       if (!lines?.length) continue
-      // The topic's metadata is fetched again for each chunk of input lines, since leaders may move while standard
-      // input stays open.
+      // Like a Java producer, wait for the topic, and create it again if it has been deleted since the last lines.
       const topic = await awaitTopic(client, name, { patienceMs, create: true })
       if (topic === undefined) throw new CommandError(`Topic ${name} not present in metadata after ${patienceMs} ms.`)
+      if (producer.partitionCount(name) !== topic.partitions.length) await producer.open(name)
       for (const text of lines) {
-        producer.add(topic, read(text))
+        producer.add(name, read(text))
         if (line.has('sync') || producer.heldBytes >= BATCH_BYTES) await producer.flush()
         prompt()
       }
@@ -128,4 +129,5 @@ async function produce(
     process.stdin.destroy()
     await producer.flush()
   }
+  await producer.finish()
 }

@@ -2,8 +2,8 @@ import { inHashOrder, javaHash } from '../../../base/hash.ts'
 import type { Client } from '../../../tools/client/client.ts'
 import { alterOffsets } from '../../../tools/client/group-offsets.ts'
 import { describeGroup } from '../../../tools/client/groups.ts'
+import { INACTIVE_STATES, planGroup } from '../../../tools/client/offset-reset.ts'
 import type { TopicPartition } from '../../../tools/client/topic-partitions.ts'
-import { INACTIVE_STATES, planGroup } from '../groups/groups-reset.ts'
 import { offsetsCsv, readOffsetsCsv } from '../groups/offsets-csv.ts'
 import { targetOf } from '../groups/reset-target.ts'
 import { type CommandLine, UsageError } from './command-line.ts'
@@ -59,6 +59,7 @@ export async function reset(client: Client, line: CommandLine, groups: readonly 
       continue
     }
     const plan = await planGroup(client, group, scope)
+    for (const note of plan.notes) process.stderr.write(`${note}\n`)
     if (line.has('execute')) await alterOffsets(coordinator, plan.info, plan.changes)
     changes.push(inHashOrder(plan.changes, partitionHash))
   }

@@ -1,4 +1,5 @@
 import type { Client } from '../../../tools/client/client.ts'
+import { retrying } from '../../../tools/client/retry.ts'
 import { CommandError } from '../common/command-error.ts'
 import { UsageError } from './command-line.ts'
 import { connected, fileProperties } from './connection.ts'
@@ -41,7 +42,7 @@ export const tool: Tool = {
 
 async function awaitBrokers(client: Client, expected: number, deadline: number): Promise<void> {
   for (;;) {
-    await client.topics([])
+    await retrying(client, () => client.topics([]), { forMs: Math.max(0, Math.round(deadline - performance.now())) })
     const found = client.brokers.size
     if (found >= expected) return
     if (performance.now() >= deadline) throw new CommandError(`Expected ${expected} brokers but found only ${found}.`)

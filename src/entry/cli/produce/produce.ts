@@ -1,15 +1,14 @@
 import type { CommandModule } from 'yargs'
-import { Codec } from '../../../../protocol/compression/index.ts'
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import type { PlacedRecord } from '../../../base/json/record-file.ts'
 import { RecordCodec } from '../../../registry/records/codec.ts'
-import type { Client, TopicMetadata } from '../../../tools/client/client.ts'
-import { guardInternalTopics } from '../../../tools/client/internal-topics.ts'
+import type { Client } from '../../../tools/client/client.ts'
+import { ACKS_BY_NAME, CODECS } from '../../../tools/client/produce.ts'
 import { BATCH_BYTES, RecordProducer } from '../../../tools/client/record-producer.ts'
 import { parseTopicPartitions } from '../../../tools/client/topic-partitions.ts'
 import { CommandError } from '../common/command-error.ts'
 import { allowInternalOption, type BootstrapArguments, bootstrapServer, keyValue } from '../common/options.ts'
-import { progress } from '../common/progress.ts'
+import { progress, warn } from '../common/progress.ts'
 import { messageOf, withClient } from '../common/with-client.ts'
 import { type RegistryArguments, registryClient, registryOptions } from '../registry-options.ts'
 import { linesOf } from './lines.ts'
@@ -29,14 +28,6 @@ const HELD_JSON_BYTES = 64 * 1024 * 1024
  * How long buffered records are held back while waiting for more input from a pipe, such as the output of `tail -f`.
  */
 const LINGER_MS = 1000
-export const CODECS = {
-  none: Codec.NONE,
-  gzip: Codec.GZIP,
-  snappy: Codec.SNAPPY,
-  lz4: Codec.LZ4,
-  zstd: Codec.ZSTD,
-} as const
-const ACKS = { 0: 0, 1: 1, all: -1 } as const
 
 interface ProduceArguments extends BootstrapArguments, RegistryArguments {
   keySubject: string | undefined
@@ -48,7 +39,7 @@ interface ProduceArguments extends BootstrapArguments, RegistryArguments {
   keySeparator: string | undefined
   partition: number | undefined
   codec: keyof typeof CODECS
-  acks: keyof typeof ACKS
+  acks: keyof typeof ACKS_BY_NAME
   header: string[]
   allowInternal: boolean
 }
@@ -94,7 +85,7 @@ export const produceCommand: CommandModule = {
       })
       .option('acks', {
         type: 'string',
-        choices: Object.keys(ACKS),
+        choices: Object.keys(ACKS_BY_NAME),
         default: 'all',
         describe: 'acknowledgements to wait for: none, the leader, or all in-sync replicas',
       })
@@ -147,12 +138,13 @@ async function refusesEmptyValue(options: ProduceArguments): Promise<boolean> {
 
 async function produce(client: Client, parser: LineParser, options: ProduceArguments): Promise<void> {
   const producer = new RecordProducer(client, {
-    acks: ACKS[options.acks],
+    acks: ACKS_BY_NAME[options.acks],
     codec: CODECS[options.codec],
     allowInternal: options.allowInternal,
     onSent: (sent) => progress(`${sent} records`),
+    onUnconfirmed: warn,
   })
-  const add = await recordRouter(client, producer, options)
+  const add = await recordRouter(producer, options)
   const maxHeldBytes = options.json || options.valueSubject !== undefined ? HELD_JSON_BYTES : HELD_TEXT_BYTES
   try {
     for await (const lines of withPauses(linesOf(process.stdin), process.stdin.isTTY ? 0 : LINGER_MS)) {
@@ -160,7 +152,7 @@ async function produce(client: Client, parser: LineParser, options: ProduceArgum
       if (lines === undefined || producer.heldBytes >= maxHeldBytes) await producer.flush()
     }
     await add(parser.finish())
-    await producer.flush()
+    await producer.finish()
   } catch (error) {
     // Close standard input, since a pending read would keep the process alive.
     process.stdin.destroy()
@@ -173,38 +165,33 @@ async function produce(client: Client, parser: LineParser, options: ProduceArgum
 }
 
 /** Returns a function that gives records their topic, partition and headers, and adds them to the producer. */
-async function recordRouter(client: Client, producer: RecordProducer, options: ProduceArguments) {
+async function recordRouter(producer: RecordProducer, options: ProduceArguments) {
   const target = targetOf(options)
   const headers = options.header.map((pair) => {
     const [key, value] = keyValue('header', pair)
     return { key, value: Buffer.from(value) }
   })
   const encoded = recordEncoder(options)
-  const topics = new Map<string, TopicMetadata>()
-  const lookUp = async (name: string): Promise<TopicMetadata> => {
-    // Refuse a protected internal topic before requesting its metadata, because the metadata request could create the
-    // topic.
-    guardInternalTopics('produce', [name], options)
-    const [topic] = await client.topics([name], { create: true })
-    if (!topic) throw new CommandError(`Topic ${name} does not exist.`)
-    if ((target.partition ?? 0) < 0 || (target.partition ?? 0) >= topic.partitions.length)
-      throw new CommandError(`Topic ${name} has no partition ${target.partition}; it has ${topic.partitions.length}.`)
-    topics.set(name, topic)
-    return topic
+  const open = async (name: string): Promise<number> => {
+    await producer.open(name)
+    const count = producer.partitionCount(name)!
+    if ((target.partition ?? 0) < 0 || (target.partition ?? 0) >= count)
+      throw new CommandError(`Topic ${name} has no partition ${target.partition}; it has ${count}.`)
+    return count
   }
-  if (target.topic !== undefined) await lookUp(target.topic)
+  if (target.topic !== undefined) await open(target.topic)
   return async (records: readonly PlacedRecord[]): Promise<void> => {
     for (const record of await encoded(records)) {
       const name = target.topic ?? record.topic
       if (name === undefined) throw new CommandError(`${record.place} has no "topic": name a topic after produce.`)
-      const topic = topics.get(name) ?? (await lookUp(name))
+      const count = producer.partitionCount(name) ?? (await open(name))
       const partition = target.partition ?? (options.repartition ? undefined : record.partition)
-      if (partition !== undefined && partition >= topic.partitions.length)
+      if (partition !== undefined && partition >= count)
         throw new CommandError(
-          `${record.place}: topic ${name} has no partition ${partition}; it has ${topic.partitions.length}. ` +
+          `${record.place}: topic ${name} has no partition ${partition}; it has ${count}. ` +
             'Add partitions with odradek topics alter, or give --repartition.',
         )
-      producer.add(topic, { ...record, partition, headers: [...record.headers, ...headers] })
+      producer.add(name, { ...record, partition, headers: [...record.headers, ...headers] })
     }
   }
 }

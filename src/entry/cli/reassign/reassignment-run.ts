@@ -8,6 +8,7 @@ import { clusterInfo, reassignments } from '../../../tools/client/cluster-info.t
 import { alterConfigs } from '../../../tools/client/configs.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
 import { canElectLeaders, electLeaders, reassignPartitions } from '../../../tools/client/replicas.ts'
+import { retrying } from '../../../tools/client/retry.ts'
 import { CommandError } from '../common/command-error.ts'
 import { progress } from '../common/progress.ts'
 
@@ -45,7 +46,7 @@ export async function runMoves(client: Client, moves: readonly Move[], options: 
   const running = new Map<string, Move>()
   try {
     for (;;) {
-      await removeFinished(client, running)
+      await retrying(client, () => removeFinished(client, running))
       const next = take(waiting, options.maxMoves - running.size)
       for (const move of next) running.set(nameOf(move), move)
       if (running.size === 0) break
@@ -54,14 +55,14 @@ export async function runMoves(client: Client, moves: readonly Move[], options: 
           client,
           throttleOf([...running.values()], options.throttle, () => new Map()),
         )
-      if (next.length > 0) await startMoves(client, next)
+      if (next.length > 0) await retrying(client, () => startMoves(client, next))
       progress(`${moves.length - waiting.length - running.size} of ${moves.length} partitions reassigned`)
       await client.pause(POLL_MS)
     }
   } finally {
     if (options.throttle !== undefined) await unthrottle(client, moves)
   }
-  await electPreferred(client, moves)
+  await retrying(client, () => electPreferred(client, moves))
   progress(`${moves.length} partitions reassigned`, { last: true })
 }
 
@@ -102,10 +103,12 @@ async function electPreferred(client: Client, moves: readonly Move[]): Promise<v
  * meantime.
  */
 async function alterThrottles(client: Client, changes: readonly ConfigChange[]): Promise<void> {
-  const { brokers } = await clusterInfo(client)
-  const live = new Set(brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => String(id)))
-  const wanted = changes.filter((change) => change.resourceType !== RESOURCE.BROKER || live.has(change.resourceName))
-  checkAll(await alterConfigs(client, wanted), [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])
+  await retrying(client, async () => {
+    const { brokers } = await clusterInfo(client)
+    const live = new Set(brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => String(id)))
+    const wanted = changes.filter((change) => change.resourceType !== RESOURCE.BROKER || live.has(change.resourceName))
+    checkAll(await alterConfigs(client, wanted), [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])
+  })
 }
 
 const nameOf = ({ topic, index }: Pick<Move, 'topic' | 'index'>): string => `${topic}-${index}`

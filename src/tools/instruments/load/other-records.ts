@@ -1,24 +1,17 @@
 // Importing the output of `odradek dump` deletes and recreates the dump's topics. That would destroy any records in
 // those topics that did not come from the dump. This module looks for such records before the import starts.
 
-import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import type { Client } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { readBatches } from '../../client/read-batches.ts'
+import { isPassing } from '../../client/retry.ts'
 import { type LedPartition, ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
-import { LEADER_CHANGED } from '../../client/topic-reader.ts'
 import type { Dump } from '../../dump/reader.ts'
 import type { ClusterView } from '../cluster-view.ts'
 
 const LED_WITHIN_MS = 60_000
-/**
- * The ListOffsets errors that are retried. They mean that the leader has changed, or that a restarted leader cannot
- * report its end offset until its followers have caught up.
- */
-const NOT_READY: ReadonlySet<number | undefined> = new Set([...LEADER_CHANGED, ErrorCode.OFFSET_NOT_AVAILABLE])
-
 export interface UsedPartition extends LedPartition {
   readonly endOffset: number
 }
@@ -37,7 +30,7 @@ export function usedPartitions(view: ClusterView, client: Client, topics: readon
         .map((partition) => ({ ...partition, endOffset: ends.get(partitionKey(partition))!.offset }))
         .filter(({ endOffset }) => endOffset > 0)
     } catch (error) {
-      if (!(error instanceof ClientError && NOT_READY.has(error.errorCode))) throw error
+      if (!(error instanceof ClientError && isPassing(error))) throw error
       problem = error.message
       return undefined
     }
