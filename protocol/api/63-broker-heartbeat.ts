@@ -18,6 +18,17 @@ export const BrokerHeartbeatRequest = message(
     wantShutDown: boolean,
     offlineLogDirs: array(uuid).tag(0, 1),
     cordonedLogDirs: array(uuid).nullable().default(null).tag(1, 2),
+    // Odradek's own field, which Apache Kafka skips: the broker's logs of the partitions without a leader.
+    logEnds: array({
+      topicId: uuid,
+      partition: int32,
+      // The epoch in which the partition has no leader.
+      leaderEpoch: int32,
+      // The epoch of the last record, or -1.
+      lastEpoch: int32,
+      endOffset: int53,
+      damagedOffsets: int53,
+    }).tag(10_000, 0),
   },
 )
 export type BrokerHeartbeatRequest = typeof BrokerHeartbeatRequest.T

@@ -4,6 +4,7 @@
  * Behavior:
  * - Renews a broker's session. The request carries the broker's metadata offset, and says whether the broker wants to
  *   be fenced or to shut down (KIP-631).
+ * - Odradek's brokers add the log ends of partitions without a leader (ADR 25).
  *
  * Version notes:
  * - v1 adds offline log directories (KIP-858). v2 adds cordoned log directories (KIP-1066).

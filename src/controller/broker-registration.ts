@@ -51,9 +51,8 @@ export function registerBroker(
   // A broker sends its previous broker epoch to prove that it shut down cleanly. Without that proof, the controller
   // must assume that the broker's replicas may have lost committed records.
   const clean = version >= PREVIOUS_EPOCH_SINCE && request.previousBrokerEpoch === BigInt(old.epoch)
-  const elr = (image.features.levels.get(FEATURE.ELR_VERSION) ?? 0) > 0
   // The broker has restarted, so it gives up the leaderships and ISR memberships of its previous process.
-  const changes = partitionChanges(image, old.id, clean || !elr ? 'LEAVES' : 'LOST_DATA', context.config)
+  const changes = partitionChanges(image, old.id, clean ? 'LEAVES' : 'LOST_DATA', context.config)
   return { records: [...changes, brokerRecord(broker, level)], response, mayBeSplit: true }
 }
 

@@ -71,6 +71,16 @@ export const controllerConfig = configTable({
     default: true,
     doc: 'Whether the controller fences a broker as soon as its port refuses connections, before its session expires.',
   }),
+  'odradek.unclean.recovery.wait.ms': long({
+    default: 30_000,
+    min: 0,
+    doc: 'Milliseconds that a partition without a clean replica waits for absent ones, if a live one once had all committed records.',
+  }),
+  'odradek.unclean.recovery.timeout.ms': long({
+    default: 300_000,
+    min: 0,
+    doc: 'Milliseconds after which a partition without a clean replica elects the most complete live one in any case.',
+  }),
   'odradek.rebalance.enable': boolean({
     default: false,
     doc: 'Whether replicas and leaders are rebalanced after a broker has joined or has been gone for the delay.',

@@ -59,13 +59,16 @@ import { deleteTopics } from './delete-topics.ts'
 import { balanceLeaders, type Elections, electLeaders, electUncleanly } from './elect-leaders.ts'
 import { activationRecords } from './features.ts'
 import { ControllerCounters } from './metrics.ts'
+import type { Leaderless, LogEnd } from './most-complete.ts'
 import { type ConfigRules, type DecisionConfig, FULL_ACCESS, type RecordLog } from './ports.ts'
 import { allocateProducerIds } from './producer-ids.ts'
 import { alterPartitionReassignments, listPartitionReassignments } from './reassign-partitions.ts'
+import { UncleanRecovery, type WaitingPartition } from './unclean-recovery.ts'
 import { unregisterBroker } from './unregister-broker.ts'
 
 /** How many times per session timeout the controller checks for brokers that have stopped sending heartbeats. */
 const SESSION_CHECKS = 8
+const RECOVERY_CHECK_MS = 1000
 
 type Input<Response extends { Input: unknown }> = Response['Input']
 
@@ -112,6 +115,8 @@ export interface ControllerOptions {
    * expire.
    */
   readonly hasEnded?: (broker: BrokerImage) => Promise<boolean>
+  /** Asks a broker for the log ends that its heartbeats do not report. */
+  readonly askLogEnds?: (broker: BrokerImage, asked: readonly Leaderless[]) => Promise<LogEnd[]>
   /**
    * Metric counters that accumulate over all of this node's terms as controller. If omitted, counting starts at zero.
    */
@@ -138,6 +143,7 @@ export class Controller {
   readonly #options: ControllerOptions
   readonly #sessions: BrokerSessions
   readonly #decisions: DecisionLog
+  readonly #recovery: UncleanRecovery
   readonly #tasks: PeriodicTasks
 
   constructor(options: ControllerOptions) {
@@ -151,6 +157,7 @@ export class Controller {
       () => ({ nodeId, kraftVersion: options.kraftVersion(), voterIds: voterIds(), asRelease, upgradeKRaftVersion }),
     )
     this.#sessions = new BrokerSessions(options.config['broker.session.timeout.ms'])
+    this.#recovery = new UncleanRecovery(options.config, options.logger)
     this.#tasks = new PeriodicTasks(options.system.timers)
   }
 
@@ -212,6 +219,8 @@ export class Controller {
     const every = (intervalMs: number, run: () => Promise<boolean>) =>
       this.#tasks.everyAsync(intervalMs, () => run().catch(() => false))
     every(checkMs, () => this.#checkSessions(checkMs))
+    this.#tasks.every(RECOVERY_CHECK_MS, () => this.#electMostComplete())
+    every(RECOVERY_CHECK_MS, () => this.#askLogEnds())
     // A sole voter has no followers, so it does not write NoOpRecords.
     every(isOnlyVoter ? 0 : config['metadata.max.idle.interval.ms'], noOp)
     every(config['unclean.leader.election.interval.ms'], elections(electUncleanly))
@@ -362,7 +371,7 @@ export class Controller {
       const nowMs = system.clock.monotonicMs()
       this.#sessions.contact(brokerId, Number(request.brokerEpoch), nowMs, request.currentMetadataOffset, connection)
     }
-    return this.#decisions.run(({ nextOffset }) => {
+    const response = this.#decisions.run(({ nextOffset }) => {
       const wasLive = this.image.cluster.brokers.get(brokerId)?.fenced === false
       const decision = brokerHeartbeat(this.image, request, {
         config,
@@ -377,6 +386,38 @@ export class Controller {
       }
       return decision
     })
+    if (request.logEnds.length > 0)
+      this.#takeLogEnds({ id: brokerId, epoch: Number(request.brokerEpoch) }, request.logEnds)
+    return response
+  }
+
+  get waitingPartitions(): WaitingPartition[] {
+    return this.#recovery.waiting(this.image, this.#options.system.clock.monotonicMs())
+  }
+
+  async #askLogEnds(): Promise<boolean> {
+    const { askLogEnds, system, logger } = this.#options
+    const ask = async ([broker, asked]: [BrokerImage, Leaderless[]]) => {
+      const ends = await askLogEnds?.(broker, asked).catch((error: Error) =>
+        logger.debug(`cannot ask broker ${broker.id} for its logs`, { reason: error.message }),
+      )
+      if (ends) this.#takeLogEnds(broker, ends)
+    }
+    await Promise.all([...this.#recovery.unreported(this.image, system.clock.monotonicMs())].map(ask))
+    return false
+  }
+
+  #takeLogEnds(broker: Pick<BrokerImage, 'id' | 'epoch'>, ends: readonly LogEnd[]): void {
+    this.#recovery.report(this.image, broker, ends)
+    this.#electMostComplete()
+  }
+
+  #electMostComplete(): void {
+    if (this.#tasks.isStopped) return
+    const records = this.#recovery.elections(this.image, this.#options.system.clock.monotonicMs())
+    // If the records are not committed, the next controller repeats the elections.
+    if (records.length > 0)
+      this.#decisions.run(() => ({ records, response: undefined, mayBeSplit: true })).catch(() => {})
   }
 
   unregisterBroker(request: UnregisterBrokerRequest): Promise<Input<typeof UnregisterBrokerResponse>> {
@@ -432,7 +473,11 @@ export class Controller {
   electLeaders(request: ElectLeadersRequest): Promise<Input<typeof ElectLeadersResponse>> {
     return this.#decisions.withTimeout(
       request.timeoutMs,
-      this.#decisions.run(({ config }) => electLeaders(this.image, request, config)),
+      this.#decisions.run(({ config }) =>
+        electLeaders(this.image, request, config, (topicId, partition) =>
+          this.#recovery.ranking(this.image, topicId, partition),
+        ),
+      ),
       (errorCode) => ({ throttleTimeMs: 0, errorCode, replicaElectionResults: [] }),
     )
   }

@@ -10,7 +10,7 @@ import type { RecordValue } from '../metadata/record.ts'
 import { changedPartition } from '../metadata/topics-delta.ts'
 import { withoutLostDirectories } from './assign-replicas.ts'
 import { isAcceptable, topicChange } from './leadership.ts'
-import { changePartition, type Election } from './partition-change.ts'
+import { type ChangeRequest, changePartition, type Election } from './partition-change.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
 import { isUncleanElectionEnabled } from './topic-configs.ts'
 
@@ -18,6 +18,8 @@ import { isUncleanElectionEnabled } from './topic-configs.ts'
 const MAX_ELECTIONS = 1000
 
 type Response = typeof ElectLeadersResponse.Input
+/** Returns the replicas of a partition without a leader whose logs are known, the most complete first. */
+type Ranking = (topicId: string, partition: PartitionImage) => readonly number[]
 
 /**
  * Handles ElectLeaders (KIP-183, KIP-460). If the request's list of partitions is null, the request applies to all
@@ -27,6 +29,7 @@ export function electLeaders(
   image: MetadataImage,
   { electionType, topicPartitions }: ElectLeadersRequest,
   config: DecisionConfig,
+  ranking: Ranking = () => [],
 ): Decision<Response> {
   if (electionType !== ELECTION_TYPE.PREFERRED && electionType !== ELECTION_TYPE.UNCLEAN) return invalidType()
   const election = electionType === ELECTION_TYPE.PREFERRED ? 'PREFERRED' : 'UNCLEAN'
@@ -45,7 +48,7 @@ export function electLeaders(
       const name = `${partitionId} of ${topic}`
       const errorCode = elected.has(name)
         ? ErrorCode.ELECTION_NOT_NEEDED
-        : elect(image, topic, partitionId, election, config, records)
+        : elect(image, topic, partitionId, { election, ranking }, config, records)
       if (errorCode === ErrorCode.NONE) elected.add(name)
       if (topicPartitions === null && errorCode === ErrorCode.ELECTION_NOT_NEEDED) return []
       return [{ partitionId, errorCode, errorMessage: errorMessage(errorCode) }]
@@ -64,7 +67,7 @@ function elect(
   image: MetadataImage,
   topicName: string,
   partitionId: number,
-  election: Election,
+  { election, ranking }: { election: Election; ranking: Ranking },
   config: DecisionConfig,
   records: MetadataRecord[],
 ): ErrorCode {
@@ -74,13 +77,14 @@ function elect(
   const preferred = election === 'PREFERRED'
   if (preferred ? partition.leader === partition.replicas[0] : partition.leader !== NO_LEADER)
     return ErrorCode.ELECTION_NOT_NEEDED
-  let record = change(image, topic, partition, election, config)
+  const favored = ranking(topic.id, partition)
+  let record = change(image, topic, partition, { election, favored }, config)
   let leader = leaderAfter(partition, record)
   // As a last resort, an unclean election also considers replicas whose log directory has failed or disappeared. This
   // loses the partition's data: the new leader starts with an empty log in another directory.
   const directories = preferred || leader !== NO_LEADER ? undefined : withoutLostDirectories(image, partition)
   if (directories !== undefined) {
-    record = change(image, topic, partition, election, config, directories)
+    record = change(image, topic, partition, { election, favored }, config, directories)
     leader = leaderAfter(partition, record)
   }
   if (preferred ? leader !== partition.replicas[0] : leader === NO_LEADER)
@@ -98,13 +102,13 @@ function change(
   image: MetadataImage,
   topic: TopicImage,
   partition: PartitionImage,
-  election: Election,
+  how: Pick<ChangeRequest, 'election' | 'favored'>,
   config: DecisionConfig,
   directories = partition.directories,
 ): MetadataRecord | undefined {
   return changePartition({
     ...topicChange(image, topic, config),
-    election,
+    ...how,
     partition,
     directories,
     isAcceptable: (id) => isAcceptable(image, { ...partition, directories }, id),
@@ -150,7 +154,7 @@ function electWhere(
     for (const partition of topic.partitions.values()) {
       if (!needsElection(partition)) continue
       if (election === 'PREFERRED' && !isAcceptable(image, partition, partition.replicas[0]!)) continue
-      const record = change(image, topic, partition, election, config)
+      const record = change(image, topic, partition, { election }, config)
       if (record) records.push(record)
       if (records.length === MAX_ELECTIONS) return { records, more: true }
     }

@@ -29,8 +29,13 @@ export interface ChangeRequest {
   /** Returns whether the broker is live and the log directory of its replica is online. */
   readonly isAcceptable: (brokerId: number) => boolean
   readonly election?: Election
-  /** The replicas to try first in an election, best first. */
-  readonly favored?: readonly number[]
+  /**
+   * The replicas to try first in an election, best first. A partition without a clean replica gets a leader only if
+   * this is given.
+   */
+  readonly favored?: readonly number[] | undefined
+  /** The replicas that may have committed records which the new leader lacks. */
+  readonly mayHaveMore?: readonly number[]
   /** The requested new ISR. By default the current ISR is kept. */
   readonly isr?: readonly number[]
   /** The new replica list, if it changes. During a reassignment, the replicas that are being removed come last. */
@@ -51,6 +56,8 @@ interface Elected {
   readonly unclean: boolean
 }
 
+const NOBODY: Elected = { leader: NO_LEADER, unclean: false }
+
 /**
  * Returns the metadata record that gives a partition the requested ISR and replicas, and elects a new leader if one is
  * needed. Returns undefined if nothing would change. Every change to an existing partition goes through this function.
@@ -62,12 +69,13 @@ export function changePartition(request: ChangeRequest): MetadataRecord | undefi
   if (leader !== partition.leader && leader !== NO_LEADER) target.applyLeader(leader, unclean)
   if (!elrEnabled || unclean) target.elr = []
   if (target.isr.length === 0 && !elrEnabled) target.keepLastMember()
+  const lastKnown = lastKnownAfter(request, target, leader)
   const change = {
     isr: same(target.isr, partition.isr) ? null : target.isr,
     leader: leader !== partition.leader || beginsEpoch(request, target) ? leader : LEADER_UNCHANGED,
     leaderRecoveryState: target.recovery === partition.leaderRecoveryState ? -1 : target.recovery,
     eligibleLeaderReplicas: same(target.elr, partition.elr) ? null : target.elr,
-    lastKnownElr: lastKnownAfter(request, leader),
+    lastKnownElr: same(lastKnown, partition.lastKnownElr) ? null : lastKnown,
     addingReplicas: same(target.adding, partition.adding) ? null : target.adding,
     removingReplicas: same(target.removing, partition.removing) ? null : target.removing,
     replicas: same(target.replicas, partition.replicas) ? null : target.replicas,
@@ -79,6 +87,15 @@ export function changePartition(request: ChangeRequest): MetadataRecord | undefi
     topicId: request.topicId,
     ...change,
   })
+}
+
+/**
+ * Returns whether a partition has no leader, and none of its several replicas is known to have all committed records.
+ * Without eligible leader replicas the ISR cannot be empty, so the state RECOVERING marks its last member as unclean.
+ */
+export function lacksCleanReplica({ leader, replicas, isr, elr, leaderRecoveryState }: PartitionImage): boolean {
+  if (leader !== NO_LEADER || replicas.length === 1 || elr.length > 0) return false
+  return isr.length === 0 || leaderRecoveryState === LEADER_RECOVERY.RECOVERING
 }
 
 /**
@@ -150,12 +167,13 @@ class TargetState {
     const { partition, election = 'ONLINE', isAcceptable, favored = [] } = this.#request
     const { leader } = partition
     const { replicas } = this
+    const live = election === 'UNCLEAN' ? [...favored, ...replicas].find(isAcceptable) : undefined
+    const lastResort = live === undefined ? NOBODY : { leader: live, unclean: true }
+    if (lacksCleanReplica({ ...partition, replicas })) return this.#request.favored ? lastResort : NOBODY
     const order = election === 'PREFERRED' ? [replicas[0]!, leader, ...replicas] : [...favored, leader, ...replicas]
     const valid = order.find((id) => this.#isValid(id))
     if (valid !== undefined) return { leader: valid, unclean: false }
-    if (this.#mayElectLastKnown()) return { leader: partition.lastKnownElr[0]!, unclean: true }
-    const live = election === 'UNCLEAN' ? replicas.find((id) => isAcceptable(id)) : undefined
-    return live === undefined ? { leader: NO_LEADER, unclean: false } : { leader: live, unclean: true }
+    return this.#mayElectLastKnown() ? { leader: partition.lastKnownElr[0]!, unclean: true } : lastResort
   }
 
   /**
@@ -187,6 +205,8 @@ class TargetState {
   keepLastMember(): void {
     const kept = this.#request.partition.isr.filter((id) => this.replicas.includes(id))
     this.isr = kept.length > 0 ? kept : this.replicas.slice(0, 1)
+    const isUnclean = this.isr.some((id) => this.#request.uncleanlyStopped?.includes(id))
+    if (isUnclean && this.replicas.length > 1) this.recovery = LEADER_RECOVERY.RECOVERING
   }
 
   /** Returns whether a replica may become leader: it must be live and in the ISR, or in the ELR if the ISR is empty. */
@@ -196,12 +216,12 @@ class TargetState {
   }
 
   /**
-   * Returns whether the partition's last known leader may be elected again (KIP-966). That broker must be back online,
-   * and is elected only as a last resort, when both the ISR and the list of eligible leader replicas are empty.
+   * Returns whether the only replica of a partition may lead again after an unclean restart. There is no other log to
+   * compare it with.
    */
   #mayElectLastKnown(): boolean {
     const { elrEnabled, partition, isAcceptable } = this.#request
-    if (!elrEnabled || this.isr.length > 0 || this.elr.length > 0) return false
+    if (!elrEnabled || this.replicas.length > 1 || this.isr.length > 0 || this.elr.length > 0) return false
     const [last, ...others] = partition.lastKnownElr
     return last !== undefined && others.length === 0 && this.replicas.includes(last) && isAcceptable(last)
   }
@@ -221,15 +241,16 @@ function elrFor(request: ChangeRequest, isr: readonly number[], replicas: readon
 }
 
 /**
- * Returns the partition's new lastKnownElr list, or null if the list does not change. When the partition becomes
- * leaderless, the list holds the id of the former leader. When the partition gets a leader, the list becomes empty.
+ * Returns the partition's new lastKnownElr list. Without a leader it holds the last leader, as in Apache Kafka. With a
+ * leader it holds the replicas that may have had more at the election, until they are in sync: they report what they
+ * truncate (ADR 25).
  */
-function lastKnownAfter({ partition, elrEnabled }: ChangeRequest, leader: number): number[] | null {
-  const { lastKnownElr } = partition
-  if (!elrEnabled) return lastKnownElr.length > 0 ? [] : null
-  if (leader !== NO_LEADER) return lastKnownElr.length > 0 ? [] : null
-  const loses = partition.leader !== NO_LEADER
-  return loses && lastKnownElr.length === 0 ? [partition.leader] : null
+function lastKnownAfter(request: ChangeRequest, { isr, replicas }: TargetState, leader: number): readonly number[] {
+  const { partition, elrEnabled, mayHaveMore = [] } = request
+  if (!elrEnabled) return []
+  const hadLeader = partition.leader !== NO_LEADER
+  if (leader === NO_LEADER) return hadLeader ? [partition.leader] : partition.lastKnownElr
+  return (hadLeader ? partition.lastKnownElr : mayHaveMore).filter((id) => replicas.includes(id) && !isr.includes(id))
 }
 
 const same = <T>(one: readonly T[], other: readonly T[]): boolean =>

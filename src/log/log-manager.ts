@@ -16,6 +16,7 @@ import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { RetiredLogs, whenNotBusy } from './retired-logs.ts'
+import type { SetAsideReason } from './set-aside.ts'
 import { loadStoredLogs } from './stored-logs.ts'
 import { TAIL_IDLE_MS } from './tail.ts'
 import { type TopicConfig, topicConfig } from './topic-config.ts'
@@ -359,6 +360,12 @@ export class LogManager {
   delete(topic: string, partition: number): void {
     this.deleteFuture(topic, partition)
     this.#delete(this.#logs, partitionDirName({ topic, partition }))
+  }
+
+  /** Sets aside all records of a log that is about to be removed. */
+  setAside(log: Log, reason: SetAsideReason): void {
+    if (log.isClosed || log.logStartOffset === log.logEndOffset) return
+    this.#guardDir(log.dir, () => log.truncateFullyAndStartAt(0, reason))
   }
 
   #delete(from: Map<string, Log>, name: string): void {

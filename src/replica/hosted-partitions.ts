@@ -96,7 +96,7 @@ export class HostedPartitions {
     // This set collects the changed partitions. Requests that are waiting on these partitions are checked only after
     // all changes have been applied, so that no request sees a half-applied state.
     const changed = new Set<Partition>()
-    for (const { topic, index } of changes.deletes) this.#delete(topic, index, changed)
+    for (const { topic, index } of changes.deletes) this.#delete(topic, index, image, changed)
     restarted.push(...changed)
     for (const change of [...this.#takeBlocked(image), ...changes.leaders, ...changes.followers]) {
       const partition = this.#change(change, image, changed)
@@ -169,7 +169,7 @@ export class HostedPartitions {
     return replicas?.includes(this.#context.brokerId) ?? false
   }
 
-  #delete(topic: string, index: number, changed: Set<Partition>): void {
+  #delete(topic: string, index: number, image: MetadataImage, changed: Set<Partition>): void {
     this.#absent.delete(topic, index)
     const siblings = this.#byTopic.get(topic)
     const partition = siblings?.get(index)
@@ -178,6 +178,8 @@ export class HostedPartitions {
     if (siblings.size === 0) this.#byTopic.delete(topic)
     partition.delete()
     changed.add(partition)
+    // The replicas that remain after a reassignment may have damage that no read has found yet.
+    if (image.topics.byId.has(partition.topicId)) this.#logs.setAside(partition.log, 'reassigned')
     this.#logs.delete(topic, index)
   }
 

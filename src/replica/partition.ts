@@ -3,8 +3,9 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import { assert } from '../base/assert.ts'
 import type { BrokerEpoch, LeaderEpoch, Offset, PartitionEpoch } from '../base/brand.ts'
 import type { Log } from '../log/log.ts'
+import type { SetAsideReason } from '../log/set-aside.ts'
 import type { TopicConfig } from '../log/topic-config.ts'
-import { NO_LEADER, type PartitionImage } from '../metadata/image.ts'
+import { LEADER_RECOVERY, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
 import type { IsrDecision, IsrProposal } from './isr/isr.ts'
 import { LeaderState } from './leader-state.ts'
 
@@ -83,6 +84,8 @@ export class Partition {
   future: FutureCopy | undefined
   /** All records below this offset were already in the log when this broker started. */
   loadedEnd: Offset
+  /** True if the leader was elected uncleanly, and may lack committed records that this replica has (ADR 25). */
+  mayExceedLeader = false
   #log: Log
   /**
    * The id of the log directory that the metadata names for this replica. It is undefined if the partition is not
@@ -255,6 +258,8 @@ export class Partition {
     this.#removing = image.removing
     this.#isr = image.isr
     this.#elr = image.elr
+    this.mayExceedLeader =
+      image.leaderRecoveryState === LEADER_RECOVERY.RECOVERING || image.lastKnownElr.includes(this.#context.brokerId)
     this.#directory = image.directories[image.replicas.indexOf(this.#context.brokerId)]
     if (image.leader === this.#context.brokerId) this.#becomeLeader(newEpoch, wasLeader)
     else this.#becomeFollower()
@@ -330,19 +335,20 @@ export class Partition {
   }
 
   /** Removes a follower's records that its leader does not have. */
-  truncateTo(offset: Offset): void {
+  truncateTo(offset: Offset, keepAs?: SetAsideReason): void {
+    assert(!this.isLeader, `the leader of ${this.topic}-${this.index} must not truncate its log`)
     this.#truncations += 1
     this.future?.truncated(offset)
-    this.log.truncateTo(offset)
+    this.log.truncateTo(offset, keepAs)
     this.loadedEnd = Math.min(this.loadedEnd, offset)
     this.#writtenEnd = Math.min(this.#writtenEnd, this.log.logEndOffset)
   }
 
   /** Deletes all records of a follower's log, and makes `offset` the next offset to append. */
-  restartAt(offset: Offset): void {
+  restartAt(offset: Offset, keepAs?: SetAsideReason): void {
     this.#truncations += 1
     this.future?.truncated(offset)
-    this.log.truncateFullyAndStartAt(offset)
+    this.log.truncateFullyAndStartAt(offset, keepAs)
     this.#writtenEnd = this.log.logEndOffset
   }
 

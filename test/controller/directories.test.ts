@@ -4,7 +4,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { assignReplicasToDirs } from '../../src/controller/assign-replicas.ts'
 import { brokerHeartbeat } from '../../src/controller/broker-heartbeat.ts'
 import { electLeaders } from '../../src/controller/elect-leaders.ts'
-import { partitionChanges } from '../../src/controller/leadership.ts'
+import { isAcceptable } from '../../src/controller/leadership.ts'
 import { FEATURE } from '../../src/metadata/features.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { record } from '../../src/metadata/record.ts'
@@ -150,6 +150,6 @@ t.test(
     t.match(partitionIn(elected), { leader: 2, isr: [2] }, 'an unclean election accepts the loss')
     const registration = { brokerId: 1, brokerEpoch: 1n, logDirs: [ONE, gone] }
     const returned = replayed(image, [record('BrokerRegistrationChangeRecord', 2, registration)])
-    t.match(partitionIn(replayed(returned, partitionChanges(returned, 1, 'RETURNS', decisionConfig))), { leader: 1 })
+    t.ok(isAcceptable(returned, partitionIn(returned), 1), 'it can lead once its disk is back')
   },
 )

@@ -171,6 +171,7 @@ export const heartbeatOf = (
   wantFence: wants.fence ?? false,
   wantShutDown: wants.shutDown ?? false,
   offlineLogDirs: [],
+  logEnds: [],
   cordonedLogDirs: null,
 })
 

@@ -73,12 +73,21 @@ t.test('electing a leader from the ELR removes only the new leader from the ELR'
   t.equal(change(unled, [3]), undefined, 'not in the ELR')
 })
 
-t.test('if ISR and ELR are empty, the last known leader is elected uncleanly once it is live', async (t) => {
-  const lost = { isr: [], elr: [], lastKnownElr: [1], leader: -1 }
-  t.strictSame(change(lost, [1]), { isr: [1], leader: 1, leaderRecoveryState: 1, lastKnownElr: [] })
-  t.equal(change(lost, [2, 3]), undefined)
-  t.equal(change({ ...lost, lastKnownElr: [] }, [1, 2, 3]), undefined)
-})
+t.test(
+  'if ISR and ELR are empty, the last known leader is elected at once only if it is the only replica',
+  async (t) => {
+    const lost = { isr: [], elr: [], lastKnownElr: [1], leader: -1 }
+    t.has(change({ ...lost, replicas: [1] }, [1]), {
+      isr: [1],
+      leader: 1,
+      leaderRecoveryState: 1,
+      lastKnownElr: [],
+    })
+    t.equal(change(lost, [1]), undefined)
+    t.equal(change(lost, [2, 3]), undefined)
+    t.equal(change({ ...lost, lastKnownElr: [] }, [1, 2, 3]), undefined)
+  },
+)
 
 t.test('an unclean election clears the ELR and sets the leader recovery state to RECOVERING', async (t) => {
   const lost = { isr: [], elr: [1], lastKnownElr: [1], leader: -1 }

@@ -62,6 +62,7 @@ t.test('preferred leaders are elected when the leader imbalance check interval h
         currentMetadataOffset: 0,
         wantFence: false,
         wantShutDown: false,
+        logEnds: [],
         offlineLogDirs: [],
         cordonedLogDirs: null,
       })

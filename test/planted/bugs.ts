@@ -180,8 +180,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [
       {
         file: 'src/controller/broker-registration.ts',
-        find: "clean || !elr ? 'LEAVES' : 'LOST_DATA'",
-        replace: "clean || !elr ? 'LEAVES' : 'LEAVES'",
+        find: "clean ? 'LEAVES' : 'LOST_DATA'",
+        replace: "clean ? 'LEAVES' : 'LEAVES'",
       },
     ],
   },

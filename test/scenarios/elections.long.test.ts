@@ -148,7 +148,9 @@ t.test(
     t.equal(c.partition().leader, -1)
     t.equal(await c.configure(2, 't', { 'unclean.leader.election.enable': 'true' }, 2), ErrorCode.NONE)
     await c.until(() => c.partition().leader > 1, 'an unclean leader', 310_000)
-    const elected = c.partitionChanges.filter(({ leaderRecoveryState }) => leaderRecoveryState === 1)
+    const elected = c.partitionChanges.filter(
+      ({ leader, leaderRecoveryState }) => leader >= 0 && leaderRecoveryState === 1,
+    )
     t.match(
       elected,
       [{ isr: [c.partition().leader] }],

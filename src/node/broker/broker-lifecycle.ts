@@ -6,6 +6,7 @@ import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
 import type { Timer } from '../../base/time.ts'
 import { pause } from '../../base/time.ts'
+import type { LogEnd } from '../../controller/most-complete.ts'
 import type { VersionRange } from '../../metadata/image.ts'
 import type { OpenListener } from '../../net/server.ts'
 import type { ControllerChannel } from '../controller-channel.ts'
@@ -69,6 +70,8 @@ export interface LifecycleOptions {
   offlineLogDirs(): readonly string[]
   /** Returns the ids of log directories that must not get new replicas (KIP-1066). */
   cordonedLogDirs(): readonly string[]
+  /** Describes this broker's logs of the partitions without a leader. */
+  logEnds(): LogEnd[]
 }
 
 type HeartbeatResponse = { errorCode: number; isCaughtUp?: boolean; isFenced?: boolean; shouldShutDown?: boolean }
@@ -267,6 +270,7 @@ export class BrokerLifecycle {
           currentMetadataOffset: this.#options.metadataOffset(),
           wantFence: !this.#isReady,
           wantShutDown,
+          logEnds: this.#isReady && !wantShutDown ? this.#options.logEnds() : [],
           offlineLogDirs: [...this.#options.offlineLogDirs()],
           // Send null while the broker is starting. cordoned.log.dirs (KIP-1066) may have been changed while the broker
           // was down, and the broker does not know the current value until it has caught up on the metadata.

@@ -38,6 +38,7 @@ import { BrokerMetadataPublisher } from './broker-metadata-publisher.ts'
 import { CoordinatorElections } from './coordinator-elections.ts'
 import { coordinatorLog } from './coordinator-log.ts'
 import { DirectoryAssignments } from './directory-assignments.ts'
+import { awaitsElection, logEndsOf } from './log-ends.ts'
 import { SharePart } from './share/share-part.ts'
 import { topicDirectory } from './topic-directory.ts'
 import { TransactionCoordinators } from './transaction-coordinators.ts'
@@ -125,6 +126,8 @@ export class BrokerPart {
         this.shares.apply(delta)
         if (delta.cluster.brokers.size > 0) this.#peers.brokersChanged()
         this.assignments.apply(changes)
+        if (changes.followers.some(({ partition }) => awaitsElection(partition)))
+          timers.soon(() => this.lifecycle.reportNow())
       },
       onFatal: resources.onFatal,
     })
@@ -464,6 +467,7 @@ export class BrokerPart {
       logDirs: logs.dirs.flatMap(({ id }) => id ?? []),
       previousBrokerEpoch: logs.lastBrokerEpoch ?? -1n,
       metadataOffset: () => this.#metadataOffset,
+      logEnds: () => logEndsOf(this.replicas.partitions()),
       cordonedLogDirs: () => logs.cordonedDirs,
       offlineLogDirs: () => logs.dirs.flatMap(({ id, isOnline }) => (isOnline || id === undefined ? [] : [id])),
     })

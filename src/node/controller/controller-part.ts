@@ -11,6 +11,7 @@ import type { ControllerClient } from '../controller-client.ts'
 import { reportFailedAssertions } from '../failed-assertions.ts'
 import type { Measurements } from '../metrics/measurements.ts'
 import type { NodeResources } from '../node-resources.ts'
+import { askLogEnds } from './ask-log-ends.ts'
 import { BrokerWatch } from './broker-watch.ts'
 import { ControllerRegistration } from './controller-registration.ts'
 import { ControllerRole } from './controller-role.ts'
@@ -72,6 +73,12 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
   const { loader } = quorum
   const nodeId = setup.config.values['node.id']
   const image = () => loader.image
+  const access = {
+    nodeId,
+    listener: listeners.interBroker,
+    connector: connectors.toBrokers,
+    config: setup.config.values,
+  }
   return new ControllerRole({
     logger,
     onFault: onFatal,
@@ -97,18 +104,10 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
         onUnexpectedError: () => quorum.resign(),
         committed: image,
         isOnlyVoter: quorum.voters.length === 1,
+        askLogEnds: (broker, asked) => askLogEnds(broker, asked, access),
         hasEnded: (broker) => hasEnded(system, broker),
       }),
-    startRebalancing: (controller) =>
-      rebalancing(controller, {
-        system,
-        nodeId,
-        listener: listeners.interBroker,
-        connector: connectors.toBrokers,
-        config: setup.config.values,
-        logger,
-        image,
-      }),
+    startRebalancing: (controller) => rebalancing(controller, { ...access, system, logger, image }),
   })
 }
 

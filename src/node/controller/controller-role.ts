@@ -37,6 +37,11 @@ export class ControllerRole {
     return this.#controller !== undefined
   }
 
+  /** The partitions whose election waits for absent replicas. Only the active controller knows them. */
+  get waitingPartitions(): Controller['waitingPartitions'] {
+    return this.#controller?.waitingPartitions ?? []
+  }
+
   /** The active controller. Throws a ProtocolError with NOT_CONTROLLER if this node is not the active controller. */
   get controller(): Controller {
     if (this.#controller === undefined) throw new ProtocolError(ErrorCode.NOT_CONTROLLER)

@@ -2,6 +2,7 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { BatchView, wholeBatchSize } from '../../../protocol/records/batch.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import type { Log } from '../../log/log.ts'
+import type { SetAsideReason } from '../../log/set-aside.ts'
 import type { Partition } from '../partition.ts'
 import type { Truncation } from './follower.ts'
 import { truncationAtStart } from './follower.ts'
@@ -15,8 +16,8 @@ export interface FetchTarget {
   readonly index: number
   readonly leaderEpoch: LeaderEpoch
   readonly log: Log
-  truncateTo(offset: Offset): void
-  restartAt(offset: Offset): void
+  truncateTo(offset: Offset, keepAs?: SetAsideReason): void
+  restartAt(offset: Offset, keepAs?: SetAsideReason): void
 }
 
 /**
@@ -55,15 +56,15 @@ export class FetchState<Target extends FetchTarget = Partition> {
     this.leaderEpoch = partition.leaderEpoch
     this.fetchOffset = partition.log.logEndOffset
     this.lastFetchedEpoch = partition.log.latestEpoch
-    this.truncate(truncationAtStart(partition.log))
+    this.truncate(truncationAtStart(partition.log), 'unconfirmed')
   }
 
   /** Truncates the log, and returns whether its end offset changed. */
-  truncate(truncation: Truncation): boolean {
+  truncate(truncation: Truncation, keepAs?: SetAsideReason): boolean {
     const { partition } = this
     const before = partition.log.logEndOffset
-    if (truncation.kind === 'cut') partition.truncateTo(truncation.to)
-    else if (truncation.kind === 'restart') partition.restartAt(truncation.at)
+    if (truncation.kind === 'cut') partition.truncateTo(truncation.to, keepAs)
+    else if (truncation.kind === 'restart') partition.restartAt(truncation.at, keepAs)
     this.fetchOffset = partition.log.logEndOffset
     this.lastFetchedEpoch = partition.log.latestEpoch
     return partition.log.logEndOffset !== before

@@ -16,7 +16,7 @@ import { FetchDeadline } from './fetch-deadline.ts'
 import { FetchInterrupter } from './fetch-interrupter.ts'
 import { type AskedPartition, FetchSessionClient } from './fetch-session-client.ts'
 import { FetchState } from './fetch-state.ts'
-import { reactionTo, type Truncation, truncationForDivergence, truncationOutOfRange } from './follower.ts'
+import { reactionTo, reasonToKeep, type Truncation, truncationForDivergence, truncationOutOfRange } from './follower.ts'
 import { fetchVersion } from './inter-broker-versions.ts'
 import { leaderRange } from './leader-range.ts'
 import { WriteBarrier } from './write-barrier.ts'
@@ -344,31 +344,36 @@ export class Fetcher {
    * Truncates the follower's log when a Fetch response reports a diverging epoch. The high watermark and the log start
    * offset of that response are not applied.
    */
-  #handleDivergence(state: FetchState, { divergingEpoch }: PartitionAnswer): void {
-    this.#truncate(state, truncationForDivergence(state.partition.log, divergingEpoch, state.fetchOffset))
-  }
-
-  #truncate(state: FetchState, truncation: Truncation): void {
-    const { partition } = state
-    const { highWatermark, logEndOffset } = partition.log
-    const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
+  #handleDivergence(state: FetchState, { divergingEpoch, highWatermark }: PartitionAnswer): void {
+    const { log } = state.partition
     // Guess whether the leader is making this follower refetch the whole log. A leader forces a refetch if the follower
     // may have missed tombstones or lost its oldest segments (ADR 14). The follower can only guess, because the Fetch
     // response looks the same as for a diverged log.
-    const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
+    const hasCause = isCompacted(log.config) || log.compactedTo !== undefined || log.logStartOffset > 0
+    const isRefetched = divergingEpoch.endOffset === 0 && hasCause && log.highWatermark > 0 && highWatermark > 0
+    this.#truncate(state, truncationForDivergence(log, divergingEpoch, state.fetchOffset), isRefetched)
+  }
+
+  #truncate(state: FetchState, truncation: Truncation, isRefetched = false): void {
+    const { partition } = state
+    const { highWatermark, logEndOffset } = partition.log
+    const { mayExceedLeader, isr } = partition
+    const isInSync = isr.includes(this.#context.brokerId)
+    const keepAs = reasonToKeep(truncation, { highWatermark, isInSync, mayExceedLeader, isRefetched })
+    const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
     // If the truncation removes records, report that this follower's log has diverged from the leader's. Skip the
     // report when the leader is just making the follower fetch the whole log again.
-    if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
+    if (truncation.kind === 'cut' && truncation.to < logEndOffset && !isRefetched)
       this.#context.onDivergence?.(partition, truncation.to)
     try {
-      if (!state.truncate(truncation)) return
+      if (!state.truncate(truncation, keepAs)) return
     } catch (error) {
       this.#fail(partition, error)
       return
     }
     const { topic, index, log } = partition
     const fields = { topic, partition: index, from: logEndOffset, to: log.logEndOffset }
-    if (isCopiedAnew)
+    if (isCopiedAnew && keepAs !== 'diverged')
       this.#logger.info('copying a compacted log anew: it may have missed tombstones or markers', fields)
     else if (log.logEndOffset < highWatermark) this.#logger.warn('log truncated below the high watermark', fields)
     else this.#logger.debug('log truncated', fields)

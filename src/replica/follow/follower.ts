@@ -1,5 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
+import type { SetAsideReason } from '../../log/set-aside.ts'
 
 /** The information about a follower's log that is needed to decide where to truncate the log. */
 export interface FollowerLog {
@@ -66,6 +67,28 @@ export function truncationOutOfRange(log: FollowerLog, leader: { start: Offset; 
   if (leader.end < log.logEndOffset) return { kind: 'cut', to: leader.end }
   if (leader.start > log.logEndOffset) return { kind: 'restart', at: leader.start }
   return NONE
+}
+
+/** What a follower knows when it truncates its log. */
+export interface TruncationContext {
+  readonly highWatermark: Offset
+  readonly isInSync: boolean
+  /** True if the leader was elected uncleanly, and may lack committed records that this follower has. */
+  readonly mayExceedLeader: boolean
+  /** True if the leader seems to demand a new copy of the log (ADR 14). */
+  readonly isRefetched: boolean
+}
+
+/**
+ * Returns why the truncated records are set aside, or undefined if they were never committed. A follower's high
+ * watermark lags, so it cannot prove that. Only being in the ISR does, since an unclean election resets the ISR.
+ */
+export function reasonToKeep(truncation: Truncation, context: TruncationContext): SetAsideReason | undefined {
+  if (truncation.kind !== 'cut') return 'outdated'
+  if (context.mayExceedLeader) return 'diverged'
+  if (context.isRefetched) return 'refetched'
+  if (truncation.to < context.highWatermark) return 'diverged'
+  return context.isInSync ? undefined : 'unconfirmed'
 }
 
 /** How a follower reacts to the error code of a partition in a Fetch response. */

@@ -28,7 +28,7 @@ const KNOWN_SINCE: Readonly<Record<number, number>> = { [-1]: 0, [-2]: 0, [-3]: 
  */
 const NOT_AVAILABLE_SINCE = 5
 /** Replica id of debugging tools, which may read any replica up to its log end. */
-const DEBUGGING_REPLICA = -2
+export const DEBUGGING_REPLICA = -2
 
 interface Found {
   offset: Offset

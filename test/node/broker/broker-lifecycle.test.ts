@@ -52,6 +52,7 @@ function createLifecycle({ answerMs = 0 } = {}) {
     logDirs: [directoryOf(SELF)],
     previousBrokerEpoch: -1n,
     metadataOffset: () => 0,
+    logEnds: () => [],
     offlineLogDirs: () => [],
     cordonedLogDirs: () => [],
   })

@@ -1,0 +1,91 @@
+import type { BrokerHeartbeatRequest } from '../../protocol/api/63-broker-heartbeat.ts'
+import type { MetadataRecord } from '../../protocol/metadata/index.ts'
+import { assert } from '../base/assert.ts'
+import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../metadata/image.ts'
+import { isAcceptable, topicChange } from './leadership.ts'
+import { changePartition, lacksCleanReplica } from './partition-change.ts'
+import type { DecisionConfig } from './ports.ts'
+
+/** How far a replica's log reaches. It cannot change while the partition has no leader and the broker keeps running. */
+export type LogEnd = BrokerHeartbeatRequest['logEnds'][number]
+
+export interface Leaderless {
+  readonly topic: TopicImage
+  readonly partition: PartitionImage
+}
+
+/** The longest wait for absent replicas in a topic with unclean.leader.election.enable. */
+const UNCLEAN_TOPIC_WAIT_MS = 5000
+
+export interface Choice {
+  /** The best replica that can lead now. */
+  readonly leader: number | undefined
+  /** The replicas whose logs are unknown. */
+  readonly absent: readonly number[]
+  /** How long to wait for them, from the moment when the first replica could lead. */
+  readonly waitMs: number
+}
+
+const lastLeaderOf = ({ isr, lastKnownElr }: PartitionImage): number | undefined => isr[0] ?? lastKnownElr[0]
+
+/**
+ * Orders replicas by their logs, the most complete first. The epoch counts before the length, because a longer log of an
+ * older epoch ends in records that a later leader has replaced.
+ */
+export function byCompleteness(partition: PartitionImage, ends: ReadonlyMap<number, LogEnd>): number[] {
+  const last = lastLeaderOf(partition)
+  // A log that retention has emptied has no epoch. All offsets below its end were committed, so only its length counts.
+  const newest = Math.max(...[...ends.values()].map(({ lastEpoch }) => lastEpoch))
+  const epochOf = ({ lastEpoch }: LogEnd) => (lastEpoch < 0 ? newest : lastEpoch)
+  const compare = (one: number, other: number) => {
+    const [a, b] = [ends.get(one)!, ends.get(other)!]
+    const byLog = epochOf(b) - epochOf(a) || b.endOffset - a.endOffset || a.damagedOffsets - b.damagedOffsets
+    return byLog || Number(other === last) - Number(one === last)
+  }
+  return partition.replicas.filter((id) => ends.has(id)).sort(compare)
+}
+
+/** Chooses the leader of a partition that has none. `ends` has the known logs of the replicas that can lead. */
+export function choose(
+  image: MetadataImage,
+  { topic, partition }: Leaderless,
+  ends: ReadonlyMap<number, LogEnd>,
+  config: DecisionConfig,
+): Choice {
+  const { replicas, isr, elr } = partition
+  if (!lacksCleanReplica(partition)) return { leader: undefined, absent: [...isr, ...elr], waitMs: Infinity }
+  const { minIsr, election } = topicChange(image, topic, config)
+  const absent = replicas.filter((id) => !ends.has(id))
+  const last = lastLeaderOf(partition)
+  // Each committed record was written by the last leader, and by min.insync.replicas replicas in all.
+  const isCovered = absent.length < minIsr || (last !== undefined && ends.has(last))
+  const unanswered = absent.filter((id) => isAcceptable(image, partition, id))
+  // If the controller cannot ask the last leader, it falls back on the rule of Apache Kafka and trusts it.
+  const trusted = isCovered ? undefined : unanswered.find((id) => id === last)
+  const leader = trusted ?? byCompleteness(partition, ends)[0] ?? unanswered[0]
+  const mayAnswer = unanswered.length > 0 || absent.some((id) => image.cluster.brokers.has(id) && !isActive(image, id))
+  const limitsMs = [config['odradek.unclean.recovery.timeout.ms']]
+  if (isCovered || trusted !== undefined) limitsMs.push(mayAnswer ? config['odradek.unclean.recovery.wait.ms'] : 0)
+  if (election === 'UNCLEAN') limitsMs.push(UNCLEAN_TOPIC_WAIT_MS)
+  return { leader, absent, waitMs: Math.min(...limitsMs) }
+}
+
+/** Returns the record that makes `leader` the leader of a partition without a clean replica. */
+export function electMostComplete(
+  image: MetadataImage,
+  { topic, partition }: Leaderless,
+  { leader, ends }: { leader: number; ends: ReadonlyMap<number, LogEnd> },
+  config: DecisionConfig,
+): MetadataRecord {
+  assert(lacksCleanReplica(partition), `${topic.name}-${partition.index} has a replica with all committed records`)
+  assert(isAcceptable(image, partition, leader), `broker ${leader} cannot lead ${topic.name}-${partition.index}`)
+  const isPrefix = (id: number) => ends.has(id) && ends.get(id)!.lastEpoch === ends.get(leader)?.lastEpoch
+  return changePartition({
+    ...topicChange(image, topic, config),
+    partition,
+    election: 'UNCLEAN',
+    favored: [leader],
+    mayHaveMore: partition.replicas.filter((id) => !isPrefix(id)),
+    isAcceptable: (id) => isAcceptable(image, partition, id),
+  })!
+}

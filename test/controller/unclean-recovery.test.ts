@@ -1,0 +1,74 @@
+import t from 'tap'
+import { silentLogger } from '../../src/base/logger.ts'
+import type { LogEnd } from '../../src/controller/most-complete.ts'
+import type { DecisionConfig } from '../../src/controller/ports.ts'
+import { UncleanRecovery } from '../../src/controller/unclean-recovery.ts'
+import { brokerRecord } from '../../src/metadata/image-records.ts'
+import { clusterOf, decisionConfig, replayed } from './harness.ts'
+import { partitionIn, TOPIC, withTopic } from './partitions.ts'
+
+/** A partition on the brokers 1 to 3 without a clean replica. Broker 1 was its last leader. */
+function recovering(away: number[] = [], config: Partial<DecisionConfig> = {}) {
+  const brokers = [1, 2, 3].map((id) => ({ id, fenced: away.includes(id) }))
+  let image = withTopic(clusterOf(...brokers), { leader: -1, isr: [], lastKnownElr: [1] })
+  const lines: string[] = []
+  const recovery = new UncleanRecovery(
+    { ...decisionConfig, ...config },
+    { ...silentLogger, warn: (line) => lines.push(line) },
+  )
+  const usual = { topicId: TOPIC.topicId, partition: 0, leaderEpoch: 5, lastEpoch: 4, endOffset: 10, damagedOffsets: 0 }
+  return {
+    lines,
+    report: (id: number, end: Partial<LogEnd> = {}, epoch = id) =>
+      recovery.report(image, { id, epoch }, [{ ...usual, ...end }]),
+    leaderAt: (nowMs: number) => partitionIn(replayed(image, recovery.elections(image, nowMs))).leader,
+    restart(id: number, epoch: number) {
+      image = replayed(image, [brokerRecord({ ...image.cluster.brokers.get(id)!, epoch }, 30)])
+    },
+  }
+}
+
+t.test('logs are compared by last epoch, length and damage, and the last leader wins a tie', async (t) => {
+  const leaderOf = (...ends: Partial<LogEnd>[]) => {
+    const { report, leaderAt } = recovering()
+    for (const [index, end] of ends.entries()) report(index + 1, end)
+    return leaderAt(0)
+  }
+  t.equal(leaderOf({}, {}, {}), 1)
+  t.equal(leaderOf({ damagedOffsets: 1 }, {}, {}), 2)
+  t.equal(leaderOf({}, {}, { endOffset: 11, damagedOffsets: 5 }), 3)
+  t.equal(leaderOf({ lastEpoch: 3, endOffset: 99 }, { lastEpoch: -1, endOffset: 0 }, {}), 3)
+  t.equal(leaderOf({}, { lastEpoch: -1, endOffset: 20 }, {}), 2, 'retention has emptied the longest log')
+})
+
+t.test('a report counts only for its broker epoch and leader epoch', async (t) => {
+  const { report, restart, leaderAt } = recovering()
+  report(3, { endOffset: 99 })
+  restart(3, 7)
+  report(1)
+  report(2)
+  t.equal(leaderAt(0), -1)
+  report(3, { endOffset: 99 })
+  report(3, { endOffset: 99, leaderEpoch: 4 }, 7)
+  t.equal(leaderAt(0), -1)
+  report(3, { endOffset: 0 }, 7)
+  t.equal(leaderAt(0), 1)
+})
+
+t.test('the wait is long if the live replicas may never have had all committed records', async (t) => {
+  for (const [away, config, waitMs, leader] of [
+    [3, {}, 30_000, 1],
+    [1, { 'min.insync.replicas': 2 }, 30_000, 2],
+    [1, {}, 300_000, 2],
+    [1, { 'unclean.leader.election.enable': true }, 5000, 2],
+  ] as const) {
+    const { report, leaderAt, lines } = recovering([away], config)
+    for (const id of [1, 2, 3]) report(id)
+    t.strictSame([0, 1000, waitMs - 1, waitMs].map(leaderAt), [-1, -1, -1, leader])
+    t.match(lines, [`waiting up to ${waitMs} ms for the log of broker ${away}`, `elected broker ${leader} without`])
+  }
+})
+
+t.test('the last leader leads after the wait if no broker can be asked', async (t) => {
+  t.strictSame([0, 29_999, 30_000].map(recovering().leaderAt), [-1, -1, 1])
+})

@@ -1,0 +1,175 @@
+import t, { type Test } from 'tap'
+import { ELECTION_TYPE } from '../../protocol/api/43-elect-leaders.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { FEATURE } from '../../src/metadata/features.ts'
+import { MemoryDisk } from '../../src/testing/memory-disk.ts'
+import { valuesOf } from '../api/harness.ts'
+import { type ClusterSpec, type ScenarioCluster, scenario } from './cluster.ts'
+
+const SEGMENT = '/data/t-0/00000000000000000000.log'
+const VALUES = ['a', 'b', 'c']
+const BROKERS = [1, 2, 3]
+
+async function write(c: ScenarioCluster, values: readonly string[], acks = -1): Promise<void> {
+  for (const value of values) {
+    const { errorCode } = await c.outcome(c.produce(c.partition().leader, [value], { acks }))
+    if (errorCode !== ErrorCode.NONE) throw new Error(`cannot write ${value}: error ${errorCode}`)
+  }
+}
+
+async function filled(t: Test, spec: ClusterSpec = {}): Promise<ScenarioCluster> {
+  const c = await scenario(t, { controllers: 1, isChecked: false, ...spec })
+  await write(c, VALUES)
+  return c
+}
+
+/** Kills brokers in turn, so that the last one is the last leader. */
+async function kill(c: ScenarioCluster, ids = [3, 2, 1]): Promise<void> {
+  for (const id of ids) {
+    c.node(id).kill('written')
+    await c.until(() => c.image.cluster.brokers.get(id)!.fenced, `broker ${id} is fenced`)
+  }
+}
+
+function cutTo(c: ScenarioCluster, id: number, records: number): void {
+  const { disk } = c.node(id)
+  const bytes = disk.readFile(SEGMENT)
+  disk.replaceFile(SEGMENT, bytes.subarray(0, records * (12 + bytes.readInt32BE(8))), { sync: true })
+}
+
+async function bootAndRead(c: ScenarioCluster, ids = BROKERS) {
+  for (const id of ids) await c.boot(id)
+  await c.until(() => c.partition().leader >= 0, 'a leader', 5000)
+  await c.allInSync()
+  return c.read(c.partition().leader)
+}
+
+const setAside = (c: ScenarioCluster, id: number) => c.components(id).logs.environment.setAside.list()
+const waiting = (c: ScenarioCluster) => c.active.components!.controller!.role.waitingPartitions
+
+const LOSSES: Record<string, (c: ScenarioCluster, earlier: MemoryDisk) => void> = {
+  'a shorter log': (c) => cutTo(c, 1, 1),
+  'no partition directory': (c) => c.node(1).disk.removeTree('/data/t-0'),
+  'an empty disk': (c) => {
+    c.node(1).disk = new MemoryDisk({ wallMs: () => c.world.time.wallMs() })
+  },
+  'an earlier copy of its disk': (c, earlier) => {
+    c.node(1).disk = earlier
+  },
+}
+
+for (const hasElr of [true, false]) {
+  for (const [loss, cause] of Object.entries(LOSSES)) {
+    t.test(
+      `a last leader with ${loss} follows the most complete replica, ${hasElr ? 'with' : 'without'} ELR`,
+      async (t) => {
+        const c = await scenario(t, { controllers: 1, isChecked: false })
+        const featureUpdates = [{ feature: FEATURE.ELR_VERSION, maxVersionLevel: 0, upgradeType: 2 }]
+        if (!hasElr) t.equal((await c.ask(1, API_KEY.UPDATE_FEATURES, { featureUpdates })).errorCode, ErrorCode.NONE)
+        await c.stop(1)
+        const earlier = c.node(1).disk.copy()
+        await bootAndRead(c, [1])
+        await write(c, VALUES)
+        await kill(c)
+        cause(c, earlier)
+        cutTo(c, 2, 2)
+        t.strictSame(await bootAndRead(c), VALUES)
+        t.strictSame(
+          BROKERS.flatMap((id) => setAside(c, id)),
+          [],
+        )
+      },
+    )
+  }
+}
+
+for (const complete of BROKERS) {
+  t.test(`after all nodes fail at once, the only complete replica leads, on node ${complete}`, async (t) => {
+    const c = await scenario(t, { isChecked: false })
+    await write(c, VALUES)
+    for (const id of BROKERS) c.node(id).kill('written')
+    for (const id of BROKERS) cutTo(c, id, id === complete ? 3 : id - 1)
+    for (const id of BROKERS) c.node(id).boot()
+    await c.allInSync()
+    t.strictSame(await c.read(complete), VALUES)
+  })
+}
+
+/** Leaves broker 1 dead, with two records that were never committed. The others commit one record instead. */
+async function diverge(c: ScenarioCluster): Promise<void> {
+  c.cut(1, BROKERS)
+  await write(c, ['x', 'y'], 1)
+  await kill(c, [1])
+  await c.metadataApplied()
+  c.heal()
+  await write(c, ['d'])
+}
+
+for (const isReported of [true, false]) {
+  t.test(
+    `a newer epoch beats a longer log, if ${isReported ? 'the brokers report' : 'the controller asks'}`,
+    async (t) => {
+      const c = await filled(t)
+      const { controller } = c.active.components!.controller!.role
+      const heartbeat = controller.brokerHeartbeat.bind(controller)
+      if (!isReported) controller.brokerHeartbeat = (request, from) => heartbeat({ ...request, logEnds: [] }, from)
+      await diverge(c)
+      await kill(c, [3, 2])
+      cutTo(c, 2, 0)
+      t.strictSame(await bootAndRead(c), [...VALUES, 'd'])
+    },
+  )
+}
+
+t.test('an ordinary fail-over reports no loss', async (t) => {
+  const c = await filled(t)
+  await diverge(c)
+  await bootAndRead(c, [1])
+  t.match(
+    BROKERS.flatMap((id) => setAside(c, id)),
+    { length: 1, 0: { start: 3, end: 5, isLoss: false } },
+  )
+})
+
+t.test('the wait outlasts a controller and ends, and a late replica reports what it must cut', async (t) => {
+  const c = await filled(t, { controllers: 3 })
+  await kill(c)
+  cutTo(c, 1, 1)
+  cutTo(c, 2, 2)
+  c.node(3).disk.remove('/data/replication-offset-checkpoint')
+  for (const id of [1, 2]) await c.boot(id)
+  c.active.kill('written')
+  await c.run(20_000)
+  t.match(waiting(c), [{ topic: 't', partition: 0, absent: [3] }])
+  await c.until(() => c.partition().isr.length === 2, 'the wait is over', 25_000)
+  t.equal(c.partition().leader, 2)
+  await c.boot(3)
+  await c.until(() => c.partition().isr.length === 3, 'broker 3 is in sync')
+  const [entry] = setAside(c, 3)
+  t.match(entry, { start: 2, end: 3, isLoss: true })
+  t.strictSame(valuesOf(c.node(3).disk.readFile(SEGMENT.replace('/data/t-0', entry!.dir))), ['c'])
+  t.strictSame(c.partition().lastKnownElr, [])
+})
+
+t.test('a clean replica is awaited until the operator elects, who gets the most complete live one', async (t) => {
+  const c = await filled(t)
+  await kill(c)
+  cutTo(c, 2, 1)
+  for (const id of [2, 3]) await c.boot(id)
+  await c.run(2000)
+  t.match(waiting(c), [{ absent: [1], leftMs: Infinity }])
+  await c.ask(2, API_KEY.ELECT_LEADERS, { electionType: ELECTION_TYPE.UNCLEAN, topicPartitions: null })
+  t.equal(c.partition().leader, 3)
+})
+
+t.test('a replica that is reassigned away keeps its records for a while, and a deleted one does not', async (t) => {
+  const c = await filled(t)
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }]
+  await c.ask(1, API_KEY.ALTER_PARTITION_REASSIGNMENTS, { topics })
+  await c.metadataApplied()
+  t.match(setAside(c, 3), [{ start: 0, end: 3, reason: 'reassigned', isLoss: false }])
+  await c.ask(1, API_KEY.DELETE_TOPICS, { topicNames: ['t'], timeoutMs: 10_000 }, { version: 5 })
+  await c.metadataApplied()
+  t.strictSame(setAside(c, 1), [])
+})
