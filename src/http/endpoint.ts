@@ -1,6 +1,8 @@
 // This module lets a server declare its JSON routes. Each declaration determines the route's TypeScript types, the
 // validation of its input, and its entry in the OpenAPI document.
+
 import { checkedFields, type Fields, type InputOf, typedQuery, wholeNumber } from './fields.ts'
+import type { PagedList } from './long-reply.ts'
 import type { HttpRequest } from './routes.ts'
 import type { Shape } from './shape.ts'
 
@@ -36,7 +38,7 @@ export interface Endpoint<Context, F extends Fields = Fields, Answer = unknown, 
     context: Context,
     input: InputOf<F>,
     path: Readonly<Record<NamesIn<Path>, string>>,
-  ): NoInfer<Answer> | Promise<NoInfer<Answer>>
+  ): NoInfer<Answer> | Promise<NoInfer<Answer> | PagedList>
 }
 
 /**

@@ -3,22 +3,67 @@ import type { Reply } from './routes.ts'
 
 /** A long reply is serialized in pieces of this many characters. The event loop can run between pieces. */
 const STEP_LENGTH = 64 * 1024
+/**
+ * A paged list is streamed once its JSON exceeds this size. Up to this size, a failure still gets an error status and
+ * a message. A later failure closes the connection.
+ */
+const STREAM_ABOVE_BYTES = 1024 * 1024
+
+/** A JSON list whose items are produced only as fast as the client reads them. */
+export class PagedList {
+  readonly pages: () => AsyncIterable<readonly unknown[]>
+
+  constructor(pages: PagedList['pages']) {
+    this.pages = pages
+  }
+}
 
 /**
  * Returns the same JSON as `jsonReply`, but yields to the event loop while it serializes long arrays and strings, and
  * keeps the output outside the JavaScript heap.
  */
 export async function longJsonReply(json: unknown): Promise<Reply> {
-  const chunks: Buffer[] = []
-  let text = ''
-  for (const piece of piecesOf(json)) {
-    text += piece
-    if (text.length < STEP_LENGTH) continue
-    chunks.push(Buffer.from(text))
-    text = ''
-    await ownLoopTurn()
+  const reply = { status: 200, type: 'application/json' }
+  const isPaged = json instanceof PagedList
+  const chunks = chunksOf(isPaged ? pagedPieces(json) : [piecesOf(json)])
+  const head: Buffer[] = []
+  for (let bytes = 0; !isPaged || bytes <= STREAM_ABOVE_BYTES; ) {
+    const { done, value: chunk } = await chunks.next()
+    if (done) return { ...reply, body: Buffer.concat(head) }
+    head.push(chunk)
+    bytes += chunk.length
   }
-  return { status: 200, type: 'application/json', body: Buffer.concat([...chunks, Buffer.from(`${text}\n`)]) }
+  async function* stream() {
+    yield* head.splice(0)
+    yield* chunks
+  }
+  return { ...reply, body: stream() }
+}
+
+type Pieces = Iterable<string>
+
+async function* chunksOf(parts: AsyncIterable<Pieces> | Pieces[]): AsyncGenerator<Buffer, void, void> {
+  let text = ''
+  for await (const pieces of parts) {
+    for (const piece of pieces) {
+      text += piece
+      if (text.length < STEP_LENGTH) continue
+      yield Buffer.from(text)
+      text = ''
+      await ownLoopTurn()
+    }
+  }
+  yield Buffer.from(`${text}\n`)
+}
+
+async function* pagedPieces({ pages }: PagedList): AsyncGenerator<Pieces> {
+  let count = 0
+  yield ['[']
+  for await (const page of pages()) {
+    yield itemPieces(page, count)
+    count += page.length
+  }
+  yield [']']
 }
 
 const mayBeLong = (value: unknown): boolean =>
@@ -44,11 +89,15 @@ function* stringPieces(text: string): Generator<string> {
 
 function* listPieces(items: readonly unknown[]): Generator<string> {
   yield '['
+  yield* itemPieces(items, 0)
+  yield ']'
+}
+
+function* itemPieces(items: readonly unknown[], firstIndex: number): Generator<string> {
   for (const [index, item] of items.entries()) {
-    if (index > 0) yield ','
+    if (firstIndex + index > 0) yield ','
     yield* piecesOf(item)
   }
-  yield ']'
 }
 
 function* objectPieces(object: object): Generator<string> {

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type ClientRequest, request as httpRequest } from 'node:http'
 import t, { type Test } from 'tap'
 import { httpUrl } from '../../src/http/address.ts'
-import { longJsonReply } from '../../src/http/long-reply.ts'
+import { longJsonReply, PagedList } from '../../src/http/long-reply.ts'
 import { type Route, statusOf, textReply } from '../../src/http/routes.ts'
 import { openHttpServer } from '../../src/http/server.ts'
 
@@ -39,6 +39,19 @@ t.test(
       t.equal(JSON.stringify(JSON.parse((await post(url, body)).slice(4))), JSON.stringify(json))
   },
 )
+
+t.test('a paged list is read only as far as its reply, and a failure never looks like its end', async (t) => {
+  let pages = 0
+  const failingAfter = (count: number) =>
+    new PagedList(async function* () {
+      for (pages = 0; pages < count; pages++) yield ['a'.repeat(100_000)]
+      throw new Error('the topic is gone')
+    })
+  await t.rejects(longJsonReply(failingAfter(1)), /the topic is gone/)
+  await longJsonReply(failingAfter(1000))
+  t.ok(pages < 20)
+  await t.rejects(post(await serve(t, () => longJsonReply(failingAfter(20))), '{}'), /terminated/)
+})
 
 t.test('a request body is refused if it has a JSON syntax error after a very long array element', async (t) => {
   const url = await serve(t, echo)

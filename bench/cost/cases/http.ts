@@ -15,10 +15,12 @@ const flags = ['--topic', 't:4', '--console', '0', '--controls', '0', '--schema-
 type Server = 'console' | 'controls' | 'schema registry'
 type Post = readonly [server: Server, path: string, body: string]
 
+const urlOf = ({ output }: StartedBroker, server: Server): string =>
+  `http://${new RegExp(`${server}: (?:http://)?([^\\s,]+)`).exec(output)![1]}`
+
 /** Sends a POST request, and returns the HTTP status of the response. */
-async function post({ output }: StartedBroker, [server, path, body]: Post): Promise<number> {
-  const address = new RegExp(`${server}: (?:http://)?([^\\s,]+)`).exec(output)![1]
-  const response = await fetch(`http://${address}${path}`, { method: 'POST', body })
+async function post(broker: StartedBroker, [server, path, body]: Post): Promise<number> {
+  const response = await fetch(urlOf(broker, server) + path, { method: 'POST', body })
   await response.arrayBuffer()
   return response.status
 }
@@ -54,6 +56,20 @@ const shownInConsole = (records: () => Partial<RecordInput>[]): CostCase => ({
   ]).load,
 })
 
+/** Returns a case that reads a topic with `count` records of one byte through the test controls. */
+const readByControls = (count: number, query = ''): CostCase => ({
+  flags,
+  async prepare(broker) {
+    for (let at = 0; at < count; at += 20_000) await post(broker, toControls(listOf(20_000, '"a"')))
+  },
+  async load(broker) {
+    const { status, body } = await fetch(`${urlOf(broker, 'controls')}/topics/t/messages${query}`)
+    let bytes = 0
+    for await (const chunk of body!) bytes += chunk.length
+    return `${status} with ${Math.round(bytes / 1e6)} MB`
+  },
+})
+
 export const cases: Record<string, CostCase> = {
   consoleBodyOf5MillionObjects: posts(() => [
     ['console', '/api/topics', `{"name":"x","configs":{"a":${listOf(5 * MIB, '{}')}}}`],
@@ -66,6 +82,8 @@ export const cases: Record<string, CostCase> = {
   controls200000Records: posts(() => [toControls(listOf(200_000, '{"value":"a"}'))]),
   controls999000Records: posts(() => [toControls(listOf(999_000, '"a"'))]),
   controls2MillionRecords: posts(() => [toControls(listOf(2_200_000, '{"value":"a"}'))]),
+  controlsRead200000Records: readByControls(200_000),
+  controlsAwaitMillionRecords: readByControls(1_000_000, '?count=1000000&format=records'),
   controlsValueOf31MiB: posts(() => [toControls(`[{"value":"€${'a'.repeat(31 * MIB)}"}]`)]),
   bodiesForAllThreeServers: posts(() => [
     ...times(10, toConsole(`{"value":"${'a'.repeat(15 * MIB)}"}`)),

@@ -11,7 +11,7 @@ const codecs = new WeakMap<SchemaLookup, RecordCodec>()
  * Returns the codec that encodes and decodes records by their schemas. Throws a RangeError if no schema registry is
  * running.
  */
-async function codecOf(view: ClusterView, user: string): Promise<RecordCodec> {
+export async function codecOf(view: ClusterView, user: string): Promise<RecordCodec> {
   const lookup = view.nodes().find(({ registry }) => registry !== undefined)?.registry?.lookup
   if (lookup === undefined)
     throw new RangeError(`${user} needs a schema registry: start with schemaRegistry: true, or with --schema-registry`)

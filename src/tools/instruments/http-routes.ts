@@ -2,20 +2,32 @@ import type { DecodedRecord } from '../../../protocol/records/record.ts'
 import type { Fault } from '../../api/faults/fault.ts'
 import { parseWithRecords } from '../../base/json/record-file.ts'
 import { toRecordJson } from '../../base/json/record-json.ts'
+import { ownLoopTurn } from '../../base/system/loop-turns.ts'
 import { checkEmbeddedJson } from '../../http/body.ts'
 import { type Endpoint, endpointsOf } from '../../http/endpoint.ts'
 import { type InputOf, optional, required } from '../../http/fields.ts'
+import { PagedList } from '../../http/long-reply.ts'
 import { list } from '../../http/shape.ts'
 import type { FindingKind } from '../findings/finding.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import type { ChaosTimeline } from './chaos-timeline.ts'
-import type { RecordFields, RecordToProduce, RunningNode, TestControls } from './controls.ts'
+import type {
+  MessageWaitOptions,
+  RecordFields,
+  RecordToProduce,
+  RunningNode,
+  StoredMessage,
+  TestControls,
+} from './controls.ts'
 import { ref } from './http-schemas.ts'
+import type { MessagePages } from './message-waits.ts'
 import { DEFAULT_TIMEOUT_MS } from './waits.ts'
 
 /** The broker or cluster that a test controls through the HTTP routes in this file. */
 export interface Controlled {
   readonly controls: TestControls
+  /** Reads a topic in pages. The console lacks this function, and does not serve the route that needs it. */
+  readonly messagePages?: (topic: string, options: MessageWaitOptions & { decode: boolean }) => Promise<MessagePages>
   /**
    * Returns the nodes that a test can stop and start. This function is defined only if the whole cluster runs in this
    * process.
@@ -75,26 +87,28 @@ const MESSAGES_FIELDS = {
   ),
 }
 
-async function readMessages(
-  { controls }: Controlled,
-  { count, format = 'text', ...wait }: InputOf<typeof MESSAGES_FIELDS>,
-  path: { readonly topic: string },
-): Promise<readonly unknown[]> {
-  if (!['text', 'records', 'decoded'].includes(format))
-    throw new TypeError(`format must be text, records or decoded, got ${format}`)
-  if (format === 'decoded') {
-    const decoded = await (count === undefined
-      ? controls.messages(path.topic, { decode: true })
-      : controls.waitForMessages(path.topic, count, { ...wait, decode: true }))
-    return JSON.parse(JSON.stringify(decoded, (_, value) => (typeof value === 'bigint' ? String(value) : value)))
-  }
-  const messages = await (count === undefined
-    ? controls.messages(path.topic)
-    : controls.waitForMessages(path.topic, count, wait))
-  if (format === 'text') return messages
-  return messages.map(({ topic, partition, offset, timestamp, bytes }) =>
+const MESSAGE_FORMATS: Readonly<Record<string, (message: StoredMessage) => unknown>> = {
+  text: (message) => message,
+  records: ({ topic, partition, offset, timestamp, bytes }) =>
     toRecordJson(topic, partition, { ...bytes, offset, timestamp: timestamp.getTime() } as DecodedRecord),
-  )
+  decoded: (message) =>
+    JSON.parse(JSON.stringify(message, (_, value) => (typeof value === 'bigint' ? String(value) : value))),
+}
+
+async function readMessages(
+  { messagePages }: Controlled,
+  { format = 'text', ...wait }: InputOf<typeof MESSAGES_FIELDS>,
+  path: { readonly topic: string },
+): Promise<PagedList> {
+  if (!Object.hasOwn(MESSAGE_FORMATS, format))
+    throw new TypeError(`format must be text, records or decoded, got ${format}`)
+  const decode = format === 'decoded'
+  const pages = await messagePages!(path.topic, { ...wait, decode })
+  // A record that cannot be decoded must be found before the status is sent.
+  if (decode) for await (const _ of pages()) await ownLoopTurn()
+  return new PagedList(async function* () {
+    for await (const page of pages()) yield page.map(MESSAGE_FORMATS[format]!)
+  })
 }
 
 /**

@@ -13,8 +13,9 @@ import { moveLeader, replaceTopics } from './cluster-admin.ts'
 import { ClusterView } from './cluster-view.ts'
 import type { RunningNode, TestControls } from './controls.ts'
 import { waitForGroup, waitForNoLag } from './group-waits.ts'
+import type { Controlled } from './http-routes.ts'
 import { type InitialData, writeInitialData } from './initial-data.ts'
-import { messagesOf, waitForMessages } from './message-waits.ts'
+import { messagePages, messagesOf, waitForMessages } from './message-waits.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import { produce } from './produce.ts'
 import { Snapshots } from './snapshots.ts'
@@ -93,7 +94,12 @@ export class Instruments {
     const groupTime = new AdjustableTime(system, this.#shift, 'sessions')
     for (const known of this.#times.keys()) if (known.alive === false) this.#times.delete(known)
     this.#times.set(system, [time, groupTime])
-    const context = { controls: this.controls, members: this.#options.members, chaos: this.#options.chaos?.controls }
+    const context: Controlled = {
+      controls: this.controls,
+      messagePages: (...args) => messagePages(this.#view, this.#activity.requestLog, ...args),
+      members: this.#options.members,
+      chaos: this.#options.chaos?.controls,
+    }
     return {
       faults: this.#faults,
       time,

@@ -1,9 +1,9 @@
 import type { RequestLog } from '../../api/activity/request-log.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { type ClusterView, withRefusal } from './cluster-view.ts'
-import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage } from './controls.ts'
-import { decodedMessages } from './framed-records.ts'
-import { committedMessages } from './messages.ts'
+import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage, WaitOptions } from './controls.ts'
+import { codecOf, decodedMessages } from './framed-records.ts'
+import { committedPages, countCommitted } from './messages.ts'
 import { checkOptionNames } from './waits.ts'
 
 /**
@@ -21,17 +21,52 @@ export async function messagesOf(
   // `options` is a number if a test calls `topics.map(broker.messages)`, because `map` passes the array index as the
   // second argument. Skip the validation in that case, so that such a call works.
   if (typeof options !== 'number') checkOptionNames(options, ['decode'])
+  return read(view, await currentPartitions(view, topic), options)
+}
+
+async function currentPartitions(view: ClusterView, topic: string): Promise<Partition[]> {
   const known = view.topic(topic)
   await view.transactionsEnded()
   const leaders = await view.leadersOf(known)
   // Wait until each leader's high watermark is current. After all replicas of a partition have restarted, the high
   // watermark stays outdated until enough followers are in sync again.
   await view.waits.atMost(HIGH_WATERMARK_MS, () => leaders.every(({ partition }) => partition.knowsLatest))
-  return read(
-    view,
-    leaders.map(({ partition }) => partition),
-    options,
-  )
+  return leaders.map(({ partition }) => partition)
+}
+
+/** Reads a topic's committed records from the start, each time that it is called. */
+export type MessagePages = () => AsyncIterable<readonly StoredMessage[]>
+
+/**
+ * Like `messagesOf`, or like `waitForMessages` if `count` is given, but keeps only one page of records in memory at a
+ * time.
+ */
+export async function messagePages(
+  view: ClusterView,
+  requests: RequestLog,
+  topic: string,
+  { count, decode, ...wait }: MessageWaitOptions & { readonly decode: boolean },
+): Promise<MessagePages> {
+  if (decode) await codecOf(view, 'decoding')
+  const partitions = await (count === undefined
+    ? currentPartitions(view, topic)
+    : waitForCount(view, requests, topic, count, wait))
+  return async function* () {
+    for await (const page of committedPages(partitions))
+      yield decode ? ((await decodedMessages(view, page)) as StoredMessage[]) : page
+  }
+}
+
+function waitForCount(view: ClusterView, requests: RequestLog, topic: string, count: number, options: WaitOptions) {
+  const reader = new TopicReader(view, topic, (partitions) => countCommitted(partitions, count))
+  let found = 0
+  const look = async () => {
+    const isEnding = view.hasEndingTransaction
+    found = await reader.read()
+    return found >= count && !isEnding && reader.hasLeaders ? reader.partitions : undefined
+  }
+  const state = () => `topic ${topic} has ${found} of ${count} records`
+  return view.waits.until(look, () => [state(), reader.cause(requests, found)], options)
 }
 
 /**
@@ -39,7 +74,8 @@ export async function messagesOf(
  * registry.
  */
 async function read(view: ClusterView, partitions: readonly Partition[], { decode }: Partial<DecodeOptions>) {
-  const messages = await committedMessages(partitions)
+  const messages: StoredMessage[] = []
+  for await (const page of committedPages(partitions)) messages.push(...page)
   return decode ? ((await decodedMessages(view, messages)) as StoredMessage[]) : messages
 }
 
@@ -59,23 +95,18 @@ export async function waitForMessages(
   const count = isTest ? (options.count ?? 1) : goal
   if (!Number.isInteger(count))
     throw new TypeError(`waitForMessages needs a number of records, or a function that tests a record; got ${count}`)
-  const reader = new TopicReader(view, topic)
+  const reader = new TopicReader(view, topic, (partitions) => read(view, partitions, options))
   let all: StoredMessage[] = []
   let found: StoredMessage[] = []
   const look = async () => {
     const isEnding = view.hasEndingTransaction
-    all = await reader.read(options)
+    all = await reader.read()
     found = isTest ? all.filter((message) => passes(goal, message)) : all
     return found.length >= count && !isEnding && reader.hasLeaders ? found : undefined
   }
   const state = () =>
     `topic ${topic} has ${found.length} of ${count} records${isTest ? ` that pass the test (${all.length} in all)` : ''}`
-  const cause = () =>
-    withRefusal(
-      view,
-      reader.obstacle ?? refusedProduce(requests) ?? (all.length === 0 ? noProduce(requests) : undefined),
-    )
-  return view.waits.until(look, () => [state(), cause()], options)
+  return view.waits.until(look, () => [state(), reader.cause(requests, all.length)], options)
 }
 
 function passes(test: MessageTest, message: StoredMessage): boolean {
@@ -98,29 +129,38 @@ const noProduce = (requests: RequestLog): string | undefined =>
  * A reader for polling a topic's committed records. The logs are read again only if they have changed since the last
  * poll.
  */
-class TopicReader {
+class TopicReader<Result> {
   /** A hint for the user about why records may be missing from the last read. Undefined if no reason is known. */
-  obstacle: string | undefined
+  #obstacle: string | undefined
+  partitions: readonly Partition[] = []
   hasLeaders = true
   readonly #view: ClusterView
   readonly #topic: string
-  #version = ''
-  #messages: StoredMessage[] = []
+  readonly #read: (partitions: readonly Partition[]) => Promise<Result>
+  #last: { readonly version: string; readonly result: Result } | undefined
 
-  constructor(view: ClusterView, topic: string) {
+  constructor(view: ClusterView, topic: string, read: (partitions: readonly Partition[]) => Promise<Result>) {
     this.#view = view
     this.#topic = topic
+    this.#read = read
   }
 
-  async read(options: Partial<DecodeOptions>): Promise<StoredMessage[]> {
+  /** Returns the likely reason why the topic has only `found` records. */
+  cause(requests: RequestLog, found: number): string | undefined {
+    const cause = this.#obstacle ?? refusedProduce(requests) ?? (found === 0 ? noProduce(requests) : undefined)
+    return withRefusal(this.#view, cause)
+  }
+
+  async read(): Promise<Result> {
     const [view, topic] = [this.#view, this.#topic]
     const known = view.findTopic(topic)
     const leaders = Array.from({ length: known?.partitions.size ?? 0 }, (_, index) => view.findLeader(topic, index))
     const partitions = leaders.flatMap((leader) => leader?.partition ?? [])
+    this.partitions = partitions
     this.hasLeaders = partitions.length === leaders.length
-    if (known === undefined) this.obstacle = view.describeMissing(topic)
-    else if (!this.hasLeaders) this.obstacle = `${topic}-${leaders.indexOf(undefined)} has no leader`
-    else this.obstacle = partitions.map(heldBack).find((cause) => cause !== undefined)
+    if (known === undefined) this.#obstacle = view.describeMissing(topic)
+    else if (!this.hasLeaders) this.#obstacle = `${topic}-${leaders.indexOf(undefined)} has no leader`
+    else this.#obstacle = partitions.map(heldBack).find((cause) => cause !== undefined)
     const bounds = partitions.map(({ index, log }) => [
       index,
       log.logStartOffset,
@@ -128,9 +168,8 @@ class TopicReader {
       log.sizeBytes,
     ])
     const version = `${known?.id} ${bounds}`
-    if (version !== this.#version) this.#messages = await read(view, partitions, options)
-    this.#version = version
-    return this.#messages
+    if (version !== this.#last?.version) this.#last = { version, result: await this.#read(partitions) }
+    return this.#last.result
   }
 }
 

@@ -10,8 +10,8 @@ import { runCommand } from '../../entry/cli/command.ts'
 const CONTROLS = { 'odradek.admin.listener': '127.0.0.1:0', 'odradek.controls.enable': 'true' }
 
 /** Starts a broker, and returns a function that sends requests to the broker's HTTP control API. */
-async function start(t: Test, flags: Record<string, string> = {}) {
-  const topics = [{ name: 'orders', partitions: 1, replicationFactor: 1, configs: {} }]
+async function start(t: Test, flags: Record<string, string> = {}, partitions = 1) {
+  const topics = [{ name: 'orders', partitions, replicationFactor: 1, configs: {} }]
   const setup = setUp({ port: 0, flags: { ...CONTROLS, ...flags }, topics })
   const onFatal = (error: Error) => {
     throw error
@@ -193,4 +193,26 @@ t.test('the command odradek control offers the operations of the HTTP control AP
     code: 1,
     stderr: /^odradek: Nothing answers/,
   })
+})
+
+t.test('a long list of records is streamed, merged by time and with each partition in order', async (t) => {
+  const { ask, at } = await start(t, {}, 3)
+  const nowMs = Date.now()
+  const records = Array.from({ length: 1200 }, (_, index) => {
+    return { partition: index % 3, timestamp: nowMs + (index >> 3) - (index % 7), value: String(index).padEnd(1000) }
+  })
+  await ask('POST /topics/orders/messages', { records })
+  const latest = [0, 0, 0]
+  const ranked = records.map(({ partition, timestamp, value }) => {
+    latest[partition] = Math.max(latest[partition]!, timestamp)
+    return { partition, value, rank: latest[partition] }
+  })
+  const numbers = (list: unknown) => (list as { value: string }[]).map(({ value }) => Number(value)).join()
+  const expected = numbers(ranked.sort((one, other) => one.rank - other.rank || one.partition - other.partition))
+  for (const query of ['', '?count=1200&format=records']) {
+    const response = await fetch(`http://${at}/topics/orders/messages${query}`)
+    t.equal(response.headers.get('transfer-encoding'), 'chunked')
+    t.equal(numbers(await response.json()), expected)
+  }
+  t.match(await ask('GET /topics/orders/messages?count=1201&timeoutMs=1'), { json: { error: /1200 of 1201/ } })
 })
