@@ -29,8 +29,9 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|reg
        npm run bench -- dump [--megabytes N] [--rounds N]
                     dumps and loads N MB (default: 2000) and a tenth of that, beside kcat -C into a file (default: 3 rounds);
                     exits with 1 if the time grows too fast, or a dump takes over 200 MB or is slower than kcat
-       npm run bench -- cost [CASE ...]
-                    sends expensive input to a broker with a small heap; exits with 1 if the broker ends or stalls
+       npm run bench -- cost [CASE ...] [--heap MB]
+                    sends expensive input to a broker with a small heap (default: 256);
+                    exits with 1 if the broker ends or stalls
        npm run bench -- compare [PART OF A NAME ...] [options]
                     compares with Apache Kafka and kfake on Node 24, which it installs if this Node is older;
                     without names, writes a new table in docs/performance.md, row by row
@@ -62,6 +63,7 @@ export interface Settings {
   inFlight: number
   perSecond: number
   seconds: number
+  heapMb: number
   bootstrap: string | null
   pid: number | null
   /** The commit to compare this build with. The benches `guard`, `start` and `console` use it. */
@@ -92,6 +94,7 @@ const { values, positionals } = parseArgs({
     'in-flight': { type: 'string', default: '4' },
     'per-second': { type: 'string', default: '1000' },
     seconds: { type: 'string' },
+    heap: { type: 'string', default: '256' },
     bootstrap: { type: 'string' },
     pid: { type: 'string' },
     against: { type: 'string' },
@@ -116,6 +119,7 @@ for (const verb of verbs as (keyof typeof VERBS)[]) {
     inFlight: Number(values['in-flight']),
     perSecond: Number(values['per-second']),
     seconds: Number(values.seconds ?? (verb === 'compare' ? 3 : 5)),
+    heapMb: Number(values.heap),
     bootstrap: values.bootstrap ?? null,
     pid: values.pid === undefined ? null : Number(values.pid),
     commit: verb === 'guard' ? (words[0] ?? null) : (values.against ?? null),

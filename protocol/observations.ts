@@ -234,6 +234,19 @@ export interface Evidence {
   readonly truncations: readonly TruncationEvidence[]
   /** The replicated partitions that this broker leads and that a client writes to with acks=1. */
   readonly acksOne: readonly { readonly topic: string; readonly partition: number; readonly clientId: string }[]
+  /** The memory budgets that are filling up. Older releases leave this field out. */
+  readonly budgets?: readonly BudgetUse[]
+}
+
+/** How full one of a broker's memory budgets is, and who spends it. */
+export interface BudgetUse {
+  readonly budget: 'groups' | 'transactional ids' | 'producer ids'
+  readonly percent: number
+  readonly isRefusing: boolean
+  /** The topic or the pattern of names that holds the most. `example` is a real name, against which ACLs are checked. */
+  readonly holder?: { readonly name: string; readonly example: string; readonly percent: number } | undefined
+  /** The client that has created the most since the broker started. */
+  readonly client?: { readonly clientId: string; readonly host: string } | undefined
 }
 
 /** What a broker knows about the metadata quorum, and about the followers of the partitions that it leads. */

@@ -22,6 +22,8 @@ export interface CostCase {
    * response in the first two seconds after the restart.
    */
   readonly restarts?: boolean
+  /** If set, the benchmark kills the broker after `load`, starts it again, and measures this load too. */
+  readonly afterCrash?: Load
 }
 
 /** Sends one request on a new connection, and returns the name of the error that `errorOf` finds in the response. */

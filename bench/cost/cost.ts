@@ -8,7 +8,6 @@ import { round } from '../numbers.ts'
 import type { CostCase, Load } from './case.ts'
 import type { Stall } from './other-client.ts'
 
-const HEAP_MB = 256
 const LONGEST_WAIT_MS = 250
 const AFTER_RESTART_MS = 2000
 
@@ -22,17 +21,21 @@ interface Result extends Stall {
  * Sends expensive input to brokers that have a small heap. Meanwhile, a second client measures how long it has to wait
  * for its own responses.
  */
-export async function cost({ workloads }: Settings): Promise<object> {
-  process.env.NODE_OPTIONS = `--max-old-space-size=${HEAP_MB}`
+export async function cost({ workloads, heapMb }: Settings): Promise<object> {
+  process.env.NODE_OPTIONS = `--max-old-space-size=${heapMb}`
   const rows: Record<string, string> = {}
   for (const [name, costCase] of await loadCases<CostCase>(new URL('./cases/', import.meta.url), workloads)) {
     const run = async (broker: StartedBroker, dataDir: string): Promise<void> => {
       await costCase.prepare?.(broker)
-      rows[name] = judge(await measure(broker, costCase.load))
-      if (!costCase.restarts) return
+      const result = await measure(broker, costCase.load)
+      rows[name] = judge(result)
+      if (!costCase.restarts && !costCase.afterCrash) return
+      if (costCase.afterCrash && result.isServed) process.kill(broker.pid!, 'SIGKILL')
       await broker.stop()
       const restarted = await startBroker(dataDir, costCase.flags)
-      rows[`${name}.afterRestart`] = judge(await measure(restarted, () => sleep(AFTER_RESTART_MS, 'idle')))
+      rows[`${name}.afterRestart`] = judge(
+        await measure(restarted, costCase.afterCrash ?? (() => sleep(AFTER_RESTART_MS, 'idle'))),
+      )
       await restarted.stop()
     }
     await withBroker(run, costCase.flags)

@@ -18,14 +18,16 @@ export const SESSION_LIMITS = {
   unknownOfBroker: 50_000,
 } as const
 
+const OR_FEWER = 'or fewer if its heap is below 2 GiB'
+
 export const TOO_MANY_PARTITIONS =
   `A share session may have ${SESSION_LIMITS.partitionsOfSession} partitions, ` +
-  `and all share sessions of a broker together may have ${SESSION_LIMITS.partitionsOfBroker}.`
+  `and all share sessions of a broker together may have ${SESSION_LIMITS.partitionsOfBroker}, ${OR_FEWER}.`
 
 /** The most share partitions that a broker serves as the leader. A partition counts once for each share group. */
 export const MAX_SHARE_PARTITIONS = 50_000
 
-export const TOO_MANY_SHARE_PARTITIONS = `The broker serves ${MAX_SHARE_PARTITIONS} share partitions, which is its limit.`
+export const TOO_MANY_SHARE_PARTITIONS = `The broker is at its limit of ${MAX_SHARE_PARTITIONS} share partitions, ${OR_FEWER}.`
 
 /**
  * Partition leaders and share coordinators track the delivery state of records by offset range. These limits say how

@@ -52,7 +52,9 @@ export const produce = (services: Services) =>
       const transactionalId = isTransactional(topicData) ? authorizedId(services, request, context) : undefined
       const { entries, refused } = checkTopics(services, topicData, context)
       const onLaterWork = context.usage?.worked
-      const append = { acks, timeoutMs, origin: 'client', apiVersion, transactionalId, entries, onLaterWork } as const
+      const client = { clientId: context.clientId, host: context.connection.remote.host }
+      const origin = 'client' as const
+      const append = { acks, timeoutMs, origin, client, apiVersion, transactionalId, entries, onLaterWork }
       const appended = await (services.valueCheck
         ? appendChecked(services, context, append)
         : services.replicas.append(append))

@@ -41,6 +41,7 @@ export const initProducerId = (services: Services) =>
           : await services.transactions.initProducerId({
               ...producerIdentity({ ...request, transactionalId }),
               timeoutMs,
+              client: { clientId: context.clientId, host: context.connection.remote.host },
             })
       return {
         throttleTimeMs: 0,

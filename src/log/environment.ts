@@ -8,6 +8,7 @@ import { TaskQueue } from '../base/task-queue.ts'
 import type { Clock, Timers } from '../base/time.ts'
 import { DirSyncs } from './dir-syncs.ts'
 import { OpenFiles } from './open-files.ts'
+import { ProducerMemory } from './producers/producer-memory.ts'
 import { ReadAhead } from './read/read-ahead.ts'
 import { SetAside } from './set-aside.ts'
 import { MAX_TAIL_BYTES, TailMemory } from './tail.ts'
@@ -21,6 +22,7 @@ export interface LogEnvironment {
   readonly logger: Logger
   readonly files: OpenFiles
   readonly tails: TailMemory
+  readonly producerMemory: ProducerMemory
   /**
    * Pooled buffers for incoming requests, for the responses that a follower fetches, and for disk reads. A log's cache
    * of recent batches refers to these buffers instead of copying them.
@@ -47,6 +49,7 @@ export function createLogEnvironment(
   system: Omit<System, 'network'>,
   logger: Logger,
   maxTailBytes = MAX_TAIL_BYTES,
+  heapBytes?: () => number,
 ): LogEnvironment {
   const { disk, clock, timers, random } = system
   const slabs = new SlabPool()
@@ -58,6 +61,7 @@ export function createLogEnvironment(
     logger,
     files: new OpenFiles(disk),
     tails: new TailMemory(maxTailBytes, () => clock.monotonicMs()),
+    producerMemory: new ProducerMemory(clock, logger, heapBytes),
     slabs,
     readAhead: new ReadAhead(slabs, clock, disk),
     setAside: new SetAside(disk, clock, logger),

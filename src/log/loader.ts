@@ -92,6 +92,7 @@ class Loader {
       snapshots: this.#snapshots,
       logger,
       expirationMs: options.producerIdExpirationMs,
+      memory: this.#environment.producerMemory,
     })
   }
 
@@ -409,9 +410,15 @@ class Loader {
     // Delete the offset index file first. If the process dies before all indexes are written, the restarted broker
     // notices the missing file and repeats the rebuild.
     segment.offsetIndex.discard()
-    const producers = new ProducerState({ snapshots: this.#snapshots, logger, expirationMs: Number.POSITIVE_INFINITY })
+    const producers = new ProducerState({
+      snapshots: this.#snapshots,
+      logger,
+      expirationMs: Number.POSITIVE_INFINITY,
+      memory: this.#environment.producerMemory,
+    })
     yield* this.#replayInto(producers, this.#options.logStartOffset, segment.baseOffset)
     yield* this.#recoverSegment(segment, producers)
+    producers.release()
   }
 
   *#recoverSegment(segment: Segment, producers: ProducerState): FilesReading<number> {

@@ -47,6 +47,8 @@ export interface LogManagerOptions {
    * The maximum total size in bytes of the recent batches that all logs keep in memory. The default is MAX_TAIL_BYTES.
    */
   maxTailBytes?: number | undefined
+  /** Returns the broker's heap size, which limits the producer states. By default there is no limit. */
+  heapBytes?: () => number
 }
 
 /** Error codes with which a file system refuses a name. */
@@ -122,7 +124,7 @@ export class LogManager {
   private constructor(options: LogManagerOptions) {
     this.#options = options
     this.#logger = options.logger
-    this.environment = createLogEnvironment(options.system, options.logger, options.maxTailBytes)
+    this.environment = createLogEnvironment(options.system, options.logger, options.maxTailBytes, options.heapBytes)
     this.environment.setAside.limits = options.config
     this.#dirs = new LogDirs(this.environment, options)
     this.#tasks = new PeriodicTasks(this.environment.timers)

@@ -181,6 +181,7 @@ export class LogState {
   /** Closes the log without writing anything, as a crash would. */
   abandon(): void {
     this.#isClosed = true
+    this.producers.release()
     this.queue.clear()
     this.tail.clear()
     for (const segment of this.segments.all) {

@@ -20,6 +20,7 @@ import { warnUnlessSuper } from './config/super-nodes.ts'
 import { withTestDefaults } from './config/test-defaults.ts'
 import { tlsUses } from './config/tls-uses.ts'
 import { type NodeConnectors, nodeConnectors } from './connectors.ts'
+import { heapBytesOf } from './heap-share.ts'
 import type { OpenAdmin } from './hooks.ts'
 import { openAdmin } from './metrics/admin-server.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
@@ -389,6 +390,7 @@ export class Node {
       system: { ...this.#system, ...time },
       dirs: dataDirs,
       maxTailBytes,
+      heapBytes: heapBytesOf(this.#setup),
       config: this.#live.values,
       logger: this.#logger.child({}, 'odradek.log'),
       identity: {

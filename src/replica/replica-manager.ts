@@ -72,10 +72,6 @@ export interface ReplicaManagerOptions {
    */
   unsentBytes?: () => number
   /**
-   * Returns the maximum number of producer ids that all partitions together may track. By default there is no limit.
-   */
-  maxProducers?: () => number
-  /**
    * Returns the object that tells the controller which log directory holds each replica. Without this option, the
    * controller is not told.
    */
@@ -155,7 +151,7 @@ export class ReplicaManager {
       clock,
       logger: options.logger,
       partitions: () => this.#hosted.all(),
-      maxProducers: options.maxProducers ?? (() => Number.POSITIVE_INFINITY),
+      memory: options.logs.environment.producerMemory,
     })
     this.verifier = new TransactionVerifier({
       config,

@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
+import type { Spender } from '../base/budgets/spenders.ts'
 import type { AcceptsRange, FileRange } from '../base/chunks.ts'
 import type { AppendInfo } from '../log/append.ts'
 import type { Verification } from '../log/verifications.ts'
@@ -39,6 +40,8 @@ export interface AppendRequest {
    * decides whether an error names the partition's current leader.
    */
   apiVersion: number
+  /** The sender of a Produce request, to which new producer ids are charged. */
+  client?: Spender
   /** The producer's transactional id. It is set if a client sends batches of a transaction. */
   transactionalId?: string | undefined
   /** The transaction version (KIP-1228), which is given when the records are transaction markers. */

@@ -56,7 +56,7 @@ export interface WorldOptions {
   disk?: MemoryDisk
   /** True if the metadata has directory ids (KIP-858). */
   keepsDirectories?: boolean
-  maxProducers?: number
+  heapBytes?: number
   coordinators?: TransactionPartitions
 }
 
@@ -71,6 +71,7 @@ export async function loadLogs(options: WorldOptions) {
     dirs: options.dirs ?? ['/data'],
     config: values,
     logger: silentLogger,
+    heapBytes: () => options.heapBytes ?? Number.POSITIVE_INFINITY,
     ...(options.keepsDirectories ? { identity: { nodeId: BROKER_ID } } : {}),
   })
   return { options, time, disk, values, logs }
@@ -108,7 +109,6 @@ export class World {
       logs: this.logs,
       topicConfig: (image, topic) => effective.topicValues(topicConfig, image, topic),
       logger: silentLogger,
-      maxProducers: () => options.maxProducers ?? Number.POSITIVE_INFINITY,
       directoryReports: () => ({ assign: (replica) => this.reported.push(replica) }),
       ...(options.coordinators && { transactionCoordinators: options.coordinators }),
     })

@@ -1,7 +1,7 @@
 import type { ProduceRequest } from '../../../protocol/api/00-produce.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
-import type { Evidence, NodeEvidence, Observations, Refusal } from '../../../protocol/observations.ts'
+import type { BudgetUse, Evidence, NodeEvidence, Observations, Refusal } from '../../../protocol/observations.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
 import type { GroupEvent } from '../../coordinator/group/ports.ts'
@@ -33,6 +33,7 @@ export interface ObserverOptions {
   connections(): Iterable<ClientConnection>
   isListeningOn(port: number): boolean
   isCleanerOn(): boolean
+  budgets(): readonly BudgetUse[]
   readonly trends: TrendOptions
   /** Returns whether a fault that a test has injected may be the cause of this error code. */
   isInjected(code: number): boolean
@@ -214,6 +215,10 @@ export class Observer {
         .flatMap((partition) => this.#partitions.evidence(partition, isCleanerOn(), nowMs) ?? [])
         .filter(({ topic }) => may.topic(topic)),
       truncations: this.#truncations.evidence(nowMs).filter(({ topic }) => may.topic(topic)),
+      budgets: this.#options.budgets().map(({ holder, ...use }) => {
+        const maySee = { groups: may.group, 'transactional ids': may.transactionalId, 'producer ids': may.topic }
+        return holder && maySee[use.budget](holder.example) ? { ...use, holder } : use
+      }),
       acksOne: this.#led().flatMap((partition) => {
         const { topic, index } = partition
         const clientId = this.#earlyAcks.lastClientOf(partition)

@@ -1,13 +1,41 @@
 import { createRequire } from 'node:module'
 
+const MIB = 1024 * 1024
+/** V8 reserves three semi-spaces for the young generation. */
+const SEMI_SPACES = 3
+/** The young generation that V8 chooses by itself is at most this large, and at most this part of the heap. */
+const DEFAULT_YOUNG = { bytes: 192 * MIB, part: 1 / 10 }
+
 let limitBytes: number | undefined
 
 /**
- * Returns the size to which the heap of this process can grow. The module node:v8 is loaded on the first call rather
- * than at process startup.
+ * Returns the size to which the old generation of the heap can grow. Only that part can hold long-lived state. The
+ * module node:v8 is loaded on the first call rather than at process startup.
  */
 export function heapLimitBytes(): number {
-  limitBytes ??= (createRequire(import.meta.url)('node:v8') as typeof import('node:v8')).getHeapStatistics()
-    .heap_size_limit
+  if (limitBytes === undefined) {
+    const load = createRequire(import.meta.url)
+    const { getHeapStatistics } = load('node:v8') as typeof import('node:v8')
+    const { resourceLimits } = load('node:worker_threads') as typeof import('node:worker_threads')
+    limitBytes = oldGenerationBytes(getHeapStatistics().heap_size_limit, resourceLimits.maxOldGenerationSizeMb)
+  }
   return limitBytes
+}
+
+/** V8 reports only the sum of both generations, so the split has to be taken from the flags. */
+function oldGenerationBytes(bothBytes: number, workerMib: number | undefined): number {
+  const oldMib = flag('max-old-space-size') ?? workerMib
+  const semiMib = flag('max-semi-space-size')
+  const hasPercentage = flag('max-old-space-size-percentage') !== undefined
+  if (oldMib && !hasPercentage && oldMib * MIB < bothBytes) return oldMib * MIB
+  // V8 rounds a semi-space up to a power of two.
+  const youngBytes = semiMib ? SEMI_SPACES * 2 ** Math.ceil(Math.log2(semiMib)) * MIB : DEFAULT_YOUNG.bytes
+  const isSplitByFlag = (semiMib !== undefined || hasPercentage) && youngBytes < bothBytes
+  return bothBytes - (isSplitByFlag ? youngBytes : Math.min(youngBytes, Math.ceil(DEFAULT_YOUNG.part * bothBytes)))
+}
+
+/** Returns the last value of a numeric flag of Node. The command line overrides NODE_OPTIONS. */
+function flag(name: string): number | undefined {
+  const flags = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ').replaceAll('_', '-')
+  return Number([...flags.matchAll(new RegExp(`-${name}[= ]"?([\\d.]+)`, 'g'))].at(-1)?.[1]) || undefined
 }

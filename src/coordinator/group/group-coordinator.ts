@@ -1,4 +1,5 @@
 import { uuidFromRandom, ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { HEAP_SHARES } from '../../base/budgets/heap-shares.ts'
 import { coordinatorPartition } from '../../base/hash.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Random } from '../../base/random.ts'
@@ -15,7 +16,6 @@ import type { GroupEnvironment } from './environment.ts'
 import type { GroupType } from './group.ts'
 import { GroupShard } from './group-shard.ts'
 import { javaUuid } from './java-uuid.ts'
-import { HEAP_SHARE } from './limits.ts'
 import { dropTopics } from './offsets/removal.ts'
 import type { GroupEvent, TopicDirectory } from './ports.ts'
 import { groupRecordCodec } from './record-codec.ts'
@@ -49,7 +49,7 @@ export interface GroupCoordinatorOptions {
   readonly maxBatchBytes?: number
   /**
    * Returns the size of the JavaScript heap in bytes. Groups and their offsets may use only a fixed fraction of it (see
-   * HEAP_SHARE).
+   * HEAP_SHARES).
    */
   readonly heapBytes: () => number
   /** Called whenever a member joins a group or a group rebalances. */
@@ -84,21 +84,24 @@ export class GroupCoordinator {
   readonly transactions: TransactionRequests
   /** Handles DescribeGroups, ListGroups and DeleteGroups. */
   readonly admin: AdminRequests
+  readonly budget: MemoryBudget
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #partitionCount: () => number
   readonly #counters: GroupEnvironment['counters']
 
   constructor(options: GroupCoordinatorOptions) {
     const { config, clock, timers, log, logger, topics } = options
-    const budget = new MemoryBudget({
-      subject: 'groups and offsets',
-      advice: 'Delete unused groups',
-      limitBytes: () => HEAP_SHARE * options.heapBytes(),
+    this.budget = new MemoryBudget({
+      budget: 'groups',
+      limitBytes: () => HEAP_SHARES.groups * options.heapBytes(),
+      holdings: (report) => {
+        for (const shard of this.#runtime.states()) shard.holdings(report)
+      },
       heldBytes: () => this.heldBytes,
       clock,
       logger,
     })
-    const env = environmentOf(options, budget)
+    const env = environmentOf(options, this.budget)
     this.#counters = env.counters
     this.#partitionCount = () => options.partitionCount?.() ?? config['offsets.topic.num.partitions']
     this.#runtime = new CoordinatorRuntime<GroupShard, GroupRecord>({

@@ -1,4 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import type { Spender } from '../../base/budgets/spenders.ts'
+import type { Holdings } from '../runtime/large-holders.ts'
 import type { CoordinatorState, RecordOrigin, TransactionalProducer } from '../runtime/ports.ts'
 import type { ShardContext } from '../runtime/shard.ts'
 import { storageErrorToResponse } from '../runtime/storage-error.ts'
@@ -12,6 +14,7 @@ import { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { ConsumerRecord } from './consumer/records.ts'
 import { type GroupEnvironment, NOTHING } from './environment.ts'
 import type { Group } from './group.ts'
+import { BytesByGroup } from './memory/bytes-by-group.ts'
 import { Meter } from './memory/meter.ts'
 import { StoredBytes } from './memory/stored-bytes.ts'
 import { OffsetStore } from './offsets/offset-store.ts'
@@ -42,29 +45,41 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly #live = new Map<string, ClassicGroup>()
   readonly #modern: TimelineMap<string, AnyModernGroup>
   readonly #timeline: Timeline
+  readonly #bytes: BytesByGroup
   readonly #storedBytes: StoredBytes
   /** An estimate of the memory taken by classic groups' members and streams groups' task offsets. */
   readonly #liveBytes = new Meter()
 
   constructor({ timeline, timers }: ShardContext<GroupRecord>, env: Omit<GroupEnvironment, 'timers'>) {
     this.env = { ...env, timers }
-    this.offsets = new OffsetStore(timeline)
+    this.#bytes = new BytesByGroup(timeline)
+    this.offsets = new OffsetStore(timeline, this.#bytes)
     this.#stored = new TimelineMap(timeline)
     this.#modern = new TimelineMap(timeline)
     this.#timeline = timeline
-    this.#storedBytes = new StoredBytes(timeline)
+    this.#storedBytes = new StoredBytes(timeline, this.#bytes)
   }
 
   /** The estimated memory, in bytes, used by the groups and offsets of this partition of `__consumer_offsets`. */
   get heldBytes(): number {
-    return this.#storedBytes.total + this.offsets.bytes + this.#liveBytes.bytes
+    return this.#bytes.total + this.offsets.pending.bytes + this.#liveBytes.bytes
   }
 
-  refusalOf(records: readonly GroupRecord[], isInTransaction: boolean): ErrorCode {
+  readonly holdings: Holdings = (report) => {
+    for (const [groupId, bytes] of this.#bytes.entries()) report(groupId, bytes)
+    for (const { groupId, meter } of this.#live.values()) report(groupId, meter.bytes)
+  }
+
+  refusalOf(records: readonly GroupRecord[], isInTransaction: boolean, client?: Spender): ErrorCode {
     const offsets = records.filter((record) => record.type === 'offset')
     const others = records.filter((record) => record.type !== 'offset')
     const growth = this.offsets.growthOf(offsets, isInTransaction) + this.#storedBytes.growthOf(others)
-    if (this.env.budget.admits(growth)) return ErrorCode.NONE
+    // Only deletions have records of several groups.
+    const { groupId } = records[0]!
+    const { budget } = this.env
+    const isKnown = this.#stored.has(groupId) || this.#modern.has(groupId) || this.offsets.hasAny(groupId)
+    if (isKnown ? budget.admits(groupId, growth, client) : budget.admitsNew(groupId, growth, client))
+      return ErrorCode.NONE
     return others.length > 0 ? ErrorCode.GROUP_MAX_SIZE_REACHED : ErrorCode.INVALID_COMMIT_OFFSET_SIZE
   }
 
@@ -91,6 +106,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
    * timeout in which to contact this coordinator.
    */
   loaded(): void {
+    this.env.budget.loaded()
     for (const [groupId, value] of this.#stored.entries()) this.#restore(groupId, value)
     for (const group of this.#modern.values()) group.resume(this)
     this.#scheduleExpiry()

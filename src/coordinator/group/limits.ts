@@ -3,6 +3,3 @@
  * expressions. Equal subscriptions are counted only once. The time to compute an assignment grows with this total.
  */
 export const MAX_TOPIC_NAMES = 250_000
-
-/** The fraction of the heap that a broker may use for groups and their offsets. */
-export const HEAP_SHARE = 1 / 4

@@ -1,4 +1,5 @@
 import type { ErrorCode } from '../../../protocol/errors.ts'
+import type { Spender } from '../../base/budgets/spenders.ts'
 
 /**
  * The internal topic in which a coordinator stores its state. The code in `src/node` implements this interface on top
@@ -156,7 +157,7 @@ export interface CoordinatorState<Record> {
    * Called before records are written. Returns an error code if they would exceed a memory or size limit, and otherwise
    * NONE.
    */
-  refusalOf?(records: readonly Record[], isInTransaction: boolean): ErrorCode
+  refusalOf?(records: readonly Record[], isInTransaction: boolean, client?: Spender): ErrorCode
   /** Called for the end marker of a transaction. */
   endTransaction(producer: TransactionalProducer, committed: boolean): void
   /**

@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import type { Spender } from '../../base/budgets/spenders.ts'
 import type { CoordinatorState, EndMarker, Leadership, Outcome } from './ports.ts'
 import { Shard, type ShardOptions } from './shard.ts'
 
@@ -39,17 +40,22 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   /**
    * Runs an operation on the state of a partition. Once the operation's records are committed, the promise resolves
    * with the operation's response. If this node is not serving the partition, or if the records cannot be written, the
-   * promise resolves with the result of calling `refused`.
+   * promise resolves with the result of calling `refused`. The memory of the records is charged to `client`.
    */
   write<T>(
     partition: number,
     operation: (state: State) => Outcome<Record, T>,
     refused: (code: ErrorCode) => T,
+    client?: Spender,
   ): Promise<T> {
     const shard = this.#shards.get(partition)
     if (!shard) return Promise.resolve(refused(ErrorCode.NOT_COORDINATOR))
     return new Promise<T>((resolve) => {
-      shard.run(operation, (code, response) => resolve(code === ErrorCode.NONE ? (response as T) : refused(code)))
+      shard.run(
+        operation,
+        (code, response) => resolve(code === ErrorCode.NONE ? (response as T) : refused(code)),
+        client,
+      )
     })
   }
 

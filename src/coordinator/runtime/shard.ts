@@ -1,5 +1,6 @@
 import { EncodeError, ErrorCode } from '../../../protocol/errors.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
+import type { Spender } from '../../base/budgets/spenders.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock, Timer, Timers } from '../../base/time.ts'
 import { endOfTurn } from '../../base/time.ts'
@@ -159,9 +160,10 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   run<T>(
     operation: (state: State) => Outcome<Record, T>,
     reply: (code: ErrorCode, response: T | undefined) => void,
+    client?: Spender,
   ): void {
     const life = this.#life
-    if (this.#status === 'active' && life) this.#accept(life, operation(life.state), reply)
+    if (this.#status === 'active' && life) this.#accept(life, operation(life.state), reply, client)
     else reply(this.availability, undefined)
   }
 
@@ -200,6 +202,7 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
     life: Life<State, Record>,
     outcome: Outcome<Record, T>,
     reply: (code: ErrorCode, response: T | undefined) => void,
+    client?: Spender,
   ): void {
     const { records, settled } = outcome
     const settle = (code: ErrorCode) => {
@@ -220,7 +223,7 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
       life.state.reverted(code)
       settle(code)
     }
-    const refusal = life.state.refusalOf?.(records, producer !== undefined) ?? ErrorCode.NONE
+    const refusal = life.state.refusalOf?.(records, producer !== undefined, client) ?? ErrorCode.NONE
     if (refusal !== ErrorCode.NONE) {
       refuse(refusal)
       return

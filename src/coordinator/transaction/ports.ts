@@ -1,4 +1,5 @@
 import type { ErrorCode } from '../../../protocol/errors.ts'
+import type { Spender } from '../../base/budgets/spenders.ts'
 import type { Leadership } from '../runtime/ports.ts'
 
 /** Partition that takes part in a transaction. */
@@ -16,6 +17,7 @@ export interface ProducerIdentity {
 
 export interface InitProducerIdRequest extends ProducerIdentity {
   readonly timeoutMs: number
+  readonly client?: Spender
 }
 
 /** A result that has a producer id and epoch, both of which are -1 after an error. */

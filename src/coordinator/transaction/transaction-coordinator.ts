@@ -1,5 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { assert } from '../../base/assert.ts'
+import { HEAP_SHARES } from '../../base/budgets/heap-shares.ts'
+import type { Spender } from '../../base/budgets/spenders.ts'
 import { coordinatorPartition } from '../../base/hash.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock, Timers } from '../../base/time.ts'
@@ -56,13 +58,13 @@ export interface TransactionCoordinatorOptions {
  */
 const WRITE_TIMEOUT_MS = 30_000
 const UNCOMPRESSED = 0
-const HEAP_SHARE = 1 / 8
 
 /**
  * The transaction coordinator. It serves the transactional ids that are stored in the partitions of
  * `__transaction_state` that this node leads.
  */
 export class TransactionCoordinator implements TransactionRequests {
+  readonly budget: MemoryBudget
   readonly #options: TransactionCoordinatorOptions
   readonly #runtime: CoordinatorRuntime<TransactionShard, TransactionRecord>
 
@@ -73,13 +75,16 @@ export class TransactionCoordinator implements TransactionRequests {
     const nowMs = () => clock.wallMs()
     const abort = (transactionalId: string) => void this.#abortTimedOut(transactionalId)
     const budget = new MemoryBudget({
-      subject: 'transactional ids',
-      advice: 'Reuse transactional ids, lower transactional.id.expiration.ms',
-      limitBytes: () => HEAP_SHARE * options.heapBytes(),
+      budget: 'transactional ids',
+      limitBytes: () => HEAP_SHARES.transactionalIds * options.heapBytes(),
+      holdings: (report) => {
+        for (const shard of this.#runtime.states()) shard.holdings(report)
+      },
       heldBytes: () => [...this.#runtime.states()].reduce((sum, shard) => sum + shard.heldBytes, 0),
       clock,
       logger,
     })
+    this.budget = budget
     this.#runtime = new CoordinatorRuntime({
       log,
       codec: transactionRecordCodec(options.transactionVersion),
@@ -111,7 +116,12 @@ export class TransactionCoordinator implements TransactionRequests {
     if (timeoutMs <= 0 || timeoutMs > this.#options.config['transaction.max.timeout.ms']) {
       return withoutProducer(ErrorCode.INVALID_TRANSACTION_TIMEOUT)
     }
-    return this.#decide(transactionalId, (situation) => initProducerId(situation, request), withoutProducer)
+    return this.#decide(
+      transactionalId,
+      (situation) => initProducerId(situation, request),
+      withoutProducer,
+      request.client,
+    )
   }
 
   async addPartitions(request: AddPartitionsRequest): Promise<ErrorCode> {
@@ -189,6 +199,7 @@ export class TransactionCoordinator implements TransactionRequests {
     transactionalId: string,
     decide: (situation: Situation) => DecisionWithProducerId<Response>,
     refused: (code: ErrorCode) => Response,
+    client?: Spender,
   ): Promise<Response> {
     const partition = this.partitionFor(transactionalId)
     const look = (newProducerId?: number) =>
@@ -216,6 +227,7 @@ export class TransactionCoordinator implements TransactionRequests {
       partition,
       () => ({ records, response }),
       (code) => refused(storageErrorToResponse(code)),
+      client,
     )
   }
 

@@ -1,4 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import type { Spender } from '../../base/budgets/spenders.ts'
+import type { Holdings } from '../runtime/large-holders.ts'
 import type { MemoryBudget } from '../runtime/memory-budget.ts'
 import type { CoordinatorState, Outcome } from '../runtime/ports.ts'
 import type { ShardContext } from '../runtime/shard.ts'
@@ -99,14 +101,20 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
     for (const [, transaction] of this.#transactions.committedEntries()) yield transaction
   }
 
+  readonly holdings: Holdings = (report) => {
+    for (const transaction of this.#transactions.values()) report(transaction.transactionalId, bytesOf(transaction))
+  }
+
   /**
-   * Returns POLICY_VIOLATION if the records would exceed the memory budget, and otherwise NONE. Part of the budget is
-   * reserved for existing transactional ids, and new ids may not use that part. A record that ends a transaction is
-   * never refused.
+   * Returns POLICY_VIOLATION if the memory budget refuses the records, and otherwise NONE. A record that ends a
+   * transaction is never refused.
    */
-  refusalOf(records: readonly TransactionRecord[]): ErrorCode {
+  refusalOf(records: readonly TransactionRecord[], _isInTransaction: boolean, client?: Spender): ErrorCode {
+    const { budget } = this.#env
     const isAdmitted = (record: TransactionRecord) =>
-      this.#env.budget.admits(this.#growthOf(record), this.#transactions.has(record.transactionalId))
+      this.#transactions.has(record.transactionalId)
+        ? budget.admits(record.transactionalId, this.#growthOf(record), client)
+        : budget.admitsNew(record.transactionalId, this.#growthOf(record), client)
     return records.every(isAdmitted) ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION
   }
 
@@ -127,7 +135,8 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   endTransaction(): void {}
 
   loaded(): void {
-    const { config } = this.#env
+    const { config, budget } = this.#env
+    budget.loaded()
     this.#confirm()
     this.#every('time-outs', config['transaction.abort.timed.out.transaction.cleanup.interval.ms'], () =>
       this.#abortTimedOut(),

@@ -256,7 +256,14 @@ function nodeSetup(
   // overrides the value.
   const file = { 'default.replication.factor': String(Math.min(brokers, DEFAULT_REPLICATION_FACTOR)), ...options.file }
   const made = setUp({ ...options, file, flags, dataDir: nodeDirectory(setup.dataDir, id), logLevel })
-  return { ...made, topics: [], clusterId: setup.clusterId, freshClusterId, maxTailBytes: setup.maxTailBytes }
+  return {
+    ...made,
+    topics: [],
+    clusterId: setup.clusterId,
+    freshClusterId,
+    maxTailBytes: setup.maxTailBytes,
+    nodesInProcess: brokers,
+  }
 }
 
 /** Returns the address of node `id`, given the address of node 1. The nodes have consecutive ports. */

@@ -36,6 +36,8 @@ export class ProducerEntry {
   coordinatorEpoch = -1
   /** Timestamp of the producer's latest batch or transaction marker, in ms. */
   lastTimestamp = -1
+  /** When the broker last changed or loaded this entry. Unlike `lastTimestamp`, a client cannot choose it. */
+  activeSeconds = 0
   /** First offset of the open transaction; undefined if there is none. */
   txnFirstOffset: number | undefined
 
@@ -60,7 +62,9 @@ export class ProducerEntry {
   add(epoch: number, batch: ProducerBatch): void {
     this.moveToEpoch(epoch)
     if (this.batches.length === WINDOW) this.batches.shift()
-    this.batches.push(batch)
+    // Many producers send one batch, and the first `push` would reserve room for 17.
+    if (this.batches.length === 0) this.batches = [batch]
+    else this.batches.push(batch)
     this.lastTimestamp = batch.timestamp
   }
 

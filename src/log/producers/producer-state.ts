@@ -12,6 +12,7 @@ import type { AbortedTxn } from '../indexes/txn-index.ts'
 import { SlicedSnapshot } from '../sliced-snapshot.ts'
 import { type Verification, Verifications } from '../verifications.ts'
 import { type ProducerBatch, ProducerEntry, toSnapshot } from './producer-entry.ts'
+import type { ProducerMemory } from './producer-memory.ts'
 import type { SnapshotFiles } from './producer-snapshots.ts'
 
 /**
@@ -24,6 +25,8 @@ export type AppendOrigin = 'client' | 'coordinator' | 'raft' | 'replication'
 
 /** The largest producer epoch. It cannot be bumped any further, even by a transaction marker. */
 const MAX_PRODUCER_EPOCH = 32767
+/** The oldest producers are found from a sample of this size, since sorting a million would stall the broker. */
+const AGE_SAMPLES = 1000
 
 /** A transaction whose marker has been appended. */
 export interface CompletedTxn extends AbortedTxn {
@@ -35,6 +38,8 @@ export interface ProducerStateOptions {
   logger: Logger
   /** The time after which an idle producer is forgotten (`producer.id.expiration.ms`). */
   expirationMs: number
+  /** Bounds the states of all logs together. Call `release` when this state is no longer needed. */
+  memory?: ProducerMemory
 }
 
 /**
@@ -58,11 +63,13 @@ export class ProducerState {
    */
   readonly #unreplicated = new Map<number, number>()
   #endOffset = 0
+  #memory: ProducerMemory | undefined
   #sliced: SlicedSnapshot | undefined
 
   constructor(options: ProducerStateOptions) {
     this.snapshots = options.snapshots
     this.#logger = options.logger
+    this.#memory = options.memory
     this.expirationMs = options.expirationMs
   }
 
@@ -227,10 +234,12 @@ export class ProducerState {
   #entryFor(producerId: number): ProducerEntry {
     let entry = this.#producers.get(producerId)
     if (entry === undefined) {
+      this.#memory?.adding(this)
       entry = new ProducerEntry(producerId)
       this.#producers.set(producerId, entry)
       this.#hashCapacity = Math.max(this.#hashCapacity, this.#producers.size / 0.75)
     }
+    entry.activeSeconds = this.#memory?.nowSeconds ?? 0
     return entry
   }
 
@@ -268,10 +277,35 @@ export class ProducerState {
   removeExpired(nowMs: number): void {
     this.verifications.removeOlderThan(nowMs - this.expirationMs)
     for (const entry of this.#producers.values()) {
-      if (!this.#isExpired(entry.lastTimestamp, entry.txnFirstOffset, nowMs)) continue
-      this.#sliced?.expired(entry.producerId)
-      this.#producers.delete(entry.producerId)
+      if (this.#isExpired(entry.lastTimestamp, entry.txnFirstOffset, nowMs)) this.#remove(entry)
     }
+  }
+
+  /**
+   * Removes up to `count` of the producers whose last batches are oldest. Producers with an open transaction stay, and
+   * so do those that were active after the given time.
+   */
+  dropOldest(count: number, activeUpToSeconds: number): void {
+    const idle: ProducerEntry[] = []
+    for (const entry of this.#producers.values())
+      if (entry.txnFirstOffset === undefined && entry.activeSeconds <= activeUpToSeconds) idle.push(entry)
+    const stride = Math.ceil(idle.length / AGE_SAMPLES)
+    const sample = idle.filter((_, index) => index % stride === 0).sort(oldestFirst)
+    const newest = sample[Math.ceil((count - 1) / stride)]
+    const oldest = newest ? idle.filter((entry) => oldestFirst(entry, newest) <= 0) : idle
+    for (const entry of oldest.slice(0, count)) this.#remove(entry)
+  }
+
+  #remove({ producerId }: ProducerEntry): void {
+    this.#sliced?.expired(producerId)
+    this.#producers.delete(producerId)
+    this.#memory?.removed()
+  }
+
+  /** Takes these states out of the broker's count. */
+  release(): void {
+    this.#memory?.release(this)
+    this.#memory = undefined
   }
 
   #isExpired(timestamp: number, txnFirstOffset: number | undefined, nowMs: number): boolean {
@@ -280,6 +314,7 @@ export class ProducerState {
 
   clear(endOffset: number): void {
     this.#cancelSliced()
+    this.#memory?.release(this)
     this.#producers = new Map()
     this.#ongoing.clear()
     this.#unreplicated.clear()
@@ -349,7 +384,7 @@ export class ProducerState {
       const entry = this.#entryFor(row.producerId)
       const { lastSequence, lastOffset, offsetDelta, timestamp } = row
       entry.epoch = row.epoch
-      if (lastOffset >= 0) entry.batches.push({ lastSequence, lastOffset, offsetDelta, timestamp })
+      if (lastOffset >= 0) entry.batches = [{ lastSequence, lastOffset, offsetDelta, timestamp }]
       entry.lastTimestamp = timestamp
       entry.coordinatorEpoch = row.coordinatorEpoch
       entry.txnFirstOffset = txnFirstOffset
@@ -358,6 +393,10 @@ export class ProducerState {
     assert(this.#endOffset === offset, 'the restored producer state does not end at its snapshot')
   }
 }
+
+/** A marker that bumps the epoch leaves no batch, and so no offset. Such producers are ordered by their ids. */
+const oldestFirst = (one: ProducerEntry, other: ProducerEntry): number =>
+  one.lastOffset - other.lastOffset || one.producerId - other.producerId
 
 /**
  * Throws unless the batch begins with the producer's next sequence number. That number is 0 in a new epoch, and wraps

@@ -7,7 +7,7 @@ import { Observer } from '../../api/observer/observer.ts'
 import type { CurrentOffset } from '../../api/observer/trends.ts'
 import type { Services } from '../../api/services.ts'
 import type { Offset } from '../../base/brand.ts'
-import { heapLimitBytes } from '../../base/system/heap.ts'
+import { sessionScale } from '../../base/budgets/heap-shares.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import { TransactionCoordinator } from '../../coordinator/transaction/transaction-coordinator.ts'
@@ -18,16 +18,16 @@ import { FEATURE, SUPPORTED_FEATURES } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Peer } from '../../net/peer.ts'
 import { NetServer } from '../../net/server.ts'
-import { FetchSessionCache } from '../../replica/fetch-session/fetch-session.ts'
+import { FetchSessionCache, MAX_CACHED_PARTITIONS } from '../../replica/fetch-session/fetch-session.ts'
 import { ProducerIdManager } from '../../replica/producer-id-manager.ts'
 import { ReplicaManager } from '../../replica/replica-manager.ts'
-import { HEAP_BYTES_PER_PRODUCER } from '../../replica/serve/producer-budget.ts'
 import { ANONYMOUS } from '../../security/principal.ts'
 import { ConfigError } from '../config/config.ts'
 import type { TopicToCreate } from '../config/config-sources.ts'
 import { isController } from '../config/listeners.ts'
 import type { ControllerClient } from '../controller-client.ts'
 import { reportFailedAssertions } from '../failed-assertions.ts'
+import { heapBytesOf } from '../heap-share.ts'
 import type { Measurements } from '../metrics/measurements.ts'
 import type { NodeResources } from '../node-resources.ts'
 import { noteVersion } from '../sent-versions.ts'
@@ -93,7 +93,14 @@ export class BrokerPart {
     this.producerIds = new ProducerIdManager(() => client.allocateProducerIds(this.lifecycle.epoch))
     this.replicas = this.#replicaManager()
     const { replicas } = this
-    this.shares = new SharePart({ services, replicas, client: this.#brokerClient('shares'), time: this.#recordTime })
+    const scale = () => sessionScale(heapBytesOf(resources.setup)())
+    this.shares = new SharePart({
+      services,
+      scale,
+      replicas,
+      client: this.#brokerClient('shares'),
+      time: this.#recordTime,
+    })
     this.groups = this.#groupCoordinator()
     this.transactions = this.#transactionCoordinator()
     this.#transactionCoordinators = new TransactionCoordinators({
@@ -132,7 +139,12 @@ export class BrokerPart {
       onFatal: resources.onFatal,
     })
     const slots = values['max.incremental.fetch.session.cache.slots']
-    this.fetchSessions = new FetchSessionCache({ clock, random, slots })
+    this.fetchSessions = new FetchSessionCache({
+      clock,
+      random,
+      slots,
+      maxPartitions: () => scale() * MAX_CACHED_PARTITIONS,
+    })
     this.server = this.#netServer(measurements)
   }
 
@@ -337,7 +349,6 @@ export class BrokerPart {
       topicConfig: cacheLast((image, topic) => effective.topicValues(topicConfig, image, topic)),
       logger: logger.child({}, 'odradek.replica'),
       unsentBytes: () => this.server.unsentBytes,
-      maxProducers: () => Math.floor(heapLimitBytes() / HEAP_BYTES_PER_PRODUCER),
       directoryReports: () => this.assignments,
       onAppend: this.#resources.setup.hooks?.onAppend,
       onDivergence: (follower, offset) => this.observer.diverged(follower, offset),
@@ -403,6 +414,8 @@ export class BrokerPart {
       isListeningOn: (port) => this.server.listeners.some(({ bound }) => bound[0]?.port === port),
       isInjected: (code) => this.#resources.setup.hooks?.faults.hasInjected(code) ?? false,
       earlyAcks: this.#resources.setup.hooks?.earlyAcks,
+      budgets: () =>
+        [this.groups.budget, this.transactions.budget, this.replicas.producerBudget].flatMap((one) => one.use() ?? []),
       isCleanerOn: () => live.values['log.cleaner.enable'],
       trends: {
         time: this.#resources.system,
@@ -425,7 +438,7 @@ export class BrokerPart {
       config: live.values,
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
       topics: topicDirectory(image),
-      heapBytes: heapLimitBytes,
+      heapBytes: heapBytesOf(this.#resources.setup),
       shares: this.shares.ports,
       clock,
       timers,
@@ -442,7 +455,7 @@ export class BrokerPart {
     return new TransactionCoordinator({
       config: live.values,
       log: coordinatorLog(this.replicas, TRANSACTION_STATE_TOPIC),
-      heapBytes: heapLimitBytes,
+      heapBytes: heapBytesOf(this.#resources.setup),
       producerIds: this.producerIds,
       markers: markerPorts(this.#peers, image),
       clock,

@@ -80,6 +80,8 @@ export interface NodeSetup {
    * The size limit, in bytes, of the node's in-memory cache of recently written batches. The default is MAX_TAIL_BYTES.
    */
   readonly maxTailBytes?: number | undefined
+  /** The number of nodes that share this process's heap. The default is 1. */
+  readonly nodesInProcess?: number
   /** A hook that runs during startup, after the broker has created its initial topics and before it serves clients. */
   beforeServing?(node: NodeComponents): Promise<void>
 }

@@ -27,22 +27,22 @@ const SHARDS = 8
  * The maximum number of partitions that all fetch sessions together may hold. A limit on the number of sessions is not
  * enough, since one session may name as many partitions as fit into a request.
  */
-const MAX_CACHED_PARTITIONS = 500_000
+export const MAX_CACHED_PARTITIONS = 500_000
 const IDS_PER_SHARD = Math.floor(MAX_INT32 / SHARDS)
 
 /** Incremental fetch sessions of one broker (KIP-227). */
 export class FetchSessionCache {
   readonly #clock: Clock
   readonly #shards: SessionShard[]
-  readonly #maxPartitions: number
+  readonly #maxPartitions: () => number
   #nextShard = 0
 
   /**
    * Creates the cache. `slots` is the maximum number of cached sessions (`max.incremental.fetch.session.cache.slots`).
    */
-  constructor(options: { clock: Clock; random: Random; slots: number; maxPartitions?: number }) {
+  constructor(options: { clock: Clock; random: Random; slots: number; maxPartitions?: () => number }) {
     this.#clock = options.clock
-    this.#maxPartitions = options.maxPartitions ?? MAX_CACHED_PARTITIONS
+    this.#maxPartitions = options.maxPartitions ?? (() => MAX_CACHED_PARTITIONS)
     const slots = Math.floor(options.slots / SHARDS)
     this.#shards = Array.from({ length: SHARDS }, (_, index) => {
       return new SessionShard({ firstId: index * IDS_PER_SHARD, ids: IDS_PER_SHARD, slots, random: options.random })
@@ -113,9 +113,9 @@ export class FetchSessionCache {
    * idle sessions to make room.
    */
   #hasRoom(added: number): boolean {
-    if (this.#weight + added <= this.#maxPartitions) return true
+    if (this.#weight + added <= this.#maxPartitions()) return true
     for (const shard of this.#shards) shard.dropIdle(this.#clock.monotonicMs())
-    return this.#weight + added <= this.#maxPartitions
+    return this.#weight + added <= this.#maxPartitions()
   }
 
   /**

@@ -162,7 +162,7 @@ export class ProduceOperation implements WriteWaiter {
   }
 
   #tryAppend(entry: ProduceEntry, runCheck: CheckRunner): ProduceResult | UnfinishedCheck {
-    const { acks, origin, apiVersion } = this.#request
+    const { acks, origin, apiVersion, client } = this.#request
     const malformed = origin === 'client' ? checkRecords(entry.records, apiVersion) : ErrorCode.NONE
     if (malformed !== ErrorCode.NONE) return resultOf(entry, malformed)
     if (acks !== ACKS_ALL && acks !== 0 && acks !== 1) return resultOf(entry, ErrorCode.INVALID_REQUIRED_ACKS)
@@ -182,7 +182,7 @@ export class ProduceOperation implements WriteWaiter {
       return this.#fail(entry, ErrorCode.OFFSET_OUT_OF_RANGE, partition)
     }
     try {
-      const refusal = origin === 'client' ? this.#manager.producerBudget.refusalOf(partition, entry.records) : undefined
+      const refusal = client && this.#manager.producerBudget.refusalOf(partition, entry.records, client)
       if (refusal !== undefined) return resultOf(entry, ErrorCode.THROTTLING_QUOTA_EXCEEDED, refusal)
       return this.#appendTo(partition, entry, runCheck)
     } catch (error) {

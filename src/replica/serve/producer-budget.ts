@@ -1,81 +1,127 @@
+import type { BudgetUse } from '../../../protocol/observations.ts'
 import { BATCH_OVERHEAD, BatchView } from '../../../protocol/records/batch.ts'
+import { RecentMap } from '../../base/budgets/recent-map.ts'
+import { type Account, Accounts, type Spender } from '../../base/budgets/spenders.ts'
+import { adviceFor, BudgetWarnings, LARGE_HOLDER, WARNING_LEVEL } from '../../base/budgets/warnings.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock } from '../../base/time.ts'
+import { type ProducerMemory, RETRY_WINDOW_SECONDS } from '../../log/producers/producer-memory.ts'
 import type { Partition } from '../partition.ts'
 
-/**
- * The heap size divided by this value gives the number of producer states that the broker allows. A state describes one
- * producer in one partition and takes up to 600 bytes, so the states can fill about 60% of the heap.
- */
-export const HEAP_BYTES_PER_PRODUCER = 1024
-/** The broker recounts its producers only once per this many appends, because counting has to visit every partition. */
-const APPENDS_PER_COUNT = 1000
-/**
- * How often to recount the producers while the broker is at its producer limit. Some may have expired and made room.
- */
-const RECOUNT_MS = 1000
+/** Below this fill level, appends are not examined. */
+const WATCHED_LEVEL = 1 / 8
+/** Above this fill level, which idle states alone do not reach, new producers of crowded topics are throttled. */
+const THROTTLED_LEVEL = 5 / 8
+/** The parts of the limit that a throttled client may add to a topic: at once, and in each retry window. */
+const ALLOWANCE = { burst: 1 / 64, perWindow: 1 / 4 }
+const MAX_REFUSED = 5000
+const REFUSAL = `This client creates producer ids faster than the broker can forget them. ${adviceFor('producer ids')}`
 
 export interface ProducerBudgetOptions {
   readonly clock: Clock
   readonly logger: Logger
+  readonly memory: ProducerMemory
   partitions(): Iterable<Partition>
-  /**
-   * Returns the broker's limit on the number of producer states. A producer has one state for each partition that it
-   * writes to.
-   */
-  maxProducers(): number
+}
+
+/** The decision about a producer that is new to a partition. It holds for the whole topic in one request. */
+interface Verdict {
+  readonly client: Spender
+  readonly producerId: number
+  readonly account: Account
+  readonly isRefused: boolean
 }
 
 /**
- * Limits how much producer state a broker keeps across all its partitions. A client may use a new producer id for each
- * batch, and each id stays in memory for producer.id.expiration.ms. Apache Kafka has no such limit, so it can run out
- * of heap (KIP-936).
+ * Throttles a client that creates idempotent producers so fast that the broker would have to forget producers that may
+ * still send a batch again. Apache Kafka has no such limit, so it can run out of heap (KIP-936).
  */
 export class ProducerBudget {
   readonly #options: ProducerBudgetOptions
-  #appends = 0
-  #countedMs = 0
+  readonly #warnings: BudgetWarnings
+  /** The states that each client has added to each topic. */
+  readonly #accounts = new Accounts()
+  /** The time at which the allowance of a throttled account will have covered the states that it has added. */
+  readonly #paidSeconds = new WeakMap<Account, number>()
   /**
-   * The error message with which new producers are refused, or undefined while the number of producers is below the
-   * limit.
+   * The producers and partitions whose first batch was refused. A log accepts any sequence number from an unknown
+   * producer, so the batches in flight behind the first would overtake it.
    */
-  #refusal: string | undefined
+  readonly #refused = new RecentMap<string, true>(MAX_REFUSED)
+  #last: Verdict | undefined
+  #topics: { readonly atSeconds: number; readonly level: number; readonly states: Map<string, number> } | undefined
 
   constructor(options: ProducerBudgetOptions) {
     this.#options = options
+    this.#warnings = new BudgetWarnings(options, () => this.use())
   }
 
-  /**
-   * Enforces the limit on the number of producers. Returns an error message if the limit has been reached and the
-   * batch's producer is new to the partition. Returns undefined if the batch is allowed.
-   */
-  refusalOf(partition: Partition, records: Buffer): string | undefined {
-    const isDue = this.#refusal !== undefined && this.#options.clock.monotonicMs() - this.#countedMs >= RECOUNT_MS
-    if (++this.#appends >= APPENDS_PER_COUNT || isDue) this.#count()
-    if (this.#refusal === undefined) return undefined
-    const producerId = producerIdOf(records)
-    return producerId < 0 || partition.log.producers.producers.has(producerId) ? undefined : this.#refusal
-  }
-
-  #count(): void {
-    const { clock, logger, partitions, maxProducers } = this.#options
-    this.#appends = 0
-    this.#countedMs = clock.monotonicMs()
-    let count = 0
-    for (const { log } of partitions()) count += log.producers.producers.size
-    const limit = maxProducers()
-    if (count < limit) this.#refusal = undefined
-    else if (this.#refusal === undefined) {
-      this.#refusal =
-        `The partitions of this broker know ${limit} producer ids, which is the limit for its heap. Reuse producers, ` +
-        'lower producer.id.expiration.ms, or raise --max-old-space-size.'
-      logger.warn(`new idempotent producers are refused. ${this.#refusal}`)
+  /** Returns an error message if the batch must be refused, and otherwise undefined. */
+  refusalOf(partition: Partition, records: Buffer, client: Spender): string | undefined {
+    const { level } = this.#options.memory
+    if (level < WATCHED_LEVEL || records.length < BATCH_OVERHEAD) return undefined
+    const batch = new BatchView(records, 0, records.length)
+    const producerId = batch.magic === 2 ? batch.producerId : -1
+    if (producerId < 0 || partition.log.producers.producers.has(producerId)) return undefined
+    const key = `${producerId} ${partition.index} ${partition.topic}`
+    if (batch.baseSequence > 0) return this.#refused.get(key) && REFUSAL
+    const { account, isRefused } = this.#verdict(client, partition.topic, producerId)
+    if (isRefused) {
+      this.#refused.set(key, true)
+      this.#warnings.refused(REFUSAL, client)
+      return REFUSAL
     }
+    this.#refused.delete(key)
+    account.count++
+    if (level > THROTTLED_LEVEL) this.#charge(account)
+    if (level >= WARNING_LEVEL) this.#warnings.filling()
+    return undefined
+  }
+
+  /** Says who spends the budget. Returns undefined while little of it is used. */
+  use(): BudgetUse | undefined {
+    const { level, limit } = this.#options.memory
+    if (level < WARNING_LEVEL) return undefined
+    const [holder] = [...this.#statesByTopic()]
+      .sort(([, one], [, other]) => other - one)
+      .map(([name, states]) => ({ name, example: name, percent: Math.round((100 * states) / limit) }))
+    const client = holder && this.#accounts.top(holder.name)?.client
+    const { isRefusing } = this.#warnings
+    return { budget: 'producer ids', percent: Math.round(100 * level), isRefusing, holder, client }
+  }
+
+  #verdict(client: Spender, topic: string, producerId: number): Verdict {
+    const last = this.#last
+    if (last?.client === client && last.producerId === producerId && last.account.subject === topic) return last
+    const { memory } = this.#options
+    const account = this.#accounts.of(client, topic)
+    const owedSeconds = (this.#paidSeconds.get(account) ?? Number.NEGATIVE_INFINITY) - memory.nowSeconds
+    const isRefused =
+      memory.level > THROTTLED_LEVEL &&
+      owedSeconds > secondsToEarn(ALLOWANCE.burst) &&
+      (this.#statesByTopic().get(topic) ?? 0) >= LARGE_HOLDER * memory.limit &&
+      !memory.knows(producerId)
+    this.#last = { client, producerId, account, isRefused }
+    return this.#last
+  }
+
+  #charge(account: Account): void {
+    const { nowSeconds, limit } = this.#options.memory
+    const paidSeconds = Math.max(this.#paidSeconds.get(account) ?? nowSeconds, nowSeconds) + secondsToEarn(1 / limit)
+    this.#paidSeconds.set(account, Math.min(paidSeconds, nowSeconds + RETRY_WINDOW_SECONDS))
+  }
+
+  /** Counting visits every partition, so a result is reused within a second unless many states were added. */
+  #statesByTopic(): ReadonlyMap<string, number> {
+    const { nowSeconds: atSeconds, level } = this.#options.memory
+    if (this.#topics?.atSeconds === atSeconds && level - this.#topics.level < ALLOWANCE.burst)
+      return this.#topics.states
+    const states = new Map<string, number>()
+    for (const { topic, log } of this.#options.partitions())
+      states.set(topic, (states.get(topic) ?? 0) + log.producers.producers.size)
+    this.#topics = { atSeconds, level, states }
+    return states
   }
 }
 
-function producerIdOf(records: Buffer): number {
-  if (records.length < BATCH_OVERHEAD) return -1
-  const batch = new BatchView(records, 0, records.length)
-  return batch.magic === 2 ? batch.producerId : -1
-}
+const secondsToEarn = (partOfLimit: number): number => (RETRY_WINDOW_SECONDS * partOfLimit) / ALLOWANCE.perWindow

@@ -29,11 +29,14 @@ export class SharePartitions {
       return count
     },
   }
+  /** Returns the factor by which a small heap lowers the broker's limits. */
+  readonly #scale: () => number
   #size = 0
 
-  constructor(context: ShareContext, maxSessions: number) {
+  constructor(context: ShareContext, maxSessions: number, scale = () => 1) {
+    this.#scale = scale
     this.context = context
-    this.sessions = new ShareSessions(maxSessions, (session) => this.#release(session))
+    this.sessions = new ShareSessions(maxSessions, (session) => this.#release(session), scale)
   }
 
   *all(): Iterable<SharePartition> {
@@ -51,7 +54,7 @@ export class SharePartitions {
   ): Promise<SharedRecords[]> {
     // Share partitions that failed to load still count towards the limit. When the limit is reached, drop them to make
     // room.
-    if (this.#size >= MAX_SHARE_PARTITIONS && partitions.some(({ isUnreported }) => isUnreported)) this.dropEnded()
+    if (this.#isFull && partitions.some(({ isUnreported }) => isUnreported)) this.dropEnded()
     const shares = partitions.map((id) => this.#loaded(session.groupId, id))
     return new ShareFetch(this.context, session, shares, options).run()
   }
@@ -87,6 +90,10 @@ export class SharePartitions {
     for (const share of this.all()) this.#drop(share)
   }
 
+  get #isFull(): boolean {
+    return this.#size >= this.#scale() * MAX_SHARE_PARTITIONS
+  }
+
   #led({ topicId, partition }: PartitionId) {
     const found = this.context.replicas.find({ topic: '', topicId, partition })
     if (typeof found === 'number') return found
@@ -107,7 +114,7 @@ export class SharePartitions {
     if (known) this.#drop(known)
     const partition = this.#led(id)
     if (typeof partition === 'number') return failure(partition)
-    if (this.#size >= MAX_SHARE_PARTITIONS) return failure(ErrorCode.UNKNOWN_SERVER_ERROR, TOO_MANY_SHARE_PARTITIONS)
+    if (this.#isFull) return failure(ErrorCode.UNKNOWN_SERVER_ERROR, TOO_MANY_SHARE_PARTITIONS)
     const share = new SharePartition(this.context, groupId, partition, this.#owner)
     this.#size++
     this.#groups.set(groupId, (this.#groups.get(groupId) ?? new Map()).set(idOf(id), share))

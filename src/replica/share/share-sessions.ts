@@ -49,11 +49,14 @@ export class ShareSessions {
   readonly #watched = new WeakSet<ClientConnection>()
   readonly #maxSize: number
   readonly #onClosed: (session: ShareSession) => Promise<void>
+  /** Returns the factor by which a small heap lowers the broker's limits. */
+  readonly #scale: () => number
   #size = 0
   /** The number of partitions in all open sessions. */
   #partitionCount = 0
 
-  constructor(maxSize: number, onClosed: (session: ShareSession) => Promise<void>) {
+  constructor(maxSize: number, onClosed: (session: ShareSession) => Promise<void>, scale = () => 1) {
+    this.#scale = scale
     this.#maxSize = maxSize
     this.#onClosed = onClosed
   }
@@ -114,12 +117,14 @@ export class ShareSessions {
     }
     for (const partition of forgotten) partitions.delete(idOf(partition))
     const all = [...partitions.values()]
-    const keptUnknown = ofOthers < SESSION_LIMITS.unknownOfBroker ? SESSION_LIMITS.unknownOfSession : 0
+    const scale = this.#scale()
+    const keptUnknown = ofOthers < scale * SESSION_LIMITS.unknownOfBroker ? SESSION_LIMITS.unknownOfSession : 0
     if (added.length > 0 && all.length > keptUnknown) {
       for (const id of all.filter((one) => !exists(one)).slice(keptUnknown)) partitions.delete(idOf(id))
     }
     const fits =
-      partitions.size <= Math.min(SESSION_LIMITS.partitionsOfSession, SESSION_LIMITS.partitionsOfBroker - ofOthers)
+      partitions.size <=
+      Math.min(SESSION_LIMITS.partitionsOfSession, scale * SESSION_LIMITS.partitionsOfBroker - ofOthers)
     // Empty an oversized session right away, so that its partitions stop counting towards the broker-wide limit.
     if (!fits) partitions.clear()
     this.#partitionCount = ofOthers + partitions.size

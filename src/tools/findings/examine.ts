@@ -1,5 +1,6 @@
 import type { Client } from '../client/client.ts'
 import { strandedClients, unreachableBrokers } from './checks/addresses.ts'
+import { fillingBudgets } from './checks/budgets.ts'
 import { compactionBehind } from './checks/compaction.ts'
 import { deletedRecords } from './checks/deleted-records.ts'
 import { hotPartitions } from './checks/hot-partitions.ts'
@@ -50,6 +51,7 @@ export async function examine(
       ...(isLikeApplications ? unreachableBrokers(survey) : []),
       ...strandedClients(survey),
     ],
+    'Memory budgets': fillingBudgets,
     'Refused clients': refusedClients,
     Producers: () => [...singleUseProducers(survey), ...timestampsInSeconds(survey)],
     'Deleted records': deletedRecords,

@@ -13,6 +13,7 @@ export const FINDING_KINDS = [
   'too-few-in-sync',
   'replica-out-of-sync',
   'records-lost',
+  'memory-budget',
   'client-refused',
   'missing-topic',
   'twin-topic',

@@ -1,5 +1,6 @@
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import type {
+  BudgetUse,
   ClientEvidence,
   Evidence,
   GroupEvidence,
@@ -57,6 +58,7 @@ export class Survey {
    * map's keys come from `partitionKey()`.
    */
   readonly partitionHistory = new Map<string, PartitionEvidence>()
+  readonly budgets: (BudgetUse & { readonly nodeId: number })[] = []
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
   /**
    * Maps each partition that receives acks=1 writes to the client id of one producer that sends such writes. The keys
@@ -222,6 +224,7 @@ export class Survey {
     if (autoCreated === undefined) throw new NotOffered(`Broker ${nodeId} runs an older release of Odradek.`)
     for (const created of autoCreated) this.autoCreated.set(created.topic, created)
     for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })
+    for (const use of evidence.budgets ?? []) this.budgets.push({ ...use, nodeId })
     for (const one of acksOne) this.acksOneClients.set(partitionKey(one), one.clientId)
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)

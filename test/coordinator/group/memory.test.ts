@@ -52,16 +52,23 @@ t.test(
 )
 
 t.test(
-  'when the memory budget of the coordinator is used up, new offsets are refused, but existing offsets can be updated and existing members can send heartbeats',
+  'an application that creates a group for each job is refused, but other groups work, also after a restart with half the heap',
   async (t) => {
     const first = await Harness.start({ heapBytes })
     await first.now(first.beat('a', 0))
     let groups = 0
     while ((await commit(first, `group-${groups}`, 'x'.repeat(4000))) === NONE) groups++
-    t.ok(groups > 100 && groups < MIB / 4000)
+    t.ok(groups > 50 && groups < MIB / 4000)
+    while ((await commit(first, `group-${groups}`)) === NONE) groups++
+    t.match(await joinClassic(first, 'group-999', 10, 4), { errorCode: GROUP_MAX_SIZE_REACHED })
+    t.equal(await commit(first, 'group-999'), INVALID_COMMIT_OFFSET_SIZE, 'a refused join leaves no group')
+    t.match(first.coordinator.budget.use(), { holder: { name: 'group-*' }, client: { clientId: 'client' } })
     const g = await first.restart({ heapBytes: heapBytes / 2 })
-    t.equal(await commit(g, 'new'), INVALID_COMMIT_OFFSET_SIZE)
-    t.match(await joinClassic(g, 'classic', 10, 4), { errorCode: GROUP_MAX_SIZE_REACHED })
+    for (let job = 100; job < 200; job++) await commit(g, `group-${job}`, 'x'.repeat(4000))
+    t.equal(await commit(g, 'group-999', 'x'.repeat(4000)), INVALID_COMMIT_OFFSET_SIZE)
+    t.equal(await commit(g, 'new'), NONE)
+    t.match(await joinClassic(g, 'classic', 10, 4), { errorCode: ErrorCode.MEMBER_ID_REQUIRED })
+    t.match(await joinShare(g, 'share', 'a'), { errorCode: NONE })
     t.equal(await commit(g, 'group-0', 'y'.repeat(4000)), NONE)
     t.match(await g.now(g.beat('a', 2)), { errorCode: NONE })
     t.match(await g.now(g.beat('a', -1)), { errorCode: NONE })
@@ -95,6 +102,13 @@ t.test(
     t.equal(g.coordinator.heldBytes, 0)
   },
 )
+
+t.test('a share group is charged for the state of its partitions in the share coordinator', async (t) => {
+  const g = await Harness.start()
+  g.setTopic('wide', 1000)
+  await joinShare(g, 'share', 'a', ['wide'])
+  t.ok(g.coordinator.heldBytes > 1000 * 500)
+})
 
 t.test(
   "a list of topics that several members subscribe to counts only once towards the group's limit on subscribed topic names",

@@ -158,14 +158,15 @@ const commitOf = ({ producerId, producerEpoch }: { producerId: number; producerE
 })
 
 t.test(
-  'when the memory budget is used up, new transactional ids are refused until others expire, but existing ids keep working',
+  'an application that fills the memory budget gets no new transactional ids until some expire, but other ids work',
   async (t) => {
     const h = await Harness.start({ heapBytes: 8 * 1024 * 1024, config: { 'transactional.id.expiration.ms': 60_000 } })
     const producer = await h.init()
     const initLong = async (index: number) => (await h.init(undefined, 60_000, String(index).padEnd(30_000))).errorCode
     const codes = []
-    for (let index = 0; index < 14; index++) codes.push(await initLong(index))
-    t.same(codes, [...new Array(13).fill(NONE), ErrorCode.POLICY_VIOLATION])
+    for (let index = 0; index < 10; index++) codes.push(await initLong(index))
+    t.same(codes, [...new Array(9).fill(NONE), ErrorCode.POLICY_VIOLATION])
+    t.equal((await h.init(undefined, 60_000, 'modest')).errorCode, NONE)
     t.equal(await h.add(producer, ['orders-0']), NONE)
     t.equal((await h.commit(producer)).errorCode, NONE)
     t.equal(await initLong(0), NONE)

@@ -314,7 +314,12 @@ t.test(
 
 t.test('the total number of partitions in all fetch sessions is limited', async (t) => {
   const time = new ManualTime()
-  const cache = new FetchSessionCache({ clock: time, random: new SeededRandom(1), slots: 1000, maxPartitions: 100 })
+  const cache = new FetchSessionCache({
+    clock: time,
+    random: new SeededRandom(1),
+    slots: 1000,
+    maxPartitions: () => 100,
+  })
   const many = (count: number) => Array.from({ length: count }, (_, index) => partition('a', index))
   t.equal(open(cache, many(101)), 0, 'more than all sessions may have')
   const first = open(cache, many(60))
@@ -336,7 +341,7 @@ t.test('the total number of partitions in all fetch sessions is limited', async 
 t.test(
   "a partition with a long topic name counts as several partitions towards the cache's limit on partitions",
   async (t) => {
-    const options = { clock: new ManualTime(), random: new SeededRandom(1), slots: 1000, maxPartitions: 100 }
+    const options = { clock: new ManualTime(), random: new SeededRandom(1), slots: 1000, maxPartitions: () => 100 }
     const cache = new FetchSessionCache(options)
     const open = (first: SessionPartition) =>
       cache.begin(request(0, 0, { partitions: [first] })).build([result(first)]).sessionId

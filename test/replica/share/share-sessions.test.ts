@@ -1,11 +1,16 @@
 import t from 'tap'
 import { SESSION_LIMITS } from '../../../protocol/share/limits.ts'
+import { sessionScale } from '../../../src/base/budgets/heap-shares.ts'
 import { type ShareSession, ShareSessions } from '../../../src/replica/share/share-sessions.ts'
 
 const partitionsOf = (count: number) => Array.from({ length: count }, (_, partition) => ({ topicId: 't', partition }))
 
-function setUp() {
-  const sessions = new ShareSessions(2000, async () => {})
+function setUp(heapBytes = 2 ** 31) {
+  const sessions = new ShareSessions(
+    2000,
+    async () => {},
+    () => sessionScale(heapBytes),
+  )
   const open = (memberId: string) => sessions.open('workers', memberId, {} as never) as ShareSession
   return { sessions, open }
 }
@@ -40,3 +45,9 @@ t.test(
     t.notOk(fits(full[2]!, [{ topicId: 'other', partition: 0 }]), 'one more partition than a session may have')
   },
 )
+
+t.test('a small heap lowers the limit of partitions in all share sessions', async (t) => {
+  const { sessions, open } = setUp(2 ** 27)
+  t.ok(sessions.update(open('a'), partitionsOf(12_500), [], () => true))
+  t.notOk(sessions.update(open('b'), partitionsOf(1), [], () => true))
+})

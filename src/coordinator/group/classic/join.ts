@@ -57,7 +57,7 @@ export function joinClassicGroup(
     forget(env, group, memberId)
     return refuse(ErrorCode.GROUP_MAX_SIZE_REACHED, '')
   }
-  if (!env.budget.admits(growthOf(group, command))) return refuse(ErrorCode.GROUP_MAX_SIZE_REACHED)
+  if (!env.budget.admits(group.groupId, growthOf(group, command))) return refuse(ErrorCode.GROUP_MAX_SIZE_REACHED)
   if (group.state === 'Dead') return refuse(ErrorCode.COORDINATOR_NOT_AVAILABLE)
   if (!group.supports(command.protocolType, command.protocols)) return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
   if (memberId !== '') return joinKnown(env, group, command, reply)

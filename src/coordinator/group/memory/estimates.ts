@@ -27,6 +27,8 @@ const BYTES = {
   /** The fixed overhead, in bytes, of the maps that hold one group's committed offsets. */
   offsetGroup: 800,
   taskOffset: 80,
+  /** What the share coordinator keeps for one partition of a share group. That coordinator has no budget of its own. */
+  shareState: 800,
 } as const
 
 /**
@@ -82,6 +84,11 @@ export function bytesOfRecord(record: Exclude<GroupRecord, OffsetRecord>): numbe
       // The member's assigned partitions are already in the estimate, as part of its target assignment. Add only the
       // partitions that are being revoked.
       return 'revoking' in record.value ? bytesOfPartitions(record.value.revoking) : 0
+    case 'state': {
+      const topics = [...record.value.initializingTopics, ...record.value.initializedTopics]
+      const partitions = topics.reduce((sum, topic) => sum + topic.partitions.length, 0)
+      return bytesOf(record.value) + partitions * (BYTES.shareState + bytesOfIds(record.groupId))
+    }
     default:
       return bytesOf('regex' in record ? [record.regex, record.value] : record.value)
   }

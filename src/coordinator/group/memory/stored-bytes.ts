@@ -1,5 +1,6 @@
-import { type Timeline, TimelineMap, TimelineValue } from '../../runtime/timeline.ts'
+import { type Timeline, TimelineMap } from '../../runtime/timeline.ts'
 import type { GroupRecord, OffsetRecord } from '../records.ts'
+import type { BytesByGroup } from './bytes-by-group.ts'
 import { bytesOfRecord } from './estimates.ts'
 
 type RecordOfGroup = Exclude<GroupRecord, OffsetRecord>
@@ -10,21 +11,17 @@ type RecordOfGroup = Exclude<GroupRecord, OffsetRecord>
  */
 export class StoredBytes {
   readonly #byKey: TimelineMap<string, number>
-  readonly #total: TimelineValue<number>
+  readonly #bytes: BytesByGroup
 
-  constructor(timeline: Timeline) {
+  constructor(timeline: Timeline, bytes: BytesByGroup) {
     this.#byKey = new TimelineMap(timeline)
-    this.#total = new TimelineValue(timeline, 0)
-  }
-
-  get total(): number {
-    return this.#total.get()
+    this.#bytes = bytes
   }
 
   replay(record: RecordOfGroup): void {
     const key = keyOf(record)
     const bytes = bytesOfRecord(record)
-    this.#total.set(this.total + bytes - (this.#byKey.get(key) ?? 0))
+    this.#bytes.add(record.groupId, bytes - (this.#byKey.get(key) ?? 0))
     if (bytes > 0) this.#byKey.set(key, bytes)
     else this.#byKey.delete(key)
   }

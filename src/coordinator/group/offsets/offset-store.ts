@@ -1,5 +1,6 @@
 import type { RecordOrigin, TransactionalProducer } from '../../runtime/ports.ts'
-import { type Timeline, TimelineMaps, TimelineValue } from '../../runtime/timeline.ts'
+import { type Timeline, TimelineMaps } from '../../runtime/timeline.ts'
+import type { BytesByGroup } from '../memory/bytes-by-group.ts'
 import { bytesOfOffset, bytesOfOffsetGroup } from '../memory/estimates.ts'
 import type { OffsetRecord } from '../records.ts'
 import { type CommittedOffset, keyOf } from './committed-offset.ts'
@@ -16,18 +17,13 @@ export class OffsetStore {
   /** The committed offsets, by group and then by partition. */
   readonly #offsets: TimelineMaps<string, string, CommittedOffset>
   readonly #byTopic: GroupsByTopic
-  readonly #bytes: TimelineValue<number>
+  readonly #bytes: BytesByGroup
 
-  constructor(timeline: Timeline) {
+  constructor(timeline: Timeline, bytes: BytesByGroup) {
     this.#byTopic = new GroupsByTopic(timeline)
     this.pending = new PendingOffsets(timeline, this.#byTopic)
     this.#offsets = new TimelineMaps(timeline)
-    this.#bytes = new TimelineValue(timeline, 0)
-  }
-
-  /** The estimated memory of all offsets, pending ones included. */
-  get bytes(): number {
-    return this.#bytes.get() + this.pending.bytes
+    this.#bytes = bytes
   }
 
   /**
@@ -82,7 +78,7 @@ export class OffsetStore {
     const key = keyOf(offset.topic, offset.partition)
     const old = offsets.get(key)
     offsets.set(key, offset)
-    if (old) this.#addBytes(bytesOfOffset(offset.topic, offset) - bytesOfOffset(old.topic, old))
+    if (old) this.#bytes.add(groupId, bytesOfOffset(offset.topic, offset) - bytesOfOffset(old.topic, old))
     else this.#count(groupId, offset, 1)
   }
 
@@ -90,11 +86,10 @@ export class OffsetStore {
   #count(groupId: string, offset: CommittedOffset, change: 1 | -1): void {
     this.#byTopic.count(offset.topic, groupId, change)
     const isOnly = this.#offsets.get(groupId)!.size === (change > 0 ? 1 : 0)
-    this.#addBytes(change * (bytesOfOffset(offset.topic, offset) + (isOnly ? bytesOfOffsetGroup(groupId) : 0)))
-  }
-
-  #addBytes(bytes: number): void {
-    if (bytes !== 0) this.#bytes.set(this.#bytes.get() + bytes)
+    this.#bytes.add(
+      groupId,
+      change * (bytesOfOffset(offset.topic, offset) + (isOnly ? bytesOfOffsetGroup(groupId) : 0)),
+    )
   }
 
   get(groupId: string, topic: string, partition: number): CommittedOffset | undefined {

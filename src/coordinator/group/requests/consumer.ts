@@ -18,7 +18,7 @@ import { EPOCH } from '../modern/group-types.ts'
 import { notFound, problemOfIds } from '../modern/member-checks.ts'
 import { shortened } from '../modern/refusal.ts'
 import type { GroupRequestContext } from '../ports.ts'
-import type { RequestDeps } from './deps.ts'
+import { type RequestDeps, spenderOf } from './deps.ts'
 
 type HeartbeatResponse = typeof ConsumerGroupHeartbeatResponse.Input
 
@@ -53,6 +53,7 @@ export class ConsumerRequests {
       partitionFor(request.groupId),
       (shard) => operation(shard, command),
       (code) => heartbeatFailed(storageErrorToResponse(code), messageOfRefusal(env, code)),
+      spenderOf(command),
     )
     return 'memberEpoch' in answer
       ? { throttleTimeMs: 0, ...answer }

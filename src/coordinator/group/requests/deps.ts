@@ -1,10 +1,11 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Spender } from '../../../base/budgets/spenders.ts'
 import type { CoordinatorLog } from '../../runtime/ports.ts'
 import type { CoordinatorRuntime } from '../../runtime/runtime.ts'
 import type { GroupConfig } from '../config.ts'
 import type { GroupEnvironment } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
-import type { TopicDirectory } from '../ports.ts'
+import type { GroupRequestContext, TopicDirectory } from '../ports.ts'
 import type { GroupRecord } from '../records.ts'
 
 /** The services that the group coordinator's request handlers use. */
@@ -27,6 +28,11 @@ export function refusalOf(topics: TopicDirectory, topic: string | undefined, par
   if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID
   return hasPartition(topics, topic, partition) ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 }
+
+export const spenderOf = ({ clientId, clientHost }: Pick<GroupRequestContext, 'clientId' | 'clientHost'>): Spender => ({
+  clientId,
+  host: clientHost.slice(1),
+})
 
 export const hasPartition = (topics: TopicDirectory, topic: string, partition: number): boolean =>
   partition >= 0 && partition < topics.partitionCountOf(topic)

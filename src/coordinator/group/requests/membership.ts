@@ -15,7 +15,7 @@ import { heartbeatAsClassic, joinAsClassic, leaveAsClassic, syncAsClassic } from
 import { type Decision, NOTHING } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { GroupRequestContext } from '../ports.ts'
-import type { RequestDeps } from './deps.ts'
+import { type RequestDeps, spenderOf } from './deps.ts'
 
 /** Copies bytes of a request, so that the request buffer can be released. */
 const keep = (bytes: Buffer): Buffer => Buffer.from(bytes)
@@ -47,6 +47,7 @@ export class MembershipRequests {
         partitionFor(groupId),
         (shard) => joinOrCreateGroup(shard, groupId, command, reply),
         (code) => reply(joinFailed(memberId, storageErrorToResponse(code))),
+        spenderOf(context),
       )
     })
     const knowsNull = context.apiVersion >= 7

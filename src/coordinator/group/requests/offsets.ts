@@ -14,7 +14,7 @@ import {
 } from '../offsets/fetch.ts'
 import { deleteGroupOffsets, type OffsetDeletion } from '../offsets/removal.ts'
 import type { GroupRequestContext, TopicDirectory } from '../ports.ts'
-import { hasPartition, type RequestDeps, refusalOf } from './deps.ts'
+import { hasPartition, type RequestDeps, refusalOf, spenderOf } from './deps.ts'
 
 /** The first request version that stores offsets in Kafka. Version 0 stores them in ZooKeeper. */
 const FIRST_VERSION = 1
@@ -34,8 +34,9 @@ export class OffsetRequests {
   /** Commits offsets. An unknown topic or partition gets its own error, and does not fail the other partitions. */
   async commitOffsets(
     request: OffsetCommitRequest,
-    { apiVersion, now }: GroupRequestContext,
+    context: GroupRequestContext,
   ): Promise<typeof OffsetCommitResponse.Input> {
+    const { apiVersion } = context
     const accepted: OffsetToCommit[] = []
     /**
      * Validate each partition. Its verdict is either an error code or its index in `accepted`, the list of offsets to
@@ -52,7 +53,7 @@ export class OffsetRequests {
         return { place: accepted.push(offsetToCommit({ ...named!, topicId }, partition)) - 1 }
       })
     })
-    const codes = accepted.length === 0 ? [] : await commitAccepted(this.#deps, request, apiVersion, accepted, now)
+    const codes = accepted.length === 0 ? [] : await commitAccepted(this.#deps, request, context, accepted)
     const topics = request.topics.map(({ name, topicId, partitions }, t) => ({
       name,
       topicId,
@@ -136,9 +137,8 @@ export function offsetToCommit(
 function commitAccepted(
   { runtime, partitionFor, nowMs }: RequestDeps,
   request: OffsetCommitRequest,
-  apiVersion: number,
+  context: GroupRequestContext,
   offsets: readonly OffsetToCommit[],
-  now: number | undefined,
 ): Promise<readonly ErrorCode[]> {
   const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch, retentionTimeMs } = request
   const command = {
@@ -147,14 +147,15 @@ function commitAccepted(
     groupInstanceId,
     generationId: generationIdOrMemberEpoch,
     retentionTimeMs,
-    knowsMemberEpochs: apiVersion >= 9,
-    nowMs: now ?? nowMs(),
+    knowsMemberEpochs: context.apiVersion >= 9,
+    nowMs: context.now ?? nowMs(),
     offsets,
   }
   return runtime.write<readonly ErrorCode[]>(
     partitionFor(groupId),
     (shard) => commitGroupOffsets(shard, command),
     (code) => offsets.map(() => storageErrorToResponse(code)),
+    spenderOf(context),
   )
 }
 

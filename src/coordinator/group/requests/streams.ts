@@ -12,7 +12,7 @@ import { EMPTY_RESPONSE, type HeartbeatResult, heartbeatStreamsGroup, leaveStrea
 import { ROLES } from '../streams/member.ts'
 import { removeMembers } from '../streams/sessions.ts'
 import { problemOfTopology } from '../streams/subtopology.ts'
-import type { RequestDeps } from './deps.ts'
+import { type RequestDeps, spenderOf } from './deps.ts'
 
 /** Handles the requests of streams groups (KIP-1071). The error messages have the same wording as in Apache Kafka. */
 export class StreamsRequests {
@@ -39,6 +39,7 @@ export class StreamsRequests {
           response: this.failure(storageErrorToResponse(code), messageOfRefusal(env, code)),
           missingTopics: [],
         }),
+        spenderOf(context),
       ))
     if (!isRefusal(result)) return result
     return { response: this.failure(result.errorCode, result.errorMessage), missingTopics: [] }

@@ -5,7 +5,7 @@ import type { EndMarker, TransactionalWrite } from '../../runtime/ports.ts'
 import { storageErrorToResponse } from '../../runtime/storage-error.ts'
 import { commitGroupOffsets, type OffsetToCommit } from '../offsets/commit.ts'
 import type { GroupRequestContext } from '../ports.ts'
-import { type RequestDeps, refusalOf } from './deps.ts'
+import { type RequestDeps, refusalOf, spenderOf } from './deps.ts'
 import { offsetToCommit } from './offsets.ts'
 
 /** The first TxnOffsetCommit version whose response may have the error TRANSACTION_ABORTABLE. */
@@ -77,7 +77,7 @@ export class TransactionRequests {
 
   async #commit(
     request: TxnOffsetCommitRequest,
-    { apiVersion, now }: GroupRequestContext,
+    { apiVersion, now, ...client }: GroupRequestContext,
     offsets: readonly OffsetToCommit[],
   ): Promise<readonly ErrorCode[]> {
     const { runtime, log, partitionFor, nowMs } = this.#deps
@@ -101,7 +101,12 @@ export class TransactionRequests {
       nowMs: now ?? nowMs(),
       offsets,
     }
-    return runtime.write<readonly ErrorCode[]>(partition, (shard) => commitGroupOffsets(shard, command), failed)
+    return runtime.write<readonly ErrorCode[]>(
+      partition,
+      (shard) => commitGroupOffsets(shard, command),
+      failed,
+      spenderOf(client),
+    )
   }
 }
 

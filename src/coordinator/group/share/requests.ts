@@ -14,7 +14,7 @@ import { notFound, problemOfIds } from '../modern/member-checks.ts'
 import { toList } from '../modern/partitions.ts'
 import { shortened } from '../modern/refusal.ts'
 import type { GroupRequestContext, TopicDirectory } from '../ports.ts'
-import type { RequestDeps } from '../requests/deps.ts'
+import { type RequestDeps, spenderOf } from '../requests/deps.ts'
 import { heartbeatShareGroup, type Initialization, leaveShareGroup, type ShareHeartbeatOutcome } from './heartbeat.ts'
 import { ShareOffsetRequests } from './offsets.ts'
 import type { SharePorts } from './ports.ts'
@@ -60,6 +60,7 @@ export class ShareRequests {
         return outcome
       },
       (code) => failedHeartbeat(storageErrorToResponse(code), messageOfRefusal(env, code)),
+      spenderOf(command),
     )
     // Initialize the share state in the background, so that the response is not delayed. If the initialization fails,
     // the next heartbeat tries again.

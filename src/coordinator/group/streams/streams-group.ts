@@ -67,7 +67,7 @@ export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
    */
   reportOffsets(memberId: string, offsets: ReportedOffsets, budget: MemoryBudget): void {
     const growth = bytesOfOffsets(offsets) - bytesOfOffsets(this.offsetsOf(memberId))
-    if (!budget.admits(growth)) return
+    if (!budget.admits(this.groupId, growth)) return
     this.#reportedOffsets.set(memberId, offsets)
     this.#meter.add(growth)
   }

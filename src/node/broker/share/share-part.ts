@@ -32,6 +32,8 @@ export interface SharePartOptions {
   readonly client: BrokerClient
   /** The clock and timers that make record locks expire. A test may move this clock forward. */
   readonly time: { readonly clock: Clock; readonly timers: Timers }
+  /** Returns the factor by which a small heap lowers the limits of share sessions and share partitions. */
+  readonly scale: () => number
 }
 
 /**
@@ -53,7 +55,7 @@ export class SharePart {
   readonly #client: BrokerClient
   readonly #retries: Retries
 
-  constructor({ services, replicas, client, time }: SharePartOptions) {
+  constructor({ services, replicas, client, time, scale }: SharePartOptions) {
     const { nodeId, config, image, clock, timers } = services
     const logger = services.logger.child({}, 'odradek.share')
     const retries = new Retries(timers)
@@ -85,7 +87,7 @@ export class SharePart {
       counters: { acknowledged: [0, 0, 0, 0, 0], expiredLocks: 0, deadLetters: 0, failedDeadLetters: 0 },
       settingsOf: (groupId: string) => shareSettings(services, groupId),
     }
-    this.partitions = new SharePartitions(context, config['group.share.max.share.sessions'])
+    this.partitions = new SharePartitions(context, config['group.share.max.share.sessions'], scale)
   }
 
   /**

@@ -1,0 +1,35 @@
+import { careless, runBystander } from '../../../test/node/budgets/applications.ts'
+import { Connection } from '../../connection.ts'
+import { type CostCase, type Load, tally } from '../case.ts'
+
+/** About ten times as many jobs as would fill a heap of 128 or 256 MB, or its budget. */
+const JOBS = { groups: 60_000, producers: 55_000, transactionalIds: 360_000 }
+const CONNECTIONS = 4
+
+/** Runs a part of the jobs of all three careless applications at once, and then a known and a new bystander. */
+const flood =
+  (part: number, newcomer: string): Load =>
+  async ({ address }) => {
+    const run = async (kind: keyof typeof JOBS) => {
+      const outcomes: string[] = []
+      let left = part * JOBS[kind]
+      const work = async (connection: Connection) => {
+        while (left-- > 0) outcomes.push(await careless[kind](connection))
+        connection.close()
+      }
+      await Promise.all((await Connection.openMany(address, CONNECTIONS)).map(work))
+      return `${kind}: ${tally(outcomes)}`
+    }
+    const tallies = await Promise.all([run('groups'), run('producers'), run('transactionalIds')])
+    for (const name of ['billing', newcomer]) await runBystander([address], name)
+    return `${tallies.join('; ')}; bystanders served`
+  }
+
+export const cases: Record<string, CostCase> = {
+  carelessApplications: {
+    flags: ['--topic', 'jobs:50', '--topic', 'orders', '--set', 'group.initial.rebalance.delay.ms=0'],
+    prepare: ({ address }) => runBystander([address], 'billing'),
+    load: flood(1, 'shipping'),
+    afterCrash: flood(1 / 100, 'audit'),
+  },
+}

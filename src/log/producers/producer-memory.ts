@@ -1,0 +1,109 @@
+import { HEAP_SHARES } from '../../base/budgets/heap-shares.ts'
+import { adviceFor } from '../../base/budgets/warnings.ts'
+import type { Logger } from '../../base/logger.ts'
+import type { Clock } from '../../base/time.ts'
+
+/** The memory of one producer's state in one partition, with five batches. A state with one batch takes under half. */
+const STATE_BYTES = 768
+/**
+ * A producer that has not written for this long has no batch left to send again. This is the default of librdkafka's
+ * message.timeout.ms; Java's delivery.timeout.ms is shorter.
+ */
+export const RETRY_WINDOW_SECONDS = 300
+/** Above this fill level, states that are older than the retry window are dropped. */
+const IDLE_LEVEL = 1 / 2
+/** The part of the limit that may be added between two attempts to make room. */
+const STEP = 1 / 64
+/** This many states fit into any heap, so that a small broker need not ask for the heap's size. */
+const FEW_STATES = 100
+const WARNING_INTERVAL_SECONDS = 600
+
+/** The producer states of one log. */
+interface States {
+  readonly producers: ReadonlyMap<number, unknown>
+  dropOldest(count: number, activeUpToSeconds: number): void
+}
+
+/**
+ * Bounds the producer states of all logs of a broker. Followers and recovery cannot refuse a batch, so the bound is kept
+ * by dropping the oldest states of the fullest logs, as if they had expired. Leaders refuse a flood of new producers
+ * before a state within the retry window has to go (see ProducerBudget).
+ */
+export class ProducerMemory {
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #heapBytes: () => number
+  readonly #logs = new Set<States>()
+  #count = 0
+  #addedSinceDrop = 0
+  #warnedSeconds = Number.NEGATIVE_INFINITY
+
+  constructor(clock: Clock, logger: Logger, heapBytes = () => Number.POSITIVE_INFINITY) {
+    this.#clock = clock
+    this.#logger = logger
+    this.#heapBytes = heapBytes
+  }
+
+  get limit(): number {
+    return Math.floor((HEAP_SHARES.producerStates * this.#heapBytes()) / STATE_BYTES)
+  }
+
+  /** The used part of the limit. */
+  get level(): number {
+    return this.#count < FEW_STATES ? 0 : this.#count / this.limit
+  }
+
+  /** The time in whole seconds, which V8 stores without an allocation. */
+  get nowSeconds(): number {
+    return Math.floor(this.#clock.monotonicMs() / 1000)
+  }
+
+  /** Returns whether any log has a state of this producer. */
+  knows(producerId: number): boolean {
+    for (const { producers } of this.#logs) if (producers.has(producerId)) return true
+    return false
+  }
+
+  /** Call this before a state is added to a log. It may drop other states, also of that log. */
+  adding(log: States): void {
+    if (this.level > IDLE_LEVEL && ++this.#addedSinceDrop >= STEP * this.limit) this.#makeRoom()
+    this.#logs.add(log)
+    this.#count++
+  }
+
+  /** Call this when a state is removed from a log. */
+  removed(): void {
+    this.#count--
+  }
+
+  /** Call this before all states of a log are discarded. */
+  release(log: States): void {
+    if (this.#logs.delete(log)) this.#count -= log.producers.size
+  }
+
+  #makeRoom(): void {
+    const { nowSeconds, limit } = this
+    this.#addedSinceDrop = 0
+    this.#drop(2 * STEP * limit, nowSeconds - RETRY_WINDOW_SECONDS - 1)
+    const excess = this.#count - (1 - STEP) * limit
+    if (excess <= 0) return
+    this.#drop(excess, nowSeconds)
+    if (nowSeconds - this.#warnedSeconds < WARNING_INTERVAL_SECONDS) return
+    this.#warnedSeconds = nowSeconds
+    this.#logger.warn(
+      `the limit of ${limit} producer ids is reached, so the fullest partitions forget their oldest producers. If one ` +
+        `of these sends a batch again, the batch is stored twice. ${adviceFor('producer ids')}`,
+    )
+  }
+
+  /** Drops up to about `count` states, by cutting the fullest logs down to a common size. */
+  #drop(count: number, activeUpToSeconds: number): void {
+    const logs = [...this.#logs].sort((one, other) => other.producers.size - one.producers.size)
+    let [sum, cut, size] = [0, 0, 0]
+    do {
+      sum += logs[cut++]!.producers.size
+      size = Math.floor((sum - count) / cut)
+    } while (cut < logs.length && size < logs[cut]!.producers.size)
+    for (const log of logs.slice(0, cut)) log.dropOldest(log.producers.size - size, activeUpToSeconds)
+  }
+}

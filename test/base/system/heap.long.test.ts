@@ -1,0 +1,17 @@
+import { execFileSync } from 'node:child_process'
+import t from 'tap'
+
+const MODULE = new URL('../../../src/base/system/heap.js', import.meta.url)
+const PRINT = `import(${JSON.stringify(MODULE)}).then((heap) => console.log(String(heap.heapLimitBytes() / 2 ** 20)))`
+
+const limitMib = (flags: string[], NODE_OPTIONS = '', script = PRINT) =>
+  Number(execFileSync(process.execPath, [...flags, '-e', script], { env: { ...process.env, NODE_OPTIONS } }))
+
+t.test('the heap limit leaves out the young generation, however the size of the heap is set', async (t) => {
+  t.equal(limitMib([], '--max-old-space-size=128'), 128)
+  t.equal(limitMib(['--max_old_space_size=200'], '--max-old-space-size=128'), 200)
+  t.equal(limitMib(['--max-heap-size=256', '--max-semi-space-size=32']), 160)
+  t.equal(Math.round(limitMib(['--max-heap-size=200'])), 180)
+  const options = '{ eval: true, resourceLimits: { maxOldGenerationSizeMb: 100 } }'
+  t.equal(limitMib([], '', `new worker_threads.Worker(${JSON.stringify(PRINT)}, ${options})`), 100)
+})
