@@ -298,9 +298,10 @@ export class NetServer {
         )
       this.#waiting.push({ socket, listener })
     } else {
-      this.#warn(
-        `connection from ${formatHostPort(socket.remote)} rejected: ${this.#connections.size} are open (max.connections)`,
-      )
+      const reason = this.#serving
+        ? `${this.#connections.size} are open (max.connections)`
+        : `this node is not ready yet, and ${this.#waiting.length} connections already wait for it`
+      this.#warn(`connection from ${formatHostPort(socket.remote)} rejected: ${reason}`)
       socket.destroy()
     }
   }

@@ -392,3 +392,13 @@ t.test('the warning for an oversized request names the configuration key of the 
 })
 
 const none = { kind: 'none' } as const
+
+t.test('a node that does not serve yet says so when it rejects a connection', async (t) => {
+  const { connect, settle, warnings } = await memoryServer({
+    serve: false,
+    config: { 'socket.listen.backlog.size': 2 },
+  })
+  for (let i = 0; i < 3; i++) await connect()
+  await settle()
+  t.match(warnings, [/rejected: this node is not ready yet, and 2 connections already wait for it$/])
+})
