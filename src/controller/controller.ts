@@ -39,6 +39,7 @@ import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts
 import type { KafkaRelease } from '../../protocol/kafka-releases.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import type { Logger } from '../base/logger.ts'
+import type { HostPort } from '../base/network.ts'
 import { PeriodicTasks } from '../base/periodic-tasks.ts'
 import type { System } from '../base/ports.ts'
 import type { ClientConnection } from '../base/request.ts'
@@ -114,7 +115,7 @@ export interface ControllerOptions {
    * directories may register right away. If this callback is omitted, the new process must wait for the old session to
    * expire.
    */
-  readonly hasEnded?: (broker: BrokerImage) => Promise<boolean>
+  readonly hasEnded?: (broker: BrokerImage, successor: readonly HostPort[]) => Promise<boolean>
   /** Asks a broker for the log ends that its heartbeats do not report. */
   readonly askLogEnds?: (broker: BrokerImage, asked: readonly Leaderless[]) => Promise<LogEnd[]>
   /**
@@ -320,7 +321,10 @@ export class Controller {
     const { hasEnded, system, logger } = this.#options
     const askedMs = system.clock.monotonicMs()
     const former = this.#replacedRegistration(request, askedMs)
-    if (former && hasEnded && (await hasEnded(former)) && this.#sessions.endStale(former, askedMs))
+    // A paused process keeps its connection, even if a copy of it advertises the same addresses.
+    const isDead =
+      former && hasEnded && (await hasEnded(former, request.listeners)) && !this.#sessions.isConnected(former.id)
+    if (isDead && this.#sessions.endStale(former, askedMs))
       logger.info(`broker ${former.id} has restarted; its former process has ended`)
     return this.#register(request, version)
   }
@@ -335,9 +339,7 @@ export class Controller {
   ): BrokerImage | undefined {
     const former = this.image.cluster.brokers.get(brokerId)
     if (former === undefined || former.incarnationId === incarnationId) return undefined
-    // If the request lists the same log directories as the old registration, the same broker has restarted. The
-    // broker's old process cannot still be using the directories, because only one process at a time can lock a
-    // directory.
+    // The same directory ids mean a restart, or a process that runs on a copy of the directories.
     const isSame = former.logDirs.length > 0 && former.logDirs.every((id) => logDirs.includes(id))
     return isSame && this.#sessions.isLive(former, nowMs) ? former : undefined
   }

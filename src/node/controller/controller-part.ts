@@ -105,7 +105,7 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
         committed: image,
         isOnlyVoter: quorum.voters.length === 1,
         askLogEnds: (broker, asked) => askLogEnds(broker, asked, access),
-        hasEnded: (broker) => hasEnded(system, broker),
+        hasEnded: (broker, successor) => hasEnded(system, broker, successor),
       }),
     startRebalancing: (controller) => rebalancing(controller, { ...access, system, logger, image }),
   })

@@ -9,20 +9,24 @@ const ANSWER_MS = 300
 
 /**
  * Returns whether a registered broker's process has ended, by probing its addresses. Each address must either refuse
- * the connection, or accept it and stay silent. Silence is taken to mean that the broker has restarted: the new process
- * holds the port, but does not answer until it has registered. An unreachable address proves nothing, so the result is
- * then false.
+ * the connection, or be one of the `successor`'s and stay silent: the new process holds the port, but does not answer
+ * until it has registered. Silence at another address may be a pause, and an unreachable address proves nothing.
  */
 export async function hasEnded(
   system: Pick<System, 'network' | 'timers'>,
   { endpoints }: BrokerImage,
+  successor: readonly HostPort[],
 ): Promise<boolean> {
   if (endpoints.length === 0) return false
-  const ended = await Promise.all(endpoints.map(({ host, port }) => isUnserved(system, { host, port })))
+  const ended = await Promise.all(endpoints.map(({ host, port }) => isUnserved(system, { host, port }, successor)))
   return ended.every(Boolean)
 }
 
-async function isUnserved(system: Pick<System, 'network' | 'timers'>, address: HostPort): Promise<boolean> {
+async function isUnserved(
+  system: Pick<System, 'network' | 'timers'>,
+  address: HostPort,
+  successor: readonly HostPort[],
+): Promise<boolean> {
   try {
     const socket = await system.network.connect(address, { timeoutMs: CONNECT_MS })
     socket.destroy()
@@ -30,6 +34,7 @@ async function isUnserved(system: Pick<System, 'network' | 'timers'>, address: H
     if (error instanceof NetworkError) return error.code === 'ECONNREFUSED'
     throw error
   }
+  if (!successor.some(({ host, port }) => host === address.host && port === address.port)) return false
   try {
     // This check only needs to know whether a broker answers at the address. Any response proves that, so the
     // connection does not authenticate.
