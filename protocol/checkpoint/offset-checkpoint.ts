@@ -1,3 +1,5 @@
+import { crc32c } from '../checksum.ts'
+import { DecodeError } from '../errors.ts'
 import { decodeCheckpoint, encodeCheckpoint } from './checkpoint-lines.ts'
 import { parseInt32, parseInt53 } from './numbers.ts'
 
@@ -15,14 +17,35 @@ export function encodeOffsetCheckpoint(entries: Iterable<OffsetCheckpointEntry>)
   return encodeCheckpoint(Array.from(entries, ({ topic, partition, offset }) => `${topic} ${partition} ${offset}`))
 }
 
+/** No topic name has these characters. */
+const CHECKSUM_PREFIX = '#crc32c='
+
+const checksumOf = (entries: readonly OffsetCheckpointEntry[]): string =>
+  CHECKSUM_PREFIX +
+  crc32c(Buffer.from(encodeOffsetCheckpoint(entries)))
+    .toString(16)
+    .padStart(8, '0')
+
+/**
+ * Adds an entry with the checksum of the others. Apache Kafka takes it for a partition that it does not have, and drops
+ * it when it rewrites the file.
+ */
+export function withChecksum(entries: readonly OffsetCheckpointEntry[]): readonly OffsetCheckpointEntry[] {
+  return entries.length === 0 ? entries : [...entries, { topic: checksumOf(entries), partition: 0, offset: 0 }]
+}
+
 /**
  * Parses an offset checkpoint file, and returns its entries. The file may list them in any order. Throws a DecodeError
- * if the text is malformed.
+ * if the text is malformed, or has a checksum that does not match.
  */
 export function decodeOffsetCheckpoint(text: string): OffsetCheckpointEntry[] {
-  return decodeCheckpoint(text, 'offset checkpoint', 3).map(([topic, partition, offset]) => ({
+  const entries = decodeCheckpoint(text, 'offset checkpoint', 3).map(([topic, partition, offset]) => ({
     topic: topic!,
     partition: parseInt32(partition, 'offset checkpoint: partition'),
     offset: parseInt53(offset, 'offset checkpoint: offset'),
   }))
+  const checksum = entries.at(-1)?.topic.startsWith(CHECKSUM_PREFIX) ? entries.pop()!.topic : undefined
+  if (checksum !== undefined && checksum !== checksumOf(entries))
+    throw new DecodeError('offset checkpoint: wrong checksum')
+  return entries
 }

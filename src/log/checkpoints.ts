@@ -1,15 +1,17 @@
 import path from 'node:path'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { DiskError, isDiskFull } from '../base/disk.ts'
 import type { Logger } from '../base/logger.ts'
 import type { TopicPartition } from './file-names.ts'
 import type { Log } from './log.ts'
 import type { Checkpoint, CheckpointEntry, LogDir } from './log-dir.ts'
+import { topicIdEntry } from './topic-ids.ts'
 
 /**
  * For each kind of checkpoint file, a function that returns the offset to store for a log, or undefined if there is
  * none to store.
  */
-const OFFSETS: Record<Checkpoint, (log: Log) => number | undefined> = {
+const OFFSETS: Record<Exclude<Checkpoint, 'topicId'>, (log: Log) => number | undefined> = {
   recoveryPoint: (log) => log.checkpointOffset,
   highWatermark: (log) => log.highWatermark,
   compaction: (log) => log.compactedTo,
@@ -114,6 +116,10 @@ export class Checkpoints {
     const entries: CheckpointEntry[] = []
     for (const log of this.#options.logs()) {
       if (log.failure !== undefined || path.dirname(log.dir) !== dir.path) continue
+      if (checkpoint === 'topicId') {
+        if (log.topicId !== ZERO_UUID) entries.push(topicIdEntry(log))
+        continue
+      }
       const offset = OFFSETS[checkpoint](log)
       if (offset !== undefined) entries.push({ topic: log.topic, partition: log.partition, offset })
     }

@@ -4,7 +4,11 @@ import {
   encodeMetaProperties,
   type MetaProperties,
 } from '../../protocol/checkpoint/meta-properties.ts'
-import { decodeOffsetCheckpoint, encodeOffsetCheckpoint } from '../../protocol/checkpoint/offset-checkpoint.ts'
+import {
+  decodeOffsetCheckpoint,
+  encodeOffsetCheckpoint,
+  withChecksum,
+} from '../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import { type Disk, DiskError } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
@@ -22,6 +26,8 @@ const CHECKPOINTS = {
   logStart: 'log-start-offset-checkpoint',
   highWatermark: 'replication-offset-checkpoint',
   compaction: 'cleaner-offset-checkpoint',
+  /** A second copy of each partition.metadata. Apache Kafka does not have this file. */
+  topicId: 'topic-id-checkpoint',
 } as const
 export type Checkpoint = keyof typeof CHECKPOINTS
 
@@ -49,6 +55,7 @@ export class LogDir {
   /** The checkpoint writes that are queued but have not started, at most one for each checkpoint file. */
   readonly #waiting = new Map<Checkpoint, Promise<void>>()
   #isReleased = false
+  readonly #intact = new Set<Checkpoint>()
   meta: MetaProperties | undefined
   /** True if the broker process that previously used this directory shut down cleanly. */
   readonly clean: boolean
@@ -174,14 +181,19 @@ export class LogDir {
     this.#stored.set(checkpoint, offsets)
     if (!this.#disk.exists(file)) return offsets
     try {
-      for (const entry of decodeOffsetCheckpoint(this.#disk.readFile(file).toString())) {
-        offsets.set(partitionDirName(entry), entry.offset)
-      }
+      const text = this.#disk.readFile(file).toString()
+      for (const entry of decodeOffsetCheckpoint(text)) offsets.set(partitionDirName(entry), entry.offset)
+      if (text !== '') this.#intact.add(checkpoint)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
       this.#logger.warn('cannot read a checkpoint file; treating it as empty', { file, reason: error.message })
     }
     return offsets
+  }
+
+  /** Returns whether `readCheckpoint` found the file present and undamaged. */
+  wasIntact(checkpoint: Checkpoint): boolean {
+    return this.#intact.has(checkpoint)
   }
 
   /**
@@ -202,7 +214,7 @@ export class LogDir {
   }
 
   async #replaceCheckpoint(checkpoint: Checkpoint, entries: readonly CheckpointEntry[]): Promise<void> {
-    const text = encodeOffsetCheckpoint(entries)
+    const text = encodeOffsetCheckpoint(withChecksum(entries))
     if (this.#written.get(checkpoint) === text || !this.isOnline) return
     const file = fileIn(this.path, CHECKPOINTS[checkpoint])
     const write = { checkpoint, offsets: offsetsOf(entries) }
@@ -221,7 +233,7 @@ export class LogDir {
    * discarded.
    */
   writeCheckpointNow(checkpoint: Checkpoint, entries: readonly CheckpointEntry[]): void {
-    const text = encodeOffsetCheckpoint(entries)
+    const text = encodeOffsetCheckpoint(withChecksum(entries))
     this.#disk.replaceFile(fileIn(this.path, CHECKPOINTS[checkpoint]), text, { sync: true })
     if (this.#inFlight?.checkpoint === checkpoint) this.#inFlight = undefined
     this.#written.set(checkpoint, text)

@@ -20,6 +20,7 @@ import type { SetAsideReason } from './set-aside.ts'
 import { loadStoredLogs } from './stored-logs.ts'
 import { TAIL_IDLE_MS } from './tail.ts'
 import { type TopicConfig, topicConfig } from './topic-config.ts'
+import { type AssignedReplica, hasDamagedId, recordedTopicIds } from './topic-ids.ts'
 
 export type { DirInfo } from './log-dirs.ts'
 
@@ -53,6 +54,7 @@ export interface LogManagerOptions {
 
 /** Error codes with which a file system refuses a name. */
 const NAME_PROBLEMS = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])
+const TOPIC_ID_CHECKPOINT_MS = 5000
 const SET_ASIDE_CHECK_MS = 5000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
 /**
@@ -99,6 +101,8 @@ export class LogManager {
   #defaults: TopicConfig | undefined
   #flushed: number | undefined
   #hasLostRecords = false
+  /** Until then topic-id-checkpoint is not rewritten, because it may have the only intact copy of an id. */
+  #areIdsRepaired = false
   readonly #removals: RemovalCheckpoints
 
   /**
@@ -131,6 +135,8 @@ export class LogManager {
     this.#retired = new RetiredLogs({
       environment: this.environment,
       tasks: this.#tasks,
+      // The copy may have been damaged since it was written, for example while the move was interrupted.
+      beforeRemoval: (replaced) => this.setAside(replaced, 'reassigned'),
       deleteDelayMs: () => options.config['log.segment.delete.delay.ms'],
       onFailure: (dir, error) => this.failDir(dir, error),
     })
@@ -468,6 +474,35 @@ export class LogManager {
   }
 
   /**
+   * Rewrites each damaged partition.metadata, whose log would otherwise be taken for a stray. Call it before the broker
+   * registers: a log that cannot be identified makes the last shutdown count as unclean.
+   */
+  repairTopicIds(assignedOf: (log: Log) => AssignedReplica | undefined): void {
+    for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => this.#repairTopicIdsIn(dir, assignedOf))
+    this.#areIdsRepaired = true
+  }
+
+  #repairTopicIdsIn(dir: LogDir, assignedOf: (log: Log) => AssignedReplica | undefined): void {
+    let recorded: ReadonlyMap<string, string> | undefined
+    for (const log of this.#everyLog()) {
+      const assigned = assignedOf(log)
+      if (assigned === undefined || assigned.topicId === log.topicId || path.dirname(log.dir) !== dir.path) continue
+      recorded ??= recordedTopicIds(dir.readCheckpoint('topicId'))
+      const id = recorded.get(partitionDirName(log))
+      if (hasDamagedId(log, id, assigned)) {
+        this.#logger.warn('partition.metadata was damaged or missing; restored the topic id', { dir: log.dir })
+        log.writeTopicId(assigned.topicId)
+      } else if (log.topicId === ZERO_UUID || id === assigned.topicId) {
+        this.#hasLostRecords = true
+      }
+    }
+  }
+
+  async #saveTopicIds(): Promise<void> {
+    if (this.#areIdsRepaired) await this.checkpoints.writeIfRoom('topicId')
+  }
+
+  /**
    * Handles each partition that has two logs at startup: keeps the log that better matches the cluster metadata, and
    * marks the other as stray. A partition can have two logs if a directory was offline while the topic was recreated,
    * or while the replica moved to another broker and back.
@@ -558,6 +593,7 @@ export class LogManager {
     )
     this.#tasks.every(config['log.flush.scheduler.interval.ms'], () => this.#flushDue())
     this.#tasks.every(SET_ASIDE_CHECK_MS, () => this.environment.setAside.expire())
+    this.#tasks.every(TOPIC_ID_CHECKPOINT_MS, () => this.#saveTopicIds())
     this.cleaner.start(this.#tasks)
     this.#tasks.every(config['producer.id.expiration.check.interval.ms'], () => this.#expireProducers())
     this.#tasks.every(TAIL_IDLE_MS / 2, () => {
@@ -606,6 +642,7 @@ export class LogManager {
     await this.checkpoints.write('recoveryPoint')
     await this.checkpoints.write('logStart')
     await this.checkpoints.write('highWatermark')
+    await this.#saveTopicIds()
     for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => dir.writeCleanShutdownMarker(brokerEpoch))
     this.#dirs.release()
   }

@@ -323,12 +323,18 @@ export class Log {
    * @throws ProtocolError INCONSISTENT_TOPIC_ID if the log already has a different topic id
    */
   assignTopicId(topicId: string): void {
-    const { topicIdFile, dir, environment } = this.#state
+    const { topicIdFile, dir } = this.#state
     const known = topicIdFile.topicId
     if (topicId === known) return
     if (known !== ZERO_UUID) {
       throw new ProtocolError(ErrorCode.INCONSISTENT_TOPIC_ID, `${dir} belongs to topic id ${known}, not ${topicId}`)
     }
+    this.writeTopicId(topicId)
+  }
+
+  /** Writes partition.metadata, whatever it holds now. */
+  writeTopicId(topicId: string): void {
+    const { topicIdFile, environment } = this.#state
     this.#state.guard(() => topicIdFile.write(topicId))
     this.#flusher.namesChanged()
     // Sync the topic id file in the background. Without that file, a restarted broker could not match the log to its

@@ -20,6 +20,8 @@ export interface RetiredLogsOptions {
   readonly tasks: PeriodicTasks
   /** Returns `log.segment.delete.delay.ms`. */
   deleteDelayMs(): number
+  /** Called for a log that a copy in another log directory has replaced. */
+  beforeRemoval(replaced: Log): void
   onFailure(dir: string, error: DiskError): void
 }
 
@@ -129,7 +131,9 @@ export class RetiredLogs {
     const slices = new Slices(environment)
     while (this.#removable.length > 0 && !tasks.isStopped) {
       const dir = this.#removable[0]!
-      this.#deleting.get(dir)?.abandon()
+      const replaced = this.#deleting.get(dir)
+      if (replaced !== undefined) this.#options.beforeRemoval(replaced)
+      replaced?.abandon()
       this.#deleting.delete(dir)
       const remove = () => environment.disk.removeTree(dir)
       if (this.#attempt(dir, remove) !== undefined) {

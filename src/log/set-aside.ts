@@ -26,7 +26,7 @@ const IS_LOSS = {
   refetched: false,
   /** The leader's log starts after them. */
   outdated: false,
-  /** The replica has moved to other brokers. */
+  /** The replica has moved to another broker or log directory. */
   reassigned: false,
 } as const
 export type SetAsideReason = keyof typeof IS_LOSS

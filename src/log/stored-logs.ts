@@ -25,7 +25,7 @@ export interface StoredLogsOptions {
    */
   optionsOf(dir: string, topic: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
   onLoaded(log: Log): void
-  /** Called if a log had records at the last clean shutdown, but its directory is missing now. */
+  /** Called if a log had records at the last clean shutdown, and may be missing now. */
   onMissing(): void
   /** Called for each leftover directory of a log that was deleted before the broker restarted. */
   onDeleted(dir: string): void
@@ -79,7 +79,8 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
 }
 
 /** Finds the partition logs in a log directory. Returns, for each log, the options needed to open it. */
-function findLogs(dir: LogDir, { environment, optionsOf, onMissing, onDeleted }: StoredLogsOptions): LogOptions[] {
+function findLogs(dir: LogDir, options: StoredLogsOptions): LogOptions[] {
+  const { environment, optionsOf, onDeleted } = options
   environment.setAside.load(dir.path)
   const recoveryPoints = dir.readCheckpoint('recoveryPoint')
   const logStarts = dir.readCheckpoint('logStart')
@@ -108,11 +109,22 @@ function findLogs(dir: LogDir, { environment, optionsOf, onMissing, onDeleted }:
       ...(highWatermarks.has(key) && { highWatermark: highWatermarks.get(key)! }),
     })
   }
+  if (dir.clean) findMissing(dir, recoveryPoints, found, options)
+  return found
+}
+
+function findMissing(
+  dir: LogDir,
+  recoveryPoints: ReadonlyMap<string, number>,
+  found: readonly LogOptions[],
+  { environment, onMissing }: StoredLogsOptions,
+): void {
+  // Without the recovery points, a log that is missing or cut short would go unnoticed.
+  if (!dir.wasIntact('recoveryPoint')) onMissing()
   const present = new Set(found.map(partitionDirName))
-  for (const [name, recoveryPoint] of dir.clean ? recoveryPoints : []) {
+  for (const [name, recoveryPoint] of recoveryPoints) {
     if (recoveryPoint === 0 || present.has(name)) continue
     environment.logger.warn('the directory of a log is missing', { dir: fileIn(dir.path, name), recoveryPoint })
     onMissing()
   }
-  return found
 }

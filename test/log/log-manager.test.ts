@@ -1,4 +1,5 @@
 import t from 'tap'
+import { decodeOffsetCheckpoint, encodeOffsetCheckpoint } from '../../protocol/checkpoint/offset-checkpoint.ts'
 import { defaultsOf } from '../../src/base/config.ts'
 import { DiskError } from '../../src/base/disk.ts'
 import { silentLogger } from '../../src/base/logger.ts'
@@ -36,6 +37,11 @@ class World {
       .list(dir)
       .map(({ name }) => name)
       .sort()
+  }
+
+  /** Returns the text of an offset checkpoint without its checksum. */
+  checkpoint(file: string): string {
+    return encodeOffsetCheckpoint(decodeOffsetCheckpoint(this.text(file)))
   }
 
   text(file: string): string {
@@ -141,9 +147,9 @@ t.test(
     log.advanceLogStart(2)
     create(manager, 'u', 4)
     await manager.shutdown(42n)
-    t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n2\nt 0 3\nu 4 0\n')
-    t.equal(w.text('/a/log-start-offset-checkpoint'), '0\n1\nt 0 2\n')
-    t.equal(w.text('/a/replication-offset-checkpoint'), '0\n2\nt 0 3\nu 4 0\n')
+    t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n2\nt 0 3\nu 4 0\n')
+    t.equal(w.checkpoint('/a/log-start-offset-checkpoint'), '0\n1\nt 0 2\n')
+    t.equal(w.checkpoint('/a/replication-offset-checkpoint'), '0\n2\nt 0 3\nu 4 0\n')
     t.equal(w.text('/a/.kafka_cleanshutdown'), '{"version":0,"brokerEpoch":42}')
     t.notOk(w.names('/a').includes('.lock'))
 
@@ -212,10 +218,10 @@ t.test(
     await log.flush()
     w.time.advance(60_000)
     await w.time.settle()
-    t.equal(w.text('/a/replication-offset-checkpoint'), '0\n1\nt 0 5\n')
+    t.equal(w.checkpoint('/a/replication-offset-checkpoint'), '0\n1\nt 0 5\n')
     // The recovery point is 4, although the log ends at 5. The active segment's indexes are not flushed yet, so the
     // recovery point is kept lower to force recovery of that segment after a crash.
-    t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
+    t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
     w.disk.crash('written')
     const again = await w.open()
     t.match(again.get('t', 0), { logEndOffset: 5, highWatermark: 5, recoveryPoint: 4 })
@@ -230,10 +236,10 @@ t.test('a recovery point lowered by truncation is checkpointed at once', async (
   for (let i = 0; i < 5; i++) append(log)
   await log.flush()
   await manager.checkpoints.write('recoveryPoint')
-  t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
+  t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
   log.truncateTo(2)
   await w.time.settle()
-  t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 1\n')
+  t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 1\n')
 })
 
 t.test(
@@ -300,7 +306,7 @@ t.test(
       const recovered = await w.open({ system: { ...w.options().system, disk } })
       t.equal(recovered.get('t', 0)?.compactedTo, 0)
     }
-    t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 0\n')
+    t.equal(w.checkpoint('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 0\n')
   },
 )
 
@@ -613,7 +619,7 @@ t.test('a log can be moved to another directory', { skip: withoutUnixPaths }, as
   )
   for (const part of log.batches()) future.appendAsFollower(part, { leaderEpoch: 0 })
   await manager.shutdown()
-  t.match(w.text('/b/recovery-point-offset-checkpoint'), 't 0 5')
+  t.match(w.checkpoint('/b/recovery-point-offset-checkpoint'), 't 0 5')
 
   const next = await w.open({ dirs })
   t.match(next.future('t', 0), { logEndOffset: 5, recoveryPoint: 5, topicId: TOPIC_ID })

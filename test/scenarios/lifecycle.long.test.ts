@@ -163,3 +163,24 @@ t.test('a rolling restart neither loses nor duplicates records of idempotent pro
   t.same(unclean, [])
   workload.close()
 })
+
+for (const advertised of ['copy', 'n1']) {
+  t.test(
+    `a copy of a paused broker that advertises ${advertised} waits for the session, and a replaced broker stops`,
+    async (t) => {
+      const nodeConfig: Record<string, string> = {}
+      const c = await scenario(t, { controllers: 1, isChecked: false, nodeConfig: () => nodeConfig })
+      const { epoch } = c.image.cluster.brokers.get(1)!
+      nodeConfig['advertised.listeners'] = `PLAINTEXT://${advertised}:9092`
+      const copy = c.addNode(1, { host: 'copy' })
+      copy.disk = c.node(1).disk.copy()
+      c.node(1).pause()
+      copy.boot()
+      await c.run(5000)
+      t.match(c.image.cluster.brokers.get(1), { epoch, fenced: false })
+      await c.until(() => copy.state === 'up', 'the copy has registered')
+      c.node(1).resume()
+      await t.rejects(c.run(5000), new RegExp(`another process, at ${advertised}:9092, has registered as broker 1`))
+    },
+  )
+}

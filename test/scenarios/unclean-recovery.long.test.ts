@@ -173,3 +173,17 @@ t.test('a replica that is reassigned away keeps its records for a while, and a d
   await c.metadataApplied()
   t.strictSame(setAside(c, 1), [])
 })
+
+t.test('a cleanly stopped last leader with a wrong topic id and log start keeps all records', async (t) => {
+  const c = await filled(t)
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 1 }] }]
+  await c.ask(1, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 10_000 })
+  for (const id of [3, 2, 1]) await c.stop(id)
+  const { disk } = c.node(1)
+  const change = (file: string, from: string, to: string) =>
+    disk.replaceFile(file, `${disk.readFile(file)}`.replace(from, to))
+  change('/data/log-start-offset-checkpoint', 't 0 1', 't 0 9')
+  change('/data/t-0/partition.metadata', c.topic().id, `00${c.topic().id.slice(2)}`)
+  await bootAndRead(c)
+  for (const id of BROKERS) t.strictSame(valuesOf((await c.fetch(id, 1)).records), ['b', 'c'])
+})

@@ -6,6 +6,7 @@ import { createSystem } from '../../base/system/create-system.ts'
 import { createLogger } from '../../base/system/logger.ts'
 import { ignoreWriteErrors } from '../../base/system/output.ts'
 import { formatShifted } from '../../net/listener.ts'
+import { BrokerReplacedError } from '../../node/broker/replaced-error.ts'
 import { resolveConfig } from '../../node/config/config.ts'
 import { DEFAULT_PORT, type NodeSetup, type StartOptions, setUp, setUpCluster } from '../../node/config/options.ts'
 import { movedAdminListeners } from '../../node/metrics/admin-server.ts'
@@ -96,7 +97,8 @@ export async function runNode(
     if (error instanceof DiskError && error.code === 'ELOCKED') logger.error(`the broker stops: ${error.message}`)
     else if (error instanceof DiskError)
       logger.error('the broker stops: its disk has failed', { reason: error.message })
-    else if (error instanceof QuorumError) logger.error(`the broker stops: ${error.message}`)
+    else if (error instanceof QuorumError || error instanceof BrokerReplacedError)
+      logger.error(`the broker stops: ${error.message}`)
     else logger.error('the broker stops: unexpected error', { error: error.stack ?? error.message })
     process.exit(1)
   }

@@ -63,7 +63,7 @@ export interface LifecycleOptions {
   /** Ids of all log directories (KIP-858). */
   readonly logDirs: readonly string[]
   /** The broker epoch from this broker's previous run, or -1 if that run did not end in a clean shutdown (KIP-966). */
-  readonly previousBrokerEpoch: bigint
+  previousBrokerEpoch(): bigint
   /** Returns the offset of the last metadata record that the broker has applied. */
   metadataOffset(): number
   /** Returns the ids of the log directories that have failed since the broker started. */
@@ -246,7 +246,7 @@ export class BrokerLifecycle {
       rack,
       isMigratingZkBroker: false,
       logDirs: [...logDirs],
-      previousBrokerEpoch,
+      previousBrokerEpoch: previousBrokerEpoch(),
     }
   }
 

@@ -13,6 +13,8 @@ import { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import { TransactionCoordinator } from '../../coordinator/transaction/transaction-coordinator.ts'
 import type { Log } from '../../log/log.ts'
 import { type TopicConfig, topicConfig } from '../../log/topic-config.ts'
+import type { AssignedReplica } from '../../log/topic-ids.ts'
+import type { MetadataDelta } from '../../metadata/delta.ts'
 import { DIRECTORY } from '../../metadata/directory-id.ts'
 import { FEATURE, SUPPORTED_FEATURES } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
@@ -39,6 +41,7 @@ import { CoordinatorElections } from './coordinator-elections.ts'
 import { coordinatorLog } from './coordinator-log.ts'
 import { DirectoryAssignments } from './directory-assignments.ts'
 import { awaitsElection, logEndsOf } from './log-ends.ts'
+import { BrokerReplacedError } from './replaced-error.ts'
 import { SharePart } from './share/share-part.ts'
 import { topicDirectory } from './topic-directory.ts'
 import { TransactionCoordinators } from './transaction-coordinators.ts'
@@ -156,6 +159,7 @@ export class BrokerPart {
     // Catch up on the metadata before hosting any partition. Stale metadata could show this broker as the leader of
     // partitions that now have another leader.
     await Promise.all([server.open(), caughtUp])
+    logs.repairTopicIds((log) => this.#assignedByName(log))
     await lifecycle.register(server.listeners)
     logs.resolveDuplicates((log, dirId) =>
       this.#placed(log) === undefined ? 0 : this.#isAssignedDirectory(log, dirId) ? 2 : 1,
@@ -163,7 +167,7 @@ export class BrokerPart {
     logs.retainOnly((log) => this.#placed(log) !== undefined)
     await logs.promoteFutures((log, dirId) => this.#isAssignedDirectory(log, dirId))
     this.#isHosting = true
-    loader.subscribe((delta, image) => publisher.publish(delta, image))
+    loader.subscribe((delta, image) => this.#publish(delta, image))
     await publisher.settled()
     await lifecycle.unfence()
     await this.#awaitReplicasOf(setup.topics)
@@ -171,6 +175,13 @@ export class BrokerPart {
     await this.settled()
     await beforeServing()
     server.serve()
+  }
+
+  /** Applies metadata, unless another process has taken this broker's id: its partitions are not ours to lead. */
+  #publish(delta: MetadataDelta, image: MetadataImage): void {
+    const registered = image.cluster.brokers.get(this.nodeId)
+    if (registered === undefined || registered.epoch <= this.lifecycle.epoch) this.publisher.publish(delta, image)
+    else if (delta.cluster.brokers.has(this.nodeId)) this.#resources.onFatal(new BrokerReplacedError(registered))
   }
 
   /**
@@ -318,6 +329,12 @@ export class BrokerPart {
     const known = quorum.loader.image.topics.byName.get(topic)
     const image = known?.id === topicId ? known.partitions.get(partition) : undefined
     return image?.replicas.includes(live.values['node.id']) ? image : undefined
+  }
+
+  #assignedByName({ topic, partition }: Log): AssignedReplica | undefined {
+    const known = this.#resources.quorum.loader.image.topics.byName.get(topic)
+    const replicas = known?.partitions.get(partition)?.replicas
+    return replicas?.includes(this.nodeId) ? { topicId: known!.id, isOnlyReplica: replicas.length === 1 } : undefined
   }
 
   /** Returns whether, according to the cluster metadata, this partition log belongs in the log directory `dirId`. */
@@ -478,7 +495,7 @@ export class BrokerPart {
       features: setup.features ?? SUPPORTED_FEATURES,
       rack: live.values['broker.rack'],
       logDirs: logs.dirs.flatMap(({ id }) => id ?? []),
-      previousBrokerEpoch: logs.lastBrokerEpoch ?? -1n,
+      previousBrokerEpoch: () => logs.lastBrokerEpoch ?? -1n,
       metadataOffset: () => this.#metadataOffset,
       logEnds: () => logEndsOf(this.replicas.partitions()),
       cordonedLogDirs: () => logs.cordonedDirs,

@@ -110,11 +110,11 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   }
 
   truncateTo(offset: Offset): void {
-    this.log.truncateTo(offset)
+    this.log.truncateTo(offset, 'refetched')
   }
 
   restartAt(offset: Offset): void {
-    this.log.truncateFullyAndStartAt(offset)
+    this.log.truncateFullyAndStartAt(offset, 'outdated')
   }
 
   /**
@@ -175,7 +175,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
 
   #truncateToMatch(): FetchState<FutureReplica> {
     if (this.#truncatedTo <= this.log.logEndOffset) {
-      this.log.truncateTo(this.#truncatedTo)
+      this.log.truncateTo(this.#truncatedTo, 'refetched')
       this.#state = undefined
     }
     this.#truncatedTo = Number.POSITIVE_INFINITY

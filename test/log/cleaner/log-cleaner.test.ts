@@ -63,7 +63,10 @@ t.test('logs are compacted when their dirty ratio is high enough, the dirtiest l
   await w.time.run(1)
   t.same([a.compactedTo, b.compactedTo, c.compactedTo], [8, 8, undefined])
   t.ok(a.sizeBytes < c.sizeBytes / 2)
-  t.match(w.disk.readFile('/data/cleaner-offset-checkpoint').toString(), /^0\n2\na 0 8\nb 0 8\n$/)
+  t.match(
+    w.disk.readFile('/data/cleaner-offset-checkpoint').toString(),
+    /^0\n3\na 0 8\nb 0 8\n#crc32c=[0-9a-f]{8} 0 0\n$/,
+  )
   w.fill(a, 'x')
   w.fill(b, 'xyxyxyxy')
   await w.time.run(BACKOFF_MS)

@@ -50,7 +50,7 @@ function createLifecycle({ answerMs = 0 } = {}) {
     features: SUPPORTED_FEATURES,
     rack: null,
     logDirs: [directoryOf(SELF)],
-    previousBrokerEpoch: -1n,
+    previousBrokerEpoch: () => -1n,
     metadataOffset: () => 0,
     logEnds: () => [],
     offlineLogDirs: () => [],

@@ -1,0 +1,81 @@
+import t from 'tap'
+import { defaultsOf } from '../../src/base/config.ts'
+import { silentLogger } from '../../src/base/logger.ts'
+import { logConfig } from '../../src/log/log-config.ts'
+import { LogManager } from '../../src/log/log-manager.ts'
+import { ManualTime } from '../../src/testing/manual-time.ts'
+import { MemoryDisk } from '../../src/testing/memory-disk.ts'
+import { SeededRandom } from '../../src/testing/seeded-random.ts'
+import { batch, configWith, NOW_MS, TOPIC_ID } from './world.ts'
+
+const OTHER_ID = 'UUUUUUUUUUUUUUUUUUUUUQ'
+const ID_FILE = '/a/t-0/partition.metadata'
+
+async function start(disk: MemoryDisk, assigned = { topicId: TOPIC_ID, isOnlyReplica: false }) {
+  const time = new ManualTime(NOW_MS)
+  const system = { clock: time, timers: time, random: new SeededRandom(1), disk }
+  const manager = await LogManager.start({ system, dirs: ['/a'], config: defaultsOf(logConfig), logger: silentLogger })
+  manager.repairTopicIds(() => assigned)
+  return manager
+}
+
+/** Returns the disk of a broker that stopped cleanly in epoch 7, with the offsets 2 to 5, of which 2 and 3 are committed. */
+async function stopped(...lostFiles: string[]): Promise<MemoryDisk> {
+  const disk = new MemoryDisk()
+  const manager = await start(disk)
+  const log = manager.getOrCreate('t', 0, TOPIC_ID, configWith())
+  log.appendAsLeader(batch({ count: 6 }), { leaderEpoch: 0, origin: 'client', nowMs: NOW_MS })
+  log.highWatermark = 4
+  log.advanceLogStart(2)
+  await manager.shutdown(7n)
+  for (const file of lostFiles) disk.remove(file)
+  return disk
+}
+
+function* damaged(bytes: Buffer): Generator<Buffer> {
+  yield* [Buffer.alloc(0), Buffer.alloc(bytes.length), bytes.subarray(0, bytes.length >> 1)]
+  // The lowest bit turns a digit into another digit.
+  for (let at = 0; at < bytes.length; at++) yield Buffer.from(bytes.with(at, bytes[at]! ^ 1))
+}
+
+for (const name of [
+  'log-start-offset-checkpoint',
+  'replication-offset-checkpoint',
+  'recovery-point-offset-checkpoint',
+  'topic-id-checkpoint',
+  '.kafka_cleanshutdown',
+  't-0/partition.metadata',
+]) {
+  t.test(`damage to ${name} neither hides nor commits a record`, async (t) => {
+    const intact = await stopped()
+    const harmful: string[] = []
+    for (const bytes of damaged(intact.readFile(`/a/${name}`))) {
+      const disk = intact.copy()
+      disk.replaceFile(`/a/${name}`, bytes)
+      const { logStartOffset, logEndOffset, highWatermark, topicId } = (await start(disk)).get('t', 0)!
+      if (logStartOffset > 2 || logEndOffset !== 6 || highWatermark > 4 || topicId !== TOPIC_ID)
+        harmful.push(`${bytes}`)
+    }
+    t.strictSame(harmful, [])
+  })
+}
+
+t.test('a shutdown does not count as clean if a loss of records could go unnoticed', async (t) => {
+  const epochWithout = async (...files: string[]) => (await start(await stopped(...files))).lastBrokerEpoch
+  t.equal(await epochWithout(ID_FILE), 7n)
+  t.equal(await epochWithout(ID_FILE, '/a/topic-id-checkpoint'), undefined)
+  t.equal(await epochWithout('/a/recovery-point-offset-checkpoint'), undefined)
+})
+
+t.test('the log of a deleted topic does not get the id of a new topic with its name', async (t) => {
+  for (const lost of [[], [ID_FILE]]) {
+    const manager = await start(await stopped(...lost), { topicId: OTHER_ID, isOnlyReplica: true })
+    t.not(manager.get('t', 0)!.topicId, OTHER_ID)
+  }
+})
+
+t.test('the only replica keeps its log even if both copies of the topic id are lost', async (t) => {
+  const disk = await stopped(ID_FILE, '/a/topic-id-checkpoint')
+  await start(disk, { topicId: TOPIC_ID, isOnlyReplica: true })
+  t.match(disk.readFile(ID_FILE).toString(), TOPIC_ID)
+})
