@@ -43,6 +43,8 @@ export interface CutFile {
   readonly file: string
   /** Names the file that is set aside. It must not exceed the offset of the first batch. */
   readonly baseOffset: number
+  /** The name for a file that is not a segment. */
+  readonly name?: string
   /** The byte range to copy. Without it, the whole file is moved out of the log, and must be closed. */
   readonly copy?: { readonly from: number; readonly to: number }
 }
@@ -139,8 +141,8 @@ export class SetAside {
     disk.makeDir(dir)
     disk.syncDir(path.dirname(root))
     disk.syncDir(root)
-    for (const { file, baseOffset, copy } of files) {
-      const target = segmentFile(dir, baseOffset, LOG_SUFFIX)
+    for (const { file, baseOffset, name, copy } of files) {
+      const target = name ? fileIn(dir, name) : segmentFile(dir, baseOffset, LOG_SUFFIX)
       if (!disk.exists(file)) continue
       if (copy === undefined) disk.rename(file, target)
       else copyRange(disk, file, target, copy)

@@ -9,7 +9,7 @@ import { freshFeatureRecords } from '../controller/features.ts'
 import { LogManager } from '../log/log-manager.ts'
 import { NetServer, type OpenListener } from '../net/server.ts'
 import { ensureDirSupported } from '../quorum/directory-check.ts'
-import { MetadataQuorum } from '../quorum/metadata-quorum.ts'
+import { ABSTENTION_REMEDY, MetadataQuorum } from '../quorum/metadata-quorum.ts'
 import { ANONYMOUS } from '../security/principal.ts'
 import type { SaslServer } from '../security/sasl-server.ts'
 import type { TopicToCreate } from './config/config-sources.ts'
@@ -38,9 +38,6 @@ import type { NodeTls } from './tls.ts'
 const DISKS_FAILED_MS = 1000
 /** A node that has not caught up with the quorum logs a warning at this interval. */
 const STILL_WAITING_MS = 5000
-const NEW_VOTER =
-  'the metadata directory of this voter was empty, so until it has caught up it votes for no controller with records, ' +
-  'not even for itself: start the other controllers; if their data is lost, start this node again to have its vote counted'
 
 /**
  * One node, which is a broker, a controller, or both, depending on `process.roles`. `start` performs these steps:
@@ -285,7 +282,7 @@ export class Node {
         epoch,
         voters: values['controller.quorum.voters'].join(),
         bootstrapServers: values['controller.quorum.bootstrap.servers'].join(),
-        ...(quorum.withholdsVote ? { remedy: NEW_VOTER } : {}),
+        ...(quorum.mayHaveForgotten ? { reason: quorum.mayHaveForgotten, remedy: ABSTENTION_REMEDY } : {}),
       })
       waiting = this.#system.timers.after(STILL_WAITING_MS, warn)
     }

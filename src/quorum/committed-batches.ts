@@ -1,7 +1,8 @@
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
+import { assert } from '../base/assert.ts'
 import type { Offset } from '../base/brand.ts'
 import { MetadataLoader } from '../metadata/loader.ts'
-import type { SnapshotId } from '../raft/types.ts'
+import type { CommittedBatch, SnapshotId } from '../raft/types.ts'
 import type { MetadataBatch } from './batches.ts'
 import type { MetadataLog } from './metadata-log.ts'
 
@@ -22,6 +23,7 @@ export class CommittedBatches {
   #own: DataBatch[] = []
   #nextOffset: Offset = 0
   #lastTimestamp = 0
+  #last: CommittedBatch | undefined
   #bytes = 0
   #isStarted = false
 
@@ -37,6 +39,11 @@ export class CommittedBatches {
   /** The timestamp of the most recently delivered batch of metadata records, in ms. */
   get lastTimestamp(): number {
     return this.#lastTimestamp
+  }
+
+  /** The batch that was delivered last, unless a snapshot was loaded since. */
+  get last(): CommittedBatch | undefined {
+    return this.#last
   }
 
   /** The total size of the batches delivered so far. The total never decreases. */
@@ -69,9 +76,8 @@ export class CommittedBatches {
   /** Replaces the metadata image with a snapshot, which contains all records below the snapshot's end offset. */
   reload(id: SnapshotId): void {
     this.#isStarted = true
-    const records: MetadataRecord[] = []
-    for (const batch of this.#log.snapshots.batches(id)) if (!batch.control) records.push(...batch.records)
-    this.loader.load(records, id.offset - 1, id.epoch)
+    this.loader.load(this.#log.snapshots.records(id), id.offset - 1, id.epoch)
+    this.#last = undefined
     this.#nextOffset = id.offset
     this.#lastTimestamp = this.#log.snapshots.timestampOf(id)
   }
@@ -110,7 +116,9 @@ export class CommittedBatches {
   }
 
   #pass(batch: MetadataBatch): void {
+    assert(batch.baseOffset <= this.#nextOffset, () => `the metadata at offset ${this.#nextOffset} was skipped`)
     this.#nextOffset = batch.lastOffset + 1
+    this.#last = { epoch: batch.epoch, endOffset: this.#nextOffset, timestamp: batch.timestamp }
     this.#bytes += batch.sizeInBytes
     if (batch.control) return
     this.#lastTimestamp = batch.timestamp

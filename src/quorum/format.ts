@@ -5,8 +5,10 @@ import { isReservedDirectory } from '../metadata/directory-id.ts'
 import type { Voter, VoterSet } from '../raft/types.ts'
 import { KRAFT_VERSIONS } from '../raft/voters.ts'
 import { decodeBatches } from './batches.ts'
+import { isDamage } from './damage/metadata-damage.ts'
 import { metadataLogDir } from './metadata-log.ts'
-import { encodeSnapshot, snapshotName } from './snapshot.ts'
+import { QuorumError } from './quorum-error.ts'
+import { encodeSnapshot, recordsOf, snapshotName } from './snapshot.ts'
 
 /**
  * The epoch of the snapshot files that `kafka-storage format` writes, such as bootstrap.checkpoint. These files are
@@ -65,13 +67,20 @@ export function formatVoters(
  * epoch 0 (KIP-1170). The result is empty if neither file has records, for example after a crash during formatting.
  *
  * @throws DecodeError if a record cannot be decoded
- * @throws ProtocolError if a batch is damaged
+ * @throws QuorumError if a file is damaged
  */
-export function readBootstrap(disk: Disk, dir: string): MetadataRecord[] {
+export function readBootstrap(disk: Disk, dir: string, { skipDamaged = false } = {}): MetadataRecord[] {
   for (const file of [bootstrapFile(dir), formatCheckpoint(dir)]) {
     if (!disk.exists(file)) continue
-    const records = [...decodeBatches(disk.readFile(file))].flatMap((batch) => (batch.control ? [] : batch.records))
-    if (records.length > 0) return records
+    try {
+      const records = recordsOf(decodeBatches(disk.readFile(file)))
+      if (records.length > 0) return records
+    } catch (cause) {
+      if (!isDamage(cause)) throw cause
+      if (skipDamaged) continue
+      const remedy = 'remove it if this controller joins an existing cluster, or else format the directory again'
+      throw new QuorumError(`${file} is damaged (${cause.message}): ${remedy}`, { cause })
+    }
   }
   return []
 }

@@ -1,5 +1,7 @@
 import type { ControlRecord } from '../../protocol/control/index.ts'
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
+import { batches } from '../../protocol/records/batch.ts'
 import { assert } from '../base/assert.ts'
 import type { Offset } from '../base/brand.ts'
 import { defaultsOf } from '../base/config.ts'
@@ -8,28 +10,25 @@ import type { LogEnvironment } from '../log/environment.ts'
 import { Log } from '../log/log.ts'
 import { topicConfig } from '../log/topic-config.ts'
 import { METADATA_TOPIC } from '../metadata/topic-names.ts'
-import type { EpochEnd, LogRead, LogView, SnapshotId } from '../raft/types.ts'
+import { METADATA_TOPIC_ID } from '../raft/partition.ts'
+import type { CommittedBatch, EpochEnd, LogRead, LogView, SnapshotId } from '../raft/types.ts'
 import { decodeBatches, decodeControls, encodeControls, encodeRecords, type MetadataBatch } from './batches.ts'
 import type { QuorumConfig } from './config.ts'
+import { contradiction } from './damage/foreign-snapshot.ts'
+import { DamagedMetadataError, DamageReport, isDamage, mayFollow } from './damage/metadata-damage.ts'
+import { ProgressStore } from './damage/progress-store.ts'
+import { type RepairOptions, repairAtStart } from './damage/start-repair.ts'
+import { LostHistoryError } from './quorum-error.ts'
 import { SnapshotStore } from './snapshot-store.ts'
 import { ensureSupported } from './supported-levels.ts'
 import { VoterHistory } from './voter-history.ts'
-
-/** Topic id of the metadata log in every cluster (KIP-516). */
-const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 
 const MAX_BATCH_BYTES = 8 * 1024 * 1024
 
 /** Returns the directory of the metadata log, below metadata.log.dir. */
 export const metadataLogDir = (dir: string): string => fileIn(dir, `${METADATA_TOPIC}-0`)
 
-/** Thrown if the metadata log starts after offset 0 and no snapshot contains the earlier records. */
-export class MissingSnapshotError extends Error {
-  override name = 'MissingSnapshotError'
-}
-
-interface MetadataLogOptions {
-  readonly environment: LogEnvironment
+interface MetadataLogOptions extends RepairOptions {
   /** The value of the setting `metadata.log.dir`. The metadata log is stored in a subdirectory of this directory. */
   readonly dir: string
   readonly config: Pick<QuorumConfig, 'metadata.log.segment.bytes' | 'metadata.log.segment.ms'>
@@ -43,26 +42,29 @@ interface MetadataLogOptions {
 export class MetadataLog implements LogView {
   readonly log: Log
   readonly snapshots: SnapshotStore
+  readonly progress: ProgressStore
+  readonly damage: DamageReport
   #truncations = 0
   readonly #voters = new VoterHistory()
   readonly #environment: LogEnvironment
 
   /**
-   * Opens the metadata log and its snapshots, and checks the latest snapshot for damage.
+   * Opens the metadata log and its snapshots, after it has verified them and set aside what is damaged.
    *
-   * @throws MissingSnapshotError if no snapshot covers the records before the log's start
-   * @throws QuorumError if the latest snapshot is damaged
+   * @throws QuorumError if records are lost that no other node can have
    * @throws DecodeError if a record cannot be decoded
    * @throws ProtocolError CORRUPT_MESSAGE if a batch is damaged
    * @throws DiskError if a disk operation fails
    */
-  constructor({ environment, dir, config }: MetadataLogOptions) {
+  constructor(options: MetadataLogOptions) {
+    const { environment, dir, config } = options
     this.#environment = environment
+    this.progress = new ProgressStore(environment, metadataLogDir(dir))
+    this.damage = new DamageReport(environment.logger)
+    repairAtStart(metadataLogDir(dir), options, this)
     this.log = openLog(environment, metadataLogDir(dir), config)
     try {
       this.snapshots = new SnapshotStore(environment, this.log.dir)
-      const { latest } = this.snapshots
-      if (latest) this.snapshots.ensureWhole(latest)
       this.#reconcile()
       this.#loadVoters()
     } catch (error) {
@@ -71,29 +73,11 @@ export class MetadataLog implements LogView {
     }
   }
 
-  /**
-   * Repairs two kinds of crash damage at startup:
-   * - A gap in the offsets, left by a power failure. The log is truncated at the gap. That is safe, because the later
-   *   records were never synced and so never counted towards a commit.
-   * - A log that ends before the latest snapshot, because installing the snapshot was interrupted. The log is emptied
-   *   and restarts at the snapshot's end.
-   */
+  /** Lets a log that has no records after the latest snapshot begin at the end of that snapshot. */
   #reconcile(): void {
-    const { latest } = this.snapshots
-    const hole = this.log.holes.find(({ to }) => to > (latest?.offset ?? 0))
-    if (hole !== undefined) this.log.truncateTo(hole.from)
-    if (latest && (latest.offset > this.log.logEndOffset || latest.epoch > this.log.latestEpoch)) {
-      this.log.truncateFullyAndStartAt(latest.offset)
-    } else if (latest && this.log.holeOffset !== undefined) {
-      // Some records are missing from the log, but the latest snapshot covers them. Move the start of the log to the
-      // end of that snapshot.
-      this.startAt(latest.offset)
-    }
-    if (this.startOffset > (latest?.offset ?? 0)) {
-      throw new MissingSnapshotError(
-        `starts at offset ${this.startOffset}, and the snapshot of the records below is missing`,
-      )
-    }
+    const offset = this.snapshots.latest?.offset ?? 0
+    if (offset > this.endOffset) this.log.truncateFullyAndStartAt(offset)
+    assert(this.startOffset <= offset && this.log.holeOffset === undefined, `${this.dir} has a gap after its repair`)
     this.snapshots.removeBelow(this.startOffset)
   }
 
@@ -129,8 +113,47 @@ export class MetadataLog implements LogView {
   }
 
   get lastEpoch(): number {
-    const epoch = this.endOffset > this.startOffset ? this.log.epochOf(this.endOffset - 1) : -1
-    return epoch >= 0 ? epoch : (this.snapshots.latest?.epoch ?? 0)
+    return this.#endAt(this.endOffset).epoch
+  }
+
+  /** Returns how the log would end if it were truncated to `endOffset`. */
+  #endAt(endOffset: Offset): EpochEnd {
+    const epoch = endOffset > this.startOffset ? this.log.epochOf(endOffset - 1) : -1
+    return { epoch: epoch >= 0 ? epoch : (this.snapshots.latest?.epoch ?? 0), endOffset }
+  }
+
+  get lastCommitted(): CommittedBatch | undefined {
+    return this.progress.current.committed
+  }
+
+  get committedEnd(): EpochEnd | undefined {
+    const { lastCommitted: last, latestSnapshot: snapshot } = this
+    const isInLog = last !== undefined && last.endOffset > (snapshot?.offset ?? 0) && last.endOffset <= this.endOffset
+    if (isInLog && this.#endAt(last.endOffset).epoch === last.epoch) return last
+    return snapshot && { epoch: snapshot.epoch, endOffset: snapshot.offset }
+  }
+
+  /** Syncs the log, and notes how far, so that a later start can tell lost records from a torn write. */
+  async flush(): Promise<void> {
+    await this.log.flush()
+    this.#noteSynced()
+  }
+
+  async close(): Promise<void> {
+    await this.log.close()
+    if (this.log.failure !== undefined) return
+    this.#noteSynced()
+    await this.progress.sync()
+  }
+
+  #noteSynced(): void {
+    if (this.syncedOffset > this.progress.current.synced.endOffset && this.syncedOffset >= this.startOffset)
+      this.progress.note({ synced: this.#endAt(this.syncedOffset) })
+  }
+
+  /** Announces that the records from `offset` on are removed on purpose. */
+  #disown(offset: Offset): void {
+    if (offset < this.progress.current.synced.endOffset) this.progress.save({ synced: this.#endAt(offset) })
   }
 
   endOfEpoch(epoch: number): EpochEnd {
@@ -193,10 +216,21 @@ export class MetadataLog implements LogView {
   /**
    * Appends batches that were fetched from the leader, without changing them. Batches with an epoch above `leaderEpoch`
    * are skipped, and so are incomplete batches.
+   *
+   * @throws ProtocolError CORRUPT_MESSAGE if a batch is damaged, or does not continue the log
    */
   appendFromLeader(records: Buffer, leaderEpoch: number): void {
     ensureSupported(records)
     const from = this.endOffset
+    let end = this.#endAt(from)
+    for (const batch of batches(records)) {
+      const { baseOffset, nextOffset, partitionLeaderEpoch: epoch } = batch
+      if (baseOffset !== end.endOffset || !mayFollow(end.epoch, epoch, batch.isControl)) {
+        const reason = `offset ${baseOffset} of epoch ${epoch} cannot follow offset ${end.endOffset - 1} of epoch ${end.epoch}`
+        throw new ProtocolError(ErrorCode.CORRUPT_MESSAGE, reason)
+      }
+      end = { epoch, endOffset: nextOffset }
+    }
     this.log.appendAsFollower(records, { leaderEpoch })
     this.log.write()
     for (const batch of decodeControls(records)) {
@@ -206,15 +240,27 @@ export class MetadataLog implements LogView {
   }
 
   truncateTo(offset: Offset): void {
+    assert(offset >= (this.committedEnd?.endOffset ?? 0), `a truncation to ${offset} would remove committed metadata`)
     this.#truncations++
-    this.log.truncateTo(offset)
+    this.#disown(offset)
+    this.log.truncateTo(offset, 'unconfirmed')
     this.#voters.truncateTo(offset)
   }
 
-  /** Empties the log and restarts it at the end offset of a downloaded snapshot. Older snapshots are removed. */
-  resetTo(id: SnapshotId): void {
+  /**
+   * Puts a downloaded snapshot in place, and restarts the log at its end offset. Older snapshots are removed.
+   *
+   * @throws ProtocolError CORRUPT_MESSAGE if the snapshot is damaged
+   * @throws LostHistoryError if the snapshot cannot stem from this node's committed records
+   */
+  install(id: SnapshotId): void {
+    this.snapshots.take({ step: 'install', id }, (records) => {
+      const evidence = contradiction(this, records)
+      if (evidence !== undefined) throw new LostHistoryError(this.dir, evidence)
+      this.#disown(this.committedEnd?.endOffset ?? 0)
+    })
     this.#truncations++
-    this.log.truncateFullyAndStartAt(id.offset)
+    this.log.truncateFullyAndStartAt(id.offset, 'outdated')
     this.#voters.restart(this.snapshots.controls(id), id.offset)
     this.snapshots.removeBelow(id.offset)
   }
@@ -222,16 +268,55 @@ export class MetadataLog implements LogView {
   /**
    * Reads the records for a Fetch response. Returns an empty list if the log was truncated during the read, because the
    * records that were read could then come from another leader.
+   *
+   * @throws DamagedMetadataError
    */
   async read({ offset, maxBytes }: LogRead): Promise<Buffer[]> {
     const truncations = this.#truncations
-    const { records } = await this.log.read({ offset, maxBytes, upTo: this.endOffset, minOneBatch: true })
-    return truncations === this.#truncations ? records : []
+    const isOutdated = () => truncations !== this.#truncations || offset < this.startOffset
+    try {
+      const { records } = await this.log.read({ offset, maxBytes, upTo: this.endOffset, minOneBatch: true })
+      return isOutdated() ? [] : [...this.#verified(records, offset, offset + 1)]
+    } catch (error) {
+      if (isOutdated()) return []
+      throw this.#asDamage(error, offset)
+    }
   }
 
-  /** Returns the decoded batches from the one at `offset` on. Reads the disk synchronously. */
+  /**
+   * Returns the decoded batches from the one at `offset` on. Reads the disk synchronously.
+   *
+   * @throws DamagedMetadataError
+   */
   *batches(offset: Offset): Generator<MetadataBatch, void, undefined> {
-    for (const bytes of this.log.batches(offset)) yield* decodeBatches(bytes)
+    for (const bytes of this.#verified(this.log.batches(offset), offset, this.endOffset)) yield* decodeBatches(bytes)
+  }
+
+  /** Passes on bytes of the log that have the offsets from `offset` up to at least `upTo`. */
+  *#verified(parts: Iterable<Buffer>, offset: Offset, upTo: Offset): Generator<Buffer, void, undefined> {
+    let next = offset
+    try {
+      for (const bytes of parts) {
+        // The checksum covers neither the offset nor the epoch of a batch.
+        for (const batch of batches(bytes)) {
+          const isNext =
+            next === offset ? batch.baseOffset <= next && next < batch.nextOffset : batch.baseOffset === next
+          if (!isNext || batch.partitionLeaderEpoch !== this.log.epochOf(next) || !batch.verifyCrc())
+            throw new ProtocolError(ErrorCode.CORRUPT_MESSAGE, 'a batch has a wrong offset, epoch or checksum')
+          next = batch.nextOffset
+        }
+        yield bytes
+      }
+      if (next < upTo) throw new ProtocolError(ErrorCode.CORRUPT_MESSAGE, 'a batch is missing')
+    } catch (error) {
+      throw this.#asDamage(error, next)
+    }
+  }
+
+  #asDamage(error: unknown, start: Offset): unknown {
+    if (!isDamage(error)) return error
+    const file = this.log.segments.findLast(({ baseOffset }) => baseOffset <= start)?.path ?? this.dir
+    return new DamagedMetadataError({ file, reason: error.message, start })
   }
 
   /**
@@ -239,6 +324,7 @@ export class MetadataLog implements LogView {
    * segments that lie entirely before that offset.
    */
   startAt(offset: Offset): void {
+    assert(offset <= (this.latestSnapshot?.offset ?? 0), `no snapshot has the metadata below offset ${offset}`)
     this.log.advanceLogStart(offset)
     this.snapshots.removeBelow(offset)
     const below = this.log.segments.filter((_, index, all) => (all[index + 1]?.baseOffset ?? offset + 1) <= offset)

@@ -9,23 +9,34 @@ import type { Log } from '../log/log.ts'
 import type { MetadataLoader } from '../metadata/loader.ts'
 import type { Raft } from '../raft/raft.ts'
 import type { Leadership, RaftRequest, VoterEndpoint, VoterSet } from '../raft/types.ts'
-import { parseBootstrapServers, parseStaticVoters } from './addresses.ts'
 import { type CommitListener, CommittedBatches } from './committed-batches.ts'
 import type { QuorumConfig } from './config.ts'
+import { DamagedMetadataError, type MetadataDamage } from './damage/metadata-damage.ts'
+import { restoreElection } from './damage/restore-election.ts'
 import { readBootstrap } from './format.ts'
-import { MetadataLog, MissingSnapshotError } from './metadata-log.ts'
+import { MetadataLog } from './metadata-log.ts'
 import type { QuorumPeers } from './ports.ts'
 import { QuorumError } from './quorum-error.ts'
 import { QuorumStateStore } from './quorum-state-store.ts'
 import { RaftDriver } from './raft-driver.ts'
 import { LogCleaner } from './retention.ts'
-import { formatIfEmpty, raftConfigOf, validateNode } from './setup.ts'
+import {
+  type Addresses,
+  addressesOf,
+  formatIfEmpty,
+  namesOtherControllers,
+  raftConfigOf,
+  validateNode,
+} from './setup.ts'
 import { SnapshotGenerator } from './snapshot-generator.ts'
 
 export type { CommitListener } from './committed-batches.ts'
 
 const NO_NODE = -1
-const DEFAULT_LISTENER = 'CONTROLLER'
+/** A voter that joins a healthy quorum has usually copied the log by then. */
+const ABSTENTION_WARNING_MS = 5000
+export const ABSTENTION_REMEDY =
+  'start the other controllers; if a majority of them has lost data, run odradek storage recover on the one with the newest log'
 
 export interface QuorumOptions {
   readonly environment: LogEnvironment
@@ -100,6 +111,7 @@ export class MetadataQuorum {
   #isLoaded = false
   readonly #appends: Append[] = []
   #claimedEpoch: number | undefined
+  #warnAtMs: number | undefined
   #failure: unknown
 
   /**
@@ -112,12 +124,11 @@ export class MetadataQuorum {
   static open(options: QuorumOptions): MetadataQuorum {
     let log: MetadataLog | undefined
     try {
-      log = new MetadataLog(options)
-      return new MetadataQuorum(options, log)
+      const addresses = addressesOf(options.config)
+      log = new MetadataLog({ ...options, hasOtherControllers: namesOtherControllers(options, addresses) })
+      return new MetadataQuorum(options, addresses, log)
     } catch (error) {
       log?.log.abandon()
-      if (error instanceof MissingSnapshotError)
-        throw new QuorumError(`the metadata log in ${options.dir} ${error.message}`)
       if (!(error instanceof DecodeError || error instanceof ProtocolError)) throw error
       throw new QuorumError(`the cluster's metadata in ${options.dir} cannot be read: ${error.message}`, {
         cause: error,
@@ -125,17 +136,17 @@ export class MetadataQuorum {
     }
   }
 
-  private constructor(options: QuorumOptions, log: MetadataLog) {
+  private constructor(options: QuorumOptions, addresses: Addresses, log: MetadataLog) {
     const { environment, nodeId, directoryId, clusterId, isController, config, endpoints, peers } = options
     this.#options = options
-    this.#listenerName = config['controller.listener.names']?.split(',')[0]?.trim() || DEFAULT_LISTENER
-    this.#staticVoters = parseStaticVoters(config['controller.quorum.voters'], this.#listenerName)
-    const bootstrapServers = parseBootstrapServers(config['controller.quorum.bootstrap.servers'])
+    this.#listenerName = addresses.listenerName
+    this.#staticVoters = addresses.staticVoters
+    const { bootstrapServers } = addresses
     this.#log = log
-    const formatted = formatIfEmpty(this.#log, options, { staticVoters: this.#staticVoters, bootstrapServers })
+    const unsynced = formatIfEmpty(log, options, addresses)
     const stateStore = new QuorumStateStore(environment.disk, this.#log.dir)
     this.#stateStore = stateStore
-    const stored = stateStore.read()
+    const stored = restoreElection(stateStore, log, { isController, isSoleVoter: this.#isSoleVoter() })
     this.#storedEpoch = Math.max(stored?.epoch ?? 0, this.#log.lastEpoch)
     const logged = this.#log.voterSet?.voters
     validateNode(options, {
@@ -147,6 +158,7 @@ export class MetadataQuorum {
     this.#committed = new CommittedBatches(this.#log)
     this.loader = this.#committed.loader
     const onFailure = (cause: unknown) => this.#fail(cause)
+    const onDamage = (damage: MetadataDamage) => this.#replaceDamaged(damage)
     this.#generator = new SnapshotGenerator({
       environment,
       log: this.#log,
@@ -154,7 +166,14 @@ export class MetadataQuorum {
       config,
       onFailure,
     })
-    this.#cleaner = new LogCleaner({ environment, log: this.#log, committed: this.#committed, config, onFailure })
+    this.#cleaner = new LogCleaner({
+      environment,
+      log: this.#log,
+      committed: this.#committed,
+      config,
+      onDamage,
+      onFailure,
+    })
     this.#driver = new RaftDriver({
       raft: {
         local: { id: nodeId, directoryId },
@@ -166,13 +185,13 @@ export class MetadataQuorum {
         bootstrapServers,
         config: raftConfigOf(config),
         stored,
-        mayHaveLostLog: formatted.mayHaveLostLog,
+        standing: log.progress.current.standing,
       },
       environment,
       log: this.#log,
       stateStore,
       peers,
-      unsynced: formatted.files,
+      unsynced,
       onLeadership: (leadership) => this.#onLeadership(leadership),
       onHighWatermark: (offset) => this.#onHighWatermark(offset),
       onInstalled: (id) => {
@@ -182,10 +201,12 @@ export class MetadataQuorum {
       },
       onTurn: (raft) => {
         this.#maybeClaim(raft)
+        this.#maybeWarnOfAbstention()
         // Mark the metadata image as loaded only when it has all committed records. In a partial image, topics that
         // have not been replayed yet would look deleted.
         if (!this.#isLoaded && raft.hasAllCommitted) this.#noteLoaded()
       },
+      onDamage,
       onFailure,
     })
     environment.logger.debug('loaded the metadata log', {
@@ -199,6 +220,10 @@ export class MetadataQuorum {
    * this method returns.
    */
   start(): void {
+    this.#log.progress.startSyncing({
+      isUrgent: () => this.#options.isController && !this.#isSoleVoter(),
+      onFailure: (cause) => this.#fail(cause),
+    })
     this.#driver.start()
     this.#cleaner.start()
   }
@@ -215,13 +240,14 @@ export class MetadataQuorum {
     return raft.isVoter || raft.leadership.role === 'leader' ? raft.leadership.role : 'observer'
   }
 
-  /**
-   * True if this voter abstains from elections because it may have lost its log. Such a voter cannot tell whether a
-   * candidate has all committed records. As an exception, the voter does vote for a candidate whose log is empty, so
-   * that a new cluster can elect its first leader.
-   */
-  get withholdsVote(): boolean {
-    return this.#driver.raft?.mayHaveLostLog ?? false
+  /** Why this controller abstains from elections until it has copied the log, or undefined if it does not. */
+  get mayHaveForgotten(): string | undefined {
+    return this.#log.progress.abstention
+  }
+
+  /** The latest damage that this node has found since its start, in its own files or in what the leader sent. */
+  get damage(): readonly MetadataDamage[] {
+    return this.#log.damage.found
   }
 
   /**
@@ -370,10 +396,11 @@ export class MetadataQuorum {
   async close(): Promise<void> {
     this.#cleaner.close()
     this.#generator.close()
+    this.#log.progress.stopSyncing()
     await this.#driver.halt()
     this.#options.peers?.close()
     await this.#stateStore.settle()
-    await this.#log.log.close()
+    await this.#log.close()
     this.#failAppends(new QuorumError('the metadata quorum is closed'))
   }
 
@@ -399,11 +426,38 @@ export class MetadataQuorum {
   #onHighWatermark(offset: Offset): void {
     this.#log.log.highWatermark = offset
     this.#committed.advance(offset)
+    const { last } = this.#committed
+    if (last && last.endOffset > (this.#log.lastCommitted?.endOffset ?? 0)) this.#log.progress.note({ committed: last })
     while (this.#appends.length > 0 && this.#appends[0]!.lastOffset < offset) {
       const { lastOffset, resolve } = this.#appends.shift()!
       resolve(lastOffset)
     }
     this.#generator.maybeGenerate()
+  }
+
+  /** Replaces damaged files by a snapshot of the image in memory. A leader then hands over, as its disk is suspect. */
+  #replaceDamaged(damage: MetadataDamage): void {
+    const { log } = this.#log
+    const isInImage = (damage.start ?? 0) < this.#committed.nextOffset
+    const snapshot = isInImage && log.failure === undefined ? this.#generator.generateNow() : undefined
+    if (snapshot === undefined) throw new DamagedMetadataError(damage)
+    this.#log.damage.add(damage, `replaced by a snapshot at offset ${snapshot.offset}`)
+    if (log.segments.at(-1)!.sizeBytes > 0) log.roll()
+    this.#log.startAt(snapshot.offset)
+    void this.#driver.run((raft) => raft.handOver())
+  }
+
+  #maybeWarnOfAbstention(): void {
+    const reason = this.mayHaveForgotten
+    if (reason === undefined) return
+    const { clock, logger } = this.#options.environment
+    this.#warnAtMs ??= clock.monotonicMs() + ABSTENTION_WARNING_MS
+    if (clock.monotonicMs() < this.#warnAtMs) return
+    this.#warnAtMs = Number.POSITIVE_INFINITY
+    logger.warn('this controller does not vote until it has copied the metadata log', {
+      reason,
+      remedy: ABSTENTION_REMEDY,
+    })
   }
 
   #noteLoaded(): void {

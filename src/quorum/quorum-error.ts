@@ -7,3 +7,16 @@ import { ExpectedError } from '../../protocol/expected-error.ts'
 export class QuorumError extends ExpectedError {
   override name = 'QuorumError'
 }
+
+/** Stops a node whose metadata would be destroyed by following the current leader. */
+export class LostHistoryError extends QuorumError {
+  override name = 'LostHistoryError'
+
+  constructor(logDir: string, evidence: string) {
+    super(
+      `the quorum lacks metadata that this node knows to be committed (${evidence}), probably because other ` +
+        `controllers have lost their disks. ${logDir} was kept. Rebuild the quorum from it with ` +
+        'odradek storage recover, or move it out of the log directory to give that metadata up.',
+    )
+  }
+}

@@ -1,7 +1,9 @@
 import path from 'node:path'
 import type { FetchResponse } from '../../protocol/api/01-fetch.ts'
+import type { FetchSnapshotResponse } from '../../protocol/api/59-fetch-snapshot.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { EMPTY_BYTES } from '../../protocol/schema/types.ts'
 import type { Offset } from '../base/brand.ts'
 import type { Disk } from '../base/disk.ts'
 import { NetworkError } from '../base/network.ts'
@@ -17,9 +19,12 @@ import type {
   RaftRequest,
   Ready,
   SnapshotId,
+  SnapshotRead,
 } from '../raft/types.ts'
+import { DamagedMetadataError, isDamage, type MetadataDamage } from './damage/metadata-damage.ts'
 import type { MetadataLog } from './metadata-log.ts'
 import type { QuorumPeers } from './ports.ts'
+import { LostHistoryError } from './quorum-error.ts'
 import type { QuorumStateStore } from './quorum-state-store.ts'
 
 export interface DriverOptions {
@@ -39,6 +44,8 @@ export interface DriverOptions {
   readonly onInstalled: (id: SnapshotId) => void
   /** Called each time the Raft state machine has handled an input and all resulting actions have been carried out. */
   readonly onTurn: (raft: Raft) => void
+  /** Called if a file that another node asks for is damaged. */
+  readonly onDamage: (damage: MetadataDamage) => void
   readonly onFailure: (cause: unknown) => void
 }
 
@@ -224,8 +231,10 @@ export class RaftDriver {
   }
 
   /** Stores the election state. A vote or a new leader must be on disk before it is announced to other nodes. */
-  #persist({ electionState, leadership }: Ready): void {
+  #persist({ lostHistory, standing, electionState, leadership }: Ready): void {
     const { stateStore, log, raft } = this.#options
+    if (lostHistory !== undefined) throw new LostHistoryError(log.dir, lostHistory)
+    if (standing) log.progress.setStanding(standing)
     if (electionState) {
       const voters = log.voterSet?.voters ?? raft.staticVoters
       const quorum = { kraftVersion: log.kraftVersion, voterIds: voters.map(({ id }) => id) }
@@ -233,6 +242,7 @@ export class RaftDriver {
       // other node to tell, so the sync can wait until the first commit.
       const isAlone = raft.endpoints.length === 0 && voters.length === 1 && voters[0]!.id === raft.local.id
       stateStore.write(electionState, quorum, !isAlone)
+      log.progress.note({ election: electionState })
     }
     if (leadership) this.#options.onLeadership(leadership)
   }
@@ -258,8 +268,7 @@ export class RaftDriver {
     let installed: SnapshotId | 'damaged' | undefined
     for (const step of snapshot) {
       if (step.step !== 'install') log.snapshots.take(step)
-      else if (this.#unlessDamaged('a snapshot', () => log.snapshots.take(step))) {
-        log.resetTo(step.id)
+      else if (this.#unlessDamaged('a snapshot', () => log.install(step.id))) {
         onInstalled(step.id)
         installed = step.id
       } else {
@@ -279,9 +288,11 @@ export class RaftDriver {
       return true
     } catch (error) {
       if (!(error instanceof ProtocolError) || error.code !== ErrorCode.CORRUPT_MESSAGE) throw error
-      this.#options.environment.logger.warn('received damaged metadata, fetching it again', {
-        what,
+      const { log } = this.#options
+      log.damage.refused({
+        file: `${what} from node ${this.#raft!.leadership.leaderId}`,
         reason: error.message,
+        start: log.endOffset,
       })
       return false
     }
@@ -321,20 +332,42 @@ export class RaftDriver {
     this.#waiting.delete(reply.token)
     if (waiting === undefined) return
     if (reply.apiKey === API_KEY.FETCH_SNAPSHOT && reply.snapshotRead) {
-      const unalignedRecords = this.#options.log.snapshots.read(reply.snapshotRead)
+      const unalignedRecords = this.#readSnapshot(reply.snapshotRead)
       const [topic] = reply.body.topics
       const partitions = [{ ...topic!.partitions[0]!, unalignedRecords }]
       waiting.resolve({ ...reply.body, topics: [{ ...topic!, partitions }] })
     } else if (reply.apiKey === API_KEY.FETCH && reply.logRead) {
       this.#options.log.read(reply.logRead).then(
         (records) => waiting.resolve(withRecords(reply.body, records)),
-        // A read can fail if the log is truncated or emptied while it is being read. Respond without records in that
-        // case.
-        () => waiting.resolve(reply.body),
+        (error: unknown) => {
+          waiting.resolve(reply.body)
+          if (error instanceof DamagedMetadataError) this.#turn(() => this.#options.onDamage(error.damage))
+          else if (!this.#isHalted) this.#fail(error)
+        },
       )
     } else {
+      if (reply.apiKey === API_KEY.FETCH_SNAPSHOT) this.#verifySnapshot(missedSnapshot(reply.body, this.#options.log))
       waiting.resolve(reply.body)
     }
+  }
+
+  /** Returns a part of a snapshot, or no bytes if the file is damaged. Verifies the file when a download begins. */
+  #readSnapshot(read: SnapshotRead): Buffer {
+    const { snapshots } = this.#options.log
+    if (read.position === 0 && !this.#verifySnapshot(read.id)) return EMPTY_BYTES
+    try {
+      return snapshots.read(read)
+    } catch (error) {
+      if (!isDamage(error)) throw error
+      this.#verifySnapshot(read.id)
+      return EMPTY_BYTES
+    }
+  }
+
+  #verifySnapshot(id: SnapshotId | undefined): boolean {
+    const damage = id && this.#options.log.snapshots.damageOf(id)
+    if (damage !== undefined) this.#turn(() => this.#options.onDamage(damage))
+    return damage === undefined
   }
 
   /**
@@ -378,7 +411,7 @@ export class RaftDriver {
       // metadata directory is complete.
       await Promise.all([stateStore.settle(), ...files.map((file) => syncFile(environment.disk, file))])
       await Promise.all(dirsOf(files).map((dir) => environment.disk.syncDirAsync(dir)))
-      await log.log.flush()
+      await log.flush()
       this.#syncing = undefined
       this.#turn((raft) => raft.logChanged())
     } catch (cause) {
@@ -396,6 +429,15 @@ function errorOf(cause: unknown): ErrorCode {
   if (cause instanceof ProtocolError) return cause.code
   const isRefused = cause instanceof NetworkError && cause.code === 'ECONNREFUSED'
   return isRefused ? ErrorCode.BROKER_NOT_AVAILABLE : ErrorCode.NETWORK_EXCEPTION
+}
+
+/** Returns the snapshot of a refused FetchSnapshot request if the cause may be a file that is lost or cut short. */
+function missedSnapshot({ topics }: FetchSnapshotResponse, { snapshots }: MetadataLog): SnapshotId | undefined {
+  const part = topics[0]?.partitions[0]
+  if (part?.errorCode !== ErrorCode.SNAPSHOT_NOT_FOUND && part?.errorCode !== ErrorCode.POSITION_OUT_OF_RANGE)
+    return undefined
+  const id = { offset: part.snapshotId.endOffset, epoch: part.snapshotId.epoch }
+  return id.offset > 0 && snapshots.has(id) ? id : undefined
 }
 
 /** Puts the records into the only partition of a Fetch response. */

@@ -3,6 +3,7 @@ import type { LogEnvironment } from '../log/environment.ts'
 import type { SnapshotId } from '../raft/types.ts'
 import type { CommittedBatches } from './committed-batches.ts'
 import type { QuorumConfig } from './config.ts'
+import type { MetadataDamage } from './damage/metadata-damage.ts'
 import type { MetadataLog } from './metadata-log.ts'
 
 const INTERVAL_MS = 60_000
@@ -14,6 +15,7 @@ interface CleanerOptions {
   readonly log: MetadataLog
   readonly committed: CommittedBatches
   readonly config: RetentionConfig
+  readonly onDamage: (damage: MetadataDamage) => void
   readonly onFailure: (cause: unknown) => void
 }
 
@@ -45,6 +47,11 @@ export class LogCleaner {
     const { environment, log, committed, config } = this.#options
     const start = newStart(log, config, environment.clock.wallMs())
     if (start === undefined || start.offset > committed.nextOffset) return
+    const damage = log.snapshots.damageOf(start)
+    if (damage !== undefined) {
+      this.#options.onDamage(damage)
+      return
+    }
     log.startAt(start.offset)
     environment.logger.debug('removed old metadata; the log starts at a newer snapshot', { ...start })
   }

@@ -1,6 +1,7 @@
 import type { HostPort } from '../base/network.ts'
 import type { RaftConfig, Voter, VoterEndpoint, VoterSet } from '../raft/types.ts'
 import { KRAFT_VERSIONS } from '../raft/voters.ts'
+import { parseBootstrapServers, parseStaticVoters } from './addresses.ts'
 import type { QuorumConfig } from './config.ts'
 import { formatBootstrap, formatVoters, readBootstrap } from './format.ts'
 import type { MetadataLog } from './metadata-log.ts'
@@ -18,6 +19,7 @@ export const raftConfigOf = (config: QuorumConfig): RaftConfig => ({
   autoJoin: config['controller.quorum.auto.join.enable'],
 })
 
+const DEFAULT_LISTENER = 'CONTROLLER'
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/
 
 /**
@@ -30,33 +32,47 @@ function areAllLocal(servers: readonly HostPort[], endpoints: readonly VoterEndp
   )
 }
 
-interface Formatted {
-  /** Files that have been written but not synced. */
-  readonly files: readonly string[]
-  /**
-   * True if this node is one of several voters and may have lost its metadata log, for example because its disk was
-   * replaced.
-   */
-  readonly mayHaveLostLog: boolean
+export interface Addresses {
+  readonly listenerName: string
+  readonly staticVoters: VoterSet
+  readonly bootstrapServers: readonly HostPort[]
 }
+
+export function addressesOf(config: QuorumConfig): Addresses {
+  const listenerName = config['controller.listener.names']?.split(',')[0]?.trim() || DEFAULT_LISTENER
+  return {
+    listenerName,
+    staticVoters: parseStaticVoters(config['controller.quorum.voters'], listenerName),
+    bootstrapServers: parseBootstrapServers(config['controller.quorum.bootstrap.servers']),
+  }
+}
+
+/** Returns whether the configuration names a controller other than this node. */
+export const namesOtherControllers = (
+  { nodeId, endpoints }: QuorumOptions,
+  { staticVoters, bootstrapServers }: Addresses,
+): boolean =>
+  staticVoters.length > 0 ? staticVoters.some(({ id }) => id !== nodeId) : !areAllLocal(bootstrapServers, endpoints)
 
 /**
  * Formats a controller's directory if its metadata log is empty. Writes the cluster's initial metadata records to
- * bootstrap.checkpoint, unless the directory already has such records.
+ * bootstrap.checkpoint, unless the directory already has such records. Returns the files that it has written, which
+ * are not synced yet.
  */
 export function formatIfEmpty(
   log: MetadataLog,
   options: QuorumOptions,
-  { staticVoters, bootstrapServers }: { staticVoters: VoterSet; bootstrapServers: readonly HostPort[] },
-): Formatted {
+  { staticVoters, bootstrapServers }: Addresses,
+): string[] {
   const { environment, dir, nodeId: id, directoryId, isController, endpoints, freshRecords } = options
-  if (log.endOffset > 0 || log.latestSnapshot || !isController) return { files: [], mayHaveLostLog: false }
+  if (log.endOffset > 0 || log.latestSnapshot || !isController) return []
   const { disk, clock, logger } = environment
   const nowMs = clock.wallMs()
-  const records = readBootstrap(disk, dir)
+  const isForgetful = log.progress.current.standing.kind === 'forgetful'
+  const records = readBootstrap(disk, dir, { skipDamaged: isForgetful })
   const isFresh = records.length === 0
   const files = isFresh ? [formatBootstrap(disk, dir, freshRecords(), { nowMs })] : []
-  if (log.voterSet === undefined && staticVoters.length === 0) {
+  if (log.voterSet === undefined && staticVoters.length === 0 && !isForgetful) {
     // No voters are known yet. If controller.quorum.bootstrap.servers points to other nodes, join their quorum as an
     // observer. Otherwise start a new quorum, with this node as the only voter.
     if (areAllLocal(bootstrapServers, endpoints)) {
@@ -70,7 +86,7 @@ export function formatIfEmpty(
       })
     }
   }
-  return { files, mayHaveLostLog: (isFresh || options.hasPartitions === true) && staticVoters.length > 1 }
+  return files
 }
 
 interface Node {
@@ -82,7 +98,7 @@ interface Node {
 }
 
 /** Largest epoch that the protocol can express. */
-const LAST_EPOCH = 2 ** 31 - 1
+export const LAST_EPOCH = 2 ** 31 - 1
 
 interface Found {
   /** The epoch in the quorum-state file or the last epoch of the log, whichever is higher. */
@@ -127,7 +143,7 @@ function loggedProblem(
 ): string | undefined {
   const [only, ...others] = logged
   if (only?.id === nodeId && others.length === 0 && only.directoryId !== directoryId) {
-    return `the metadata log in ${dir} belongs to directory id ${only.directoryId}, not ${directoryId}`
+    return `the metadata log in ${dir} belongs to directory id ${only.directoryId}, not ${directoryId}: correct directory.id in meta.properties, or run odradek storage recover`
   }
   const isMember = logged.some(({ id }) => id === nodeId)
   const isReachable = bootstrapServers.length > 0 || logged.some(({ endpoints }) => endpoints.length > 0)

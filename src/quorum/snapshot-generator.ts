@@ -71,16 +71,32 @@ export class SnapshotGenerator {
     )
   }
 
-  #generate(id: SnapshotId): void {
-    const { environment, log, committed, onFailure } = this.#options
-    const { timers, logger, clock } = environment
-    const batches = snapshotBatches({
+  /** Writes a snapshot of all delivered batches without yielding. Returns undefined if the image is not complete. */
+  generateNow(): SnapshotId | undefined {
+    const { log, committed } = this.#options
+    const { loader, nextOffset: offset, last } = committed
+    if (loader.transactionOpen || loader.image.offset < 0 || offset > log.log.highWatermark) return undefined
+    const id = { offset, epoch: last?.epoch ?? loader.image.epoch }
+    log.snapshots.put(id, this.#batches(id))
+    this.restart()
+    return id
+  }
+
+  #batches(id: SnapshotId): Generator<Buffer, void, undefined> {
+    const { environment, log, committed } = this.#options
+    return snapshotBatches({
       records: imageRecords(committed.loader.image),
       voters: log.kraftVersion === 0 ? undefined : log.votersBelow(id.offset),
       lastTimestamp: committed.lastTimestamp,
-      nowMs: clock.wallMs(),
+      nowMs: environment.clock.wallMs(),
       epoch: id.epoch,
     })
+  }
+
+  #generate(id: SnapshotId): void {
+    const { environment, log, onFailure } = this.#options
+    const { timers, logger } = environment
+    const batches = this.#batches(id)
     this.#running = true
     const writer = log.snapshots.create(id)
     const step = async () => {

@@ -1,5 +1,5 @@
 import type { ControlRecord } from '../../protocol/control/index.ts'
-import { DecodeError, ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import { ControlType } from '../../protocol/records/control.ts'
 import { assert } from '../base/assert.ts'
 import type { Offset } from '../base/brand.ts'
@@ -7,9 +7,9 @@ import type { Disk, DiskFile } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import type { Random } from '../base/random.ts'
 import type { SnapshotId, SnapshotRead, SnapshotStep } from '../raft/types.ts'
-import { decodeBatches, decodeControls, type MetadataBatch } from './batches.ts'
-import { QuorumError } from './quorum-error.ts'
-import { listSnapshots, partialName, snapshotName } from './snapshot.ts'
+import { decodeControls } from './batches.ts'
+import { DamagedMetadataError, isDamage, type MetadataDamage, snapshotDamage } from './damage/metadata-damage.ts'
+import { decodeSnapshot, listSnapshots, partialName, recordsOf, snapshotName } from './snapshot.ts'
 import { ensureSupported } from './supported-levels.ts'
 
 /** The maximum number of bytes to read when looking for a snapshot's first batch, which holds the voters. */
@@ -29,6 +29,8 @@ interface Partial {
   readonly file: DiskFile
   position: number
 }
+
+type Approval = (records: readonly MetadataRecord[]) => void
 
 export interface SnapshotWriter {
   write(bytes: Buffer): void
@@ -102,25 +104,19 @@ export class SnapshotStore {
     }
   }
 
-  /**
-   * Returns the decoded batches of a snapshot. A damaged file causes a DecodeError, or a ProtocolError with
-   * CORRUPT_MESSAGE.
-   */
-  batches(id: SnapshotId): Generator<MetadataBatch, void, undefined> {
-    return decodeBatches(this.#disk.readFile(this.#path(id)))
+  /** Returns the metadata records of a snapshot. @throws DamagedMetadataError */
+  records(id: SnapshotId): MetadataRecord[] {
+    const file = this.#path(id)
+    try {
+      return recordsOf(decodeSnapshot(this.#disk.readFile(file)))
+    } catch (error) {
+      throw isDamage(error) ? new DamagedMetadataError({ file, reason: error.message }) : error
+    }
   }
 
-  /**
-   * Throws a QuorumError if the snapshot is damaged. If the node loaded a damaged snapshot, it would treat the metadata
-   * in the missing records as deleted. Apache Kafka also refuses to start with a damaged snapshot.
-   */
-  ensureWhole(id: SnapshotId): void {
-    try {
-      checkWhole(this.batches(id))
-    } catch (error) {
-      if (!(error instanceof ProtocolError || error instanceof DecodeError)) throw error
-      throw new QuorumError(`the metadata snapshot ${this.#path(id)} is damaged: ${error.message}`, { cause: error })
-    }
+  /** Reads a whole snapshot, and returns undefined if it is intact. */
+  damageOf(id: SnapshotId): MetadataDamage | undefined {
+    return snapshotDamage(this.#disk, this.#path(id), id)
   }
 
   /** Returns the control records at the start of a snapshot: header, kraft.version and voters. */
@@ -130,20 +126,26 @@ export class SnapshotStore {
     return first?.records ?? []
   }
 
-  /** Returns the time of the last record in the snapshot, in ms. */
+  /** Returns the time of the last record in the snapshot, in ms. A damaged snapshot counts as old. */
   timestampOf(id: SnapshotId): number {
-    const [header] = this.controls(id)
-    return header?.type === ControlType.SNAPSHOT_HEADER ? header.value.lastContainedLogTimestamp : 0
+    try {
+      const [header] = this.controls(id)
+      return header?.type === ControlType.SNAPSHOT_HEADER ? header.value.lastContainedLogTimestamp : 0
+    } catch (error) {
+      if (!isDamage(error)) throw error
+      return 0
+    }
   }
 
   /**
    * Carries out one step of downloading a snapshot from the leader: 'begin', 'write', 'drop' or 'install'. The step
    * 'install' checks the file and puts it in place.
    *
+   * @param approve is called before the file is put in place, and may refuse it by throwing
    * @throws ProtocolError CORRUPT_MESSAGE if the snapshot is damaged. The downloaded file is then removed.
    * @throws DecodeError if the snapshot has a record that this release cannot read
    */
-  take(step: SnapshotStep): void {
+  take(step: SnapshotStep, approve?: Approval): void {
     if (step.step === 'begin') {
       this.#drop()
       this.#download = this.#begin(step.id)
@@ -163,7 +165,7 @@ export class SnapshotStore {
       this.#append(download, step.bytes)
     } else {
       this.#download = undefined
-      this.#install(download)
+      this.#install(download, approve)
     }
   }
 
@@ -178,6 +180,13 @@ export class SnapshotStore {
       finish: (isWanted) => this.#finish(partial, isWanted),
       abandon: () => this.#discard(partial),
     }
+  }
+
+  /** Writes and syncs a snapshot at once. It replaces a snapshot with the same id. */
+  put(id: SnapshotId, batches: Iterable<Buffer>): void {
+    const partial = this.#begin(id)
+    for (const batch of batches) this.#append(partial, batch)
+    this.#install(partial)
   }
 
   /** Removes snapshots that end below `offset`. */
@@ -203,11 +212,12 @@ export class SnapshotStore {
     partial.position += bytes.length
   }
 
-  #install(partial: Partial): void {
+  #install(partial: Partial, approve?: Approval): void {
     try {
       const bytes = this.#disk.readFile(partial.path)
       ensureSupported(bytes)
-      checkWhole(decodeBatches(bytes))
+      const records = recordsOf(decodeSnapshot(bytes))
+      approve?.(records)
     } catch (error) {
       this.#discard(partial)
       throw error
@@ -245,20 +255,4 @@ export class SnapshotStore {
     handle.close()
     this.#disk.remove(file)
   }
-}
-
-/**
- * Verifies that a snapshot is intact. The snapshot must begin with a header record and end with a footer record, and
- * every batch must have a valid checksum.
- */
-function checkWhole(batches: Iterable<MetadataBatch>): void {
-  let first: MetadataBatch | undefined
-  let last: MetadataBatch | undefined
-  for (const batch of batches) {
-    first ??= batch
-    last = batch
-  }
-  const begins = first?.control === true && first.records[0]?.type === ControlType.SNAPSHOT_HEADER
-  const ends = last?.control === true && last.records.at(-1)?.type === ControlType.SNAPSHOT_FOOTER
-  if (!begins || !ends) throw new ProtocolError(ErrorCode.CORRUPT_MESSAGE, 'a snapshot without header or footer')
 }

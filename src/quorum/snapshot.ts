@@ -1,12 +1,14 @@
 import path from 'node:path'
 import type { ControlRecord } from '../../protocol/control/index.ts'
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
+import { batches } from '../../protocol/records/batch.ts'
 import { ControlType } from '../../protocol/records/control.ts'
 import type { Disk } from '../base/disk.ts'
 import type { Random } from '../base/random.ts'
 import type { SnapshotId, VoterSet } from '../raft/types.ts'
 import { votersRecords } from '../raft/voters.ts'
-import { encodeControls, encodeRecords } from './batches.ts'
+import { decodeBatches, decodeControls, encodeControls, encodeRecords, type MetadataBatch } from './batches.ts'
 
 const NAME = /^(\d{20})-(\d{10})\.checkpoint$/
 /** Matches the file name of a snapshot that was being written or deleted when the process ended. */
@@ -41,6 +43,32 @@ export function listSnapshots(disk: Disk, dir: string): SnapshotId[] {
   }
   return ids.sort((one, other) => one.offset - other.offset || one.epoch - other.epoch)
 }
+
+/**
+ * Decodes a snapshot. A node that loaded only a part of one would treat the other metadata as deleted.
+ *
+ * @throws ProtocolError CORRUPT_MESSAGE if a checksum is wrong, or if the header or the footer is missing
+ * @throws DecodeError if this release cannot read a record
+ */
+export function* decodeSnapshot(bytes: Buffer): Generator<MetadataBatch, void, undefined> {
+  ensureWhole(bytes)
+  yield* decodeBatches(bytes)
+}
+
+/** Throws a ProtocolError CORRUPT_MESSAGE unless the bytes are a complete snapshot. */
+export function ensureWhole(bytes: Buffer): void {
+  for (const batch of batches(bytes)) {
+    if (batch.magic !== 2 || !batch.verifyCrc())
+      throw new ProtocolError(ErrorCode.CORRUPT_MESSAGE, `wrong checksum in the batch at byte ${batch.start}`)
+  }
+  const controls = [...decodeControls(bytes)].flatMap(({ records }) => records)
+  if (controls[0]?.type !== ControlType.SNAPSHOT_HEADER || controls.at(-1)?.type !== ControlType.SNAPSHOT_FOOTER)
+    throw new ProtocolError(ErrorCode.CORRUPT_MESSAGE, 'a snapshot without header or footer')
+}
+
+/** Returns the metadata records of the batches, without the control records. */
+export const recordsOf = (decoded: Iterable<MetadataBatch>): MetadataRecord[] =>
+  [...decoded].flatMap((batch) => (batch.control ? [] : batch.records))
 
 /** Limit for the number of records in a batch of a snapshot. */
 const BATCH_RECORDS = 10_000

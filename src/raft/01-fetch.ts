@@ -8,7 +8,9 @@ import { METADATA_PARTITION, METADATA_TOPIC_ID, onlyPartition } from './partitio
 import type { QuorumState } from './quorum-state.ts'
 import { isOfOtherCluster, leaderOf, leaderRequestError, nodeEndpoints } from './replies.ts'
 import { UNKNOWN_OFFSET } from './role.ts'
+import { clusterExists } from './standing.ts'
 import type { LogRead, RaftReply, ReplicaKey } from './types.ts'
+import { isVoter } from './voters.ts'
 
 /**
  * This file handles Fetch requests for the metadata log. By fetching from an offset, a replica acknowledges all records
@@ -33,6 +35,7 @@ export function handleFetchRequest(quorum: QuorumState, call: FetchCall): RaftRe
   const partition = partitionOf(body)
   if (isOfOtherCluster(quorum, body.clusterId)) return refuse(call, ErrorCode.INCONSISTENT_CLUSTER_ID)
   if (partition === undefined) return refuse(call, ErrorCode.INVALID_REQUEST)
+  if (partition.lastFetchedEpoch > 0 && body.clusterId !== null) clusterExists(quorum)
   const isPossible = body.maxWaitMs >= 0 && partition.fetchOffset >= 0 && isKnownEpoch(partition)
   const errorCode = isPossible ? leaderRequestError(quorum, partition.currentLeaderEpoch) : ErrorCode.INVALID_REQUEST
   if (errorCode !== ErrorCode.NONE) return answer(quorum, call, partition, { errorCode, position: VALID })
@@ -85,9 +88,16 @@ function canWait(
     body.maxWaitMs > 0 &&
     quorum.parked.hasRoomFor(replicaOf(body, partition)) &&
     partition.fetchOffset >= quorum.log.endOffset &&
-    Number(partition.highWatermark) >= quorum.role.highWatermark
+    Number(partition.highWatermark) >= highWatermarkFor(quorum, replicaOf(body, partition))
   )
 }
+
+/**
+ * A recovered leader commits alone, so no other voter may be elected meanwhile. It hides the high watermark from them,
+ * without which they keep abstaining.
+ */
+const highWatermarkFor = ({ standing, voters, role }: QuorumState, replica: ReplicaKey): number =>
+  standing.kind === 'recovered' && isVoter(voters, replica) ? UNKNOWN_OFFSET : role.highWatermark
 
 /** Answers waiting fetches, because there is new data or their maximum wait has ended. */
 export function completeFetches(quorum: QuorumState, calls: readonly FetchCall[]): void {
@@ -119,11 +129,12 @@ interface Outcome {
 
 function answer(quorum: QuorumState, call: FetchCall, partition: FetchPartition, outcome: Outcome): RaftReply {
   const endpoints = nodeEndpoints(quorum, call.listener, call.version >= ENDPOINTS_VERSION)
+  const replica = replicaOf(call.body, partition)
   const body: FetchResponse = {
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,
     sessionId: 0,
-    responses: [{ topic: '', topicId: METADATA_TOPIC_ID, partitions: [partitionAnswer(quorum, outcome)] }],
+    responses: [{ topic: '', topicId: METADATA_TOPIC_ID, partitions: [partitionAnswer(quorum, replica, outcome)] }],
     nodeEndpoints: endpoints.map((endpoint) => ({ ...endpoint, rack: null })),
   }
   const logRead = readOf(quorum, call, partition, outcome)
@@ -135,14 +146,14 @@ function answer(quorum: QuorumState, call: FetchCall, partition: FetchPartition,
  * Builds the partition entry of a Fetch response. An entry with an error has neither a high watermark nor a log start
  * offset.
  */
-function partitionAnswer(quorum: QuorumState, { errorCode, position }: Outcome): PartitionAnswer {
+function partitionAnswer(quorum: QuorumState, replica: ReplicaKey, { errorCode, position }: Outcome): PartitionAnswer {
   const isServed = errorCode === ErrorCode.NONE
   const snapshotId =
     position.kind === 'snapshot' ? { endOffset: position.id.offset, epoch: position.id.epoch } : NO_EPOCH
   return {
     partitionIndex: METADATA_PARTITION,
     errorCode,
-    highWatermark: isServed ? quorum.role.highWatermark : UNKNOWN_OFFSET,
+    highWatermark: isServed ? highWatermarkFor(quorum, replica) : UNKNOWN_OFFSET,
     lastStableOffset: -1,
     logStartOffset: isServed ? quorum.log.startOffset : -1,
     divergingEpoch: position.kind === 'diverging' ? position.end : NO_EPOCH,

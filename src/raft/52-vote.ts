@@ -1,6 +1,7 @@
 import type { VoteRequest, VoteResponse } from '../../protocol/api/52-vote.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { Candidate } from './candidate.ts'
 import { endpointsIn, observeResponse } from './leader-info.ts'
 import { isUpToDate } from './log-match.ts'
@@ -8,8 +9,10 @@ import { inMetadataTopic, metadataPartition } from './partition.ts'
 import type { Prospective } from './prospective.ts'
 import type { QuorumState } from './quorum-state.ts'
 import { isMisaddressed, isOfOtherCluster, leaderOf, nodeEndpoints, voterRequestError } from './replies.ts'
+import { NO_NODE } from './role.ts'
+import { clusterExists, coversLoss } from './standing.ts'
 import type { Peer, RaftReply, RaftRequestOf } from './types.ts'
-import { sameKey } from './voters.ts'
+import { sameKey, voterOf } from './voters.ts'
 
 /**
  * This file handles Vote requests, of which there are two kinds:
@@ -53,12 +56,12 @@ function decide(
   if (errorCode !== ErrorCode.NONE) return { errorCode, voteGranted: false }
   if (sameKey(candidate, quorum.local)) return { errorCode: ErrorCode.INVALID_REQUEST, voteGranted: false }
   if (asked.replicaEpoch > quorum.role.epoch) quorum.becomeUnattached(asked.replicaEpoch)
+  if (asked.lastOffset > 0) clusterExists(quorum)
   if (isMisaddressed(quorum, voterId, asked.voterDirectoryId)) {
     return { errorCode: ErrorCode.INVALID_VOTER_KEY, voteGranted: false }
   }
-  const isEligible =
-    isUpToDate(quorum.log, { epoch: asked.lastOffsetEpoch, endOffset: asked.lastOffset }) &&
-    (asked.lastOffset === 0 || !quorum.mayHaveLostLog)
+  const end = { epoch: asked.lastOffsetEpoch, endOffset: asked.lastOffset }
+  const isEligible = isUpToDate(quorum.log, end) && coversLoss(quorum, end)
   const { role } = quorum
   const voteGranted = asked.preVote ? role.grantsPreVote(isEligible) : role.grantsVote(candidate, isEligible)
   const isPromise = voteGranted && !asked.preVote
@@ -78,29 +81,25 @@ function isPossible({ lastOffset, lastOffsetEpoch, replicaEpoch, preVote }: Vote
 /** Sends Vote to each voter that has not answered; returns the time of the next attempt. */
 export function requestVotes(quorum: QuorumState, role: Prospective | Candidate): number {
   let nextMs = Number.POSITIVE_INFINITY
-  for (const voter of role.election.outstanding) {
-    const to = quorum.peer(voter.id, voter.endpoints)
-    if (to === undefined) continue
-    if (quorum.channel.isReady(to.id))
-      quorum.channel.send(to, API_KEY.VOTE, voteRequest(quorum, role, to.id, voter.directoryId))
+  const peers =
+    role.name === 'prospective' && role.election.isWon
+      ? role.unheard.values()
+      : role.election.outstanding.flatMap(({ id, endpoints }) => quorum.peer(id, endpoints) ?? [])
+  for (const to of peers) {
+    if (quorum.channel.isReady(to.id)) quorum.channel.send(to, API_KEY.VOTE, voteRequest(quorum, role, to))
     else nextMs = Math.min(nextMs, quorum.channel.readyAtMs(to.id))
   }
   return nextMs
 }
 
-const voteRequest = (
-  quorum: QuorumState,
-  role: Prospective | Candidate,
-  voterId: number,
-  voterDirectoryId: string,
-): VoteRequest => ({
+const voteRequest = (quorum: QuorumState, role: Prospective | Candidate, to: Peer): VoteRequest => ({
   clusterId: quorum.options.clusterId,
-  voterId,
+  voterId: Math.max(to.id, NO_NODE),
   topics: inMetadataTopic({
     replicaEpoch: role.epoch,
     replicaId: quorum.local.id,
     replicaDirectoryId: quorum.local.directoryId,
-    voterDirectoryId,
+    voterDirectoryId: voterOf(quorum.voters, to.id)?.directoryId ?? ZERO_UUID,
     lastOffsetEpoch: quorum.log.lastEpoch,
     lastOffset: quorum.log.endOffset,
     preVote: role.name === 'prospective',
@@ -113,7 +112,8 @@ export function handleVoteResponse(
   from: Peer,
   { errorCode, topics, nodeEndpoints }: VoteResponse,
 ): boolean {
-  if (errorCode !== ErrorCode.NONE) return handleVoteError(quorum, errorCode)
+  if (errorCode !== ErrorCode.NONE) return handleVoteError(quorum, errorCode, from)
+  if (quorum.role.name === 'prospective') quorum.role.unheard.delete(from.id)
   const partition = metadataPartition(topics)
   if (partition === undefined) return false
   const { leaderId, leaderEpoch: epoch } = partition
@@ -123,6 +123,8 @@ export function handleVoteResponse(
   if (outcome === 'current' && (role.name === 'prospective' || role.name === 'candidate')) {
     role.election.record(from.id, partition.voteGranted)
     if (!partition.voteGranted) retryEarly(quorum, role)
+    // A node refuses a pre-vote only if it has a longer log, or knows of one.
+    if (!partition.voteGranted) clusterExists(quorum)
   }
   return outcome !== 'failed'
 }
@@ -140,8 +142,11 @@ function retryEarly(quorum: QuorumState, role: Prospective | Candidate): void {
  * Starts the real election at once if a voter answers a pre-vote with UNSUPPORTED_VERSION, as Apache Kafka does.
  * Returns false for any other error.
  */
-export function handleVoteError(quorum: QuorumState, errorCode: number): boolean {
-  if (errorCode !== ErrorCode.UNSUPPORTED_VERSION || quorum.role.name !== 'prospective') return false
+export function handleVoteError(quorum: QuorumState, errorCode: number, from: Peer): boolean {
+  if (quorum.role.name !== 'prospective') return false
+  // A voter on an empty disk may also have lost the cluster id, so a node with another id may have the log.
+  if (errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID) quorum.role.unheard.delete(from.id)
+  if (errorCode !== ErrorCode.UNSUPPORTED_VERSION) return false
   quorum.becomeCandidate()
   return true
 }

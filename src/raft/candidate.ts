@@ -26,7 +26,7 @@ export class Candidate implements RoleState {
     this.highWatermark = highWatermark
     this.votedKey = quorum.local
     this.attempts = attempts
-    this.election = new Election(quorum.voters, quorum.local)
+    this.election = new Election(quorum.electorate, quorum.local)
     this.electionAtMs = quorum.drawElectionAtMs()
   }
 

@@ -5,6 +5,8 @@ import { sameEndpoints } from './voters.ts'
 
 /** Collects the I/O, such as writes and requests, that src/quorum must carry out after Raft has handled an input. */
 export class Effects {
+  lostHistory: string | undefined
+  standing: Ready['standing']
   electionState: ElectionState | undefined
   truncateTo: Offset | undefined
   beginEpoch: number | undefined
@@ -35,6 +37,8 @@ export class Effects {
   /** Returns and clears the actions that were collected since the last call. */
   take(now: Leadership): Ready {
     const ready: Ready = {
+      lostHistory: this.lostHistory,
+      standing: this.standing,
       electionState: this.electionState,
       leadership: this.#lastLeadership !== undefined && sameLeadership(this.#lastLeadership, now) ? undefined : now,
       truncateTo: this.truncateTo,
@@ -47,6 +51,7 @@ export class Effects {
       replies: this.#replies.splice(0),
     }
     this.#lastLeadership = now
+    this.standing = undefined
     this.electionState = undefined
     this.truncateTo = undefined
     this.beginEpoch = undefined

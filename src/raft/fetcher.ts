@@ -1,7 +1,6 @@
 import type { FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { assert } from '../base/assert.ts'
 import { requestSnapshot } from './59-fetch-snapshot.ts'
 import type { Follower } from './follower.ts'
 import { endpointsIn, observeResponse } from './leader-info.ts'
@@ -9,6 +8,7 @@ import { truncationPoint } from './log-match.ts'
 import { requestMembership } from './membership.ts'
 import { METADATA_PARTITION, METADATA_TOPIC_ID } from './partition.ts'
 import type { QuorumState } from './quorum-state.ts'
+import { NO_NODE } from './role.ts'
 import type { EpochEnd, Peer, SnapshotId } from './types.ts'
 
 /**
@@ -84,7 +84,7 @@ export function connectionRefused(quorum: QuorumState, { host, port }: Peer): vo
  * Returns the nodes that may know the leader. These are the nodes in controller.quorum.bootstrap.servers, or the voters
  * if that setting is empty.
  */
-function bootstrapPeers(quorum: QuorumState): Peer[] {
+export function bootstrapPeers(quorum: QuorumState): Peer[] {
   const { bootstrapServers, endpoints } = quorum.options
   const isOwn = ({ host, port }: { host: string; port: number }) =>
     endpoints.some((own) => own.host === host && own.port === port)
@@ -99,12 +99,12 @@ function bootstrapPeers(quorum: QuorumState): Peer[] {
 
 /**
  * Builds the Fetch request. The leader uses `maxBytes` to limit the size of the response's records, and ignores
- * `partitionMaxBytes`.
+ * `partitionMaxBytes`. A fetch that only compares the history names no replica, because it acknowledges nothing.
  */
-const fetchRequest = ({ options, local, config, log, role }: QuorumState): FetchRequest => ({
+const fetchRequest = ({ options, local, config, log, role, history: { wanted } }: QuorumState): FetchRequest => ({
   clusterId: options.clusterId,
   replicaId: -1,
-  replicaState: { replicaId: local.id, replicaEpoch: -1n },
+  replicaState: { replicaId: wanted ? NO_NODE : local.id, replicaEpoch: -1n },
   maxWaitMs: MAX_WAIT_MS,
   minBytes: 0,
   maxBytes: config.fetchMaxBytes,
@@ -119,8 +119,8 @@ const fetchRequest = ({ options, local, config, log, role }: QuorumState): Fetch
         {
           partition: METADATA_PARTITION,
           currentLeaderEpoch: role.epoch,
-          fetchOffset: log.endOffset,
-          lastFetchedEpoch: log.lastEpoch,
+          fetchOffset: wanted ? wanted.endOffset - 1 : log.endOffset,
+          lastFetchedEpoch: wanted?.epoch ?? log.lastEpoch,
           logStartOffset: -1,
           partitionMaxBytes: 0,
           replicaDirectoryId: local.directoryId,
@@ -136,6 +136,7 @@ const fetchRequest = ({ options, local, config, log, role }: QuorumState): Fetch
 /** Handles a Fetch response. Returns false if the request failed. */
 export function handleFetchResponse(
   quorum: QuorumState,
+  from: Peer,
   { errorCode, responses, nodeEndpoints }: FetchResponse,
 ): boolean {
   const partition = responses[0]?.partitions[0]
@@ -143,15 +144,22 @@ export function handleFetchResponse(
   const { leaderId, leaderEpoch: epoch } = partition.currentLeader
   const info = { epoch, leaderId, endpoints: endpointsIn(quorum, nodeEndpoints, leaderId) }
   const outcome = observeResponse(quorum, partition.errorCode, info)
-  if (outcome === 'current' && quorum.role.name === 'follower') return accept(quorum, quorum.role, partition)
-  return outcome === 'moved'
+  const { role, history } = quorum
+  if (outcome === 'failed') history.ignored(from, partition.errorCode, info)
+  if (outcome !== 'current' || role.name !== 'follower') return outcome === 'moved'
+  const { wanted } = history
+  if (wanted === undefined) accept(quorum, role, partition)
+  else if (!history.isShown(wanted, partition)) return false
+  history.confirm()
+  role.resetFetchTimeout(quorum)
+  return true
 }
 
 function accept(
   quorum: QuorumState,
   role: Follower,
   { divergingEpoch, snapshotId, records, highWatermark }: PartitionAnswer,
-) {
+): void {
   if (divergingEpoch.epoch >= 0 && divergingEpoch.endOffset >= 0) truncate(quorum, role, divergingEpoch)
   else if (snapshotId.epoch >= 0 && snapshotId.endOffset >= 0) {
     download(quorum, role, { offset: snapshotId.endOffset, epoch: snapshotId.epoch })
@@ -162,17 +170,12 @@ function accept(
     }
     role.leaderCommitted(highWatermark, quorum)
   }
-  role.resetFetchTimeout(quorum)
-  return true
 }
 
 /** Truncates this follower's log at the point where it diverges from the leader's log. */
 function truncate(quorum: QuorumState, role: Follower, end: EpochEnd): void {
   const offset = truncationPoint(quorum.log, end)
-  assert(
-    offset >= role.highWatermark,
-    `the leader's log ends at ${offset}, below the high watermark ${role.highWatermark}`,
-  )
+  if (!quorum.history.allowsTruncation(offset)) return
   role.diverged()
   if (offset >= quorum.log.endOffset) return
   quorum.effects.truncateTo = offset
@@ -184,12 +187,7 @@ function truncate(quorum: QuorumState, role: Follower, end: EpochEnd): void {
  */
 function download(quorum: QuorumState, role: Follower, id: SnapshotId): void {
   if (role.download?.id.offset === id.offset && role.download.id.epoch === id.epoch) return
-  // The snapshot will replace this node's log. So the snapshot must not end below the high watermark, or committed
-  // records would be lost.
-  assert(
-    id.offset >= role.highWatermark,
-    `the leader's snapshot ends at ${id.offset}, below the high watermark ${role.highWatermark}`,
-  )
+  if (!quorum.history.allowsSnapshot(id)) return
   role.download = { id, position: 0 }
   quorum.effects.snapshot({ step: 'begin', id })
 }

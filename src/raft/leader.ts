@@ -11,6 +11,7 @@ import type { Candidate } from './candidate.ts'
 import { NEVER, Replicas, recordFetch } from './progress.ts'
 import type { QuorumState } from './quorum-state.ts'
 import { type RoleState, UNKNOWN_OFFSET } from './role.ts'
+import { WHOLE } from './standing.ts'
 import type { ReplicaKey, Voter, VoterEndpoint, VoterSet } from './types.ts'
 import { appendVoters, settleChange, type VoterChange } from './voter-change.ts'
 import { isDescribed, isVoter, votersRecords, withVoter } from './voters.ts'
@@ -122,6 +123,14 @@ export class Leader implements RoleState {
     return this.replicas.voters.toSorted((one, other) => other.endOffset - one.endOffset).map(({ key }) => key)
   }
 
+  hasSuccessor(quorum: QuorumState): boolean {
+    const sinceMs = quorum.nowMs - quorum.config.fetchTimeoutMs
+    const inSync = this.replicas.voters.filter(
+      ({ endOffset, lastFetchMs }) => endOffset >= this.highWatermark && lastFetchMs > sinceMs,
+    )
+    return inSync.length >= Math.max(1, this.#requiredVoters(quorum))
+  }
+
   poll(quorum: QuorumState): number {
     settleChange(quorum, this)
     const isAlone = this.#checkQuorumAtMs <= quorum.nowMs && this.#requiredVoters(quorum) > 0
@@ -141,6 +150,7 @@ export class Leader implements RoleState {
 
   /** Returns the number of other voters that this leader needs in order to have a majority. */
   #requiredVoters(quorum: QuorumState): number {
+    if (quorum.standing.kind === 'recovered') return 0
     return majorityOf(this.#voters.length) - (isVoter(this.#voters, quorum.local) ? 1 : 0)
   }
 
@@ -199,6 +209,15 @@ export class Leader implements RoleState {
     const endOffsets = this.replicas.voters.map(({ endOffset }) => endOffset)
     if (isVoter(this.#voters, quorum.local)) endOffsets.push(quorum.log.syncedOffset)
     const highWatermark = majorityOffset(endOffsets)
+    const isCopied = highWatermark >= this.highWatermark && highWatermark > this.epochStartOffset
+    if (quorum.standing.kind === 'recovered' && isCopied) {
+      quorum.setStanding(WHOLE)
+      this.#restartCheck(quorum)
+    }
+    this.#commit(quorum.standing.kind === 'recovered' ? quorum.log.syncedOffset : highWatermark, quorum)
+  }
+
+  #commit(highWatermark: Offset, quorum: QuorumState): void {
     if (highWatermark <= this.highWatermark || highWatermark <= this.epochStartOffset) return
     this.highWatermark = highWatermark
     quorum.effects.highWatermark = highWatermark

@@ -46,3 +46,7 @@ export function truncationPoint(log: LogView, { epoch, endOffset }: EpochEnd): O
 export function isUpToDate(log: LogView, { epoch, endOffset }: EpochEnd): boolean {
   return epoch > log.lastEpoch || (epoch === log.lastEpoch && endOffset >= log.endOffset)
 }
+
+/** Returns whether a log that ends at `one` is less up to date than a log that ends at `other`. */
+export const isBefore = (one: EpochEnd, other: EpochEnd): boolean =>
+  (one.epoch - other.epoch || one.endOffset - other.endOffset) < 0

@@ -1,8 +1,9 @@
 import { requestVotes } from './52-vote.ts'
 import { Election } from './election.ts'
+import { bootstrapPeers } from './fetcher.ts'
 import type { QuorumState, Role } from './quorum-state.ts'
 import { NO_NODE, type RoleState } from './role.ts'
-import type { ReplicaKey, VoterEndpoint } from './types.ts'
+import type { Peer, ReplicaKey, VoterEndpoint } from './types.ts'
 import { matchesKey } from './voters.ts'
 
 /**
@@ -22,6 +23,11 @@ export class Prospective implements RoleState {
    * another cause.
    */
   readonly attempts: number
+  /**
+   * The nodes that must still answer, or prove unreachable, before a new voter founds a cluster. A majority is not
+   * enough for that, because the remaining node may have the only log.
+   */
+  readonly unheard: Map<number, Peer>
   votedKey: ReplicaKey | undefined
   electionAtMs: number
 
@@ -32,7 +38,8 @@ export class Prospective implements RoleState {
     this.highWatermark = before.highWatermark
     this.votedKey = before.votedKey
     this.attempts = attemptAfter(before)
-    this.election = new Election(quorum.voters, quorum.local)
+    this.election = new Election(quorum.electorate, quorum.local)
+    this.unheard = new Map(quorum.standing.kind === 'new' ? knownPeers(quorum).map((peer) => [peer.id, peer]) : [])
     this.electionAtMs = quorum.drawElectionAtMs()
   }
 
@@ -46,12 +53,20 @@ export class Prospective implements RoleState {
   }
 
   poll(quorum: QuorumState): number {
-    if (this.election.isWon) quorum.becomeCandidate()
+    if (!quorum.mayStartElection) quorum.endProspective(this)
+    else if (this.election.isWon && this.unheard.size > 0) return requestVotes(quorum, this)
+    else if (this.election.isWon) quorum.becomeCandidate()
     else if (this.election.isLost || this.electionAtMs <= quorum.nowMs) quorum.endProspective(this)
     else return Math.min(this.electionAtMs, requestVotes(quorum, this))
     return quorum.nowMs
   }
 }
+
+/** Returns the other voters. A controller that was formatted as the only voter knows just its bootstrap servers. */
+const knownPeers = (quorum: QuorumState): Peer[] =>
+  quorum.isSoleVoter
+    ? bootstrapPeers(quorum)
+    : quorum.otherVoters.flatMap(({ id, endpoints }) => quorum.peer(id, endpoints) ?? [])
 
 function attemptAfter(before: Role): number {
   if (before.name === 'follower') return before.isLeaderUnreachable ? before.attempts + 1 : 0

@@ -4,11 +4,13 @@ import { Candidate } from './candidate.ts'
 import { Channel } from './channel.ts'
 import { Effects } from './effects.ts'
 import { Follower } from './follower.ts'
+import { HistoryCheck } from './history-check.ts'
 import { Leader } from './leader.ts'
 import { ParkedFetches } from './parked-fetches.ts'
 import { Prospective } from './prospective.ts'
 import { Resigned } from './resigned.ts'
 import { NO_NODE, UNKNOWN_OFFSET } from './role.ts'
+import { WHOLE } from './standing.ts'
 import type {
   ElectionState,
   Leadership,
@@ -16,6 +18,7 @@ import type {
   RaftConfig,
   RaftOptions,
   ReplicaKey,
+  Standing,
   Voter,
   VoterEndpoint,
   VoterSet,
@@ -51,25 +54,18 @@ export class QuorumState {
   readonly effects = new Effects()
   readonly channel: Channel
   readonly parked: ParkedFetches
+  readonly history = new HistoryCheck(this)
   role: Role
   /** True while the Raft state machine has requested a change of the log that `RaftDriver` has not carried out yet. */
   isLogPending = false
-  /**
-   * True while this voter may be missing records that it acknowledged before its disk was replaced. The voter then
-   * refuses to vote, because its vote could elect a leader that lacks committed records. It makes an exception for a
-   * candidate with an empty log, so that a new cluster can elect its first leader.
-   */
-  mayHaveLostLog: boolean
+  #standing: Standing
   /** The election state that the quorum-state file will contain once all requested writes have been carried out. */
   #persisted: ElectionState | undefined
   #shutdownAtMs: number | undefined
 
   constructor(options: RaftOptions) {
     this.options = options
-    // A voter that has lost its log could help to elect a leader that lacks committed records, but only if the number
-    // of voters is odd. With an even number such as 4, a commit and an election each need 3 voters. So at least 2
-    // voters take part in both, and one of those voters still has the records.
-    this.mayHaveLostLog = options.mayHaveLostLog === true && options.staticVoters.length % 2 === 1
+    this.#standing = options.standing
     const { requestTimeoutMs: timeoutMs, retryBackoffMs: backoffMs } = options.config
     this.channel = new Channel(this.effects, options.clock, { timeoutMs, backoffMs })
     this.parked = new ParkedFetches(this)
@@ -86,6 +82,15 @@ export class QuorumState {
 
   get log(): RaftOptions['log'] {
     return this.options.log
+  }
+
+  get standing(): Standing {
+    return this.#standing
+  }
+
+  setStanding(standing: Standing): void {
+    this.#standing = standing
+    this.effects.standing = standing
   }
 
   get nowMs(): number {
@@ -109,10 +114,7 @@ export class QuorumState {
    * removal is committed.
    */
   get mayStartElection(): boolean {
-    if (!this.options.controllerRole) return false
-    // A voter that may have lost records cannot tell whether a candidate's log is complete. So it votes only for
-    // candidates with an empty log, as in a brand-new cluster. The same rule applies to voting for itself.
-    if (this.mayHaveLostLog && (this.log.endOffset > 0 || this.isLogPending)) return false
+    if (!this.options.controllerRole || this.#standing.kind === 'forgetful') return false
     if (this.isVoter) return true
     // A removed voter may still start elections until its removal is known to be committed. That voter might have the
     // longest log, in which case no other node could be elected (section 4.2.2 of Ongaro's Raft thesis).
@@ -127,8 +129,13 @@ export class QuorumState {
     return otherVoters(this.voters, this.local)
   }
 
+  /** The voters whose majority elects this node and keeps it the leader. */
+  get electorate(): VoterSet {
+    return this.#standing.kind === 'recovered' ? [this.localVoter] : this.voters
+  }
+
   get isSoleVoter(): boolean {
-    return this.isVoter && this.voters.length === 1
+    return this.isVoter && this.electorate.length === 1
   }
 
   /** This node as an entry of the voter set. */
@@ -234,8 +241,9 @@ export class QuorumState {
   }
 
   becomeLeader(candidate: Candidate): void {
+    assert(this.#standing.kind !== 'forgetful', 'a voter that may have lost records cannot lead')
     const leader = new Leader(candidate, this)
-    this.mayHaveLostLog = false
+    if (this.#standing.kind === 'new') this.setStanding(WHOLE)
     this.#enter(leader)
     this.#persist()
     leader.begin(this)
@@ -264,7 +272,7 @@ export class QuorumState {
   recordVote(voter: Unattached | Prospective, candidate: ReplicaKey): void {
     if (voter.votedKey !== undefined) return
     voter.votedKey = candidate
-    this.mayHaveLostLog = false
+    if (this.#standing.kind === 'new') this.setStanding(WHOLE)
     if (this.mayStartElection) voter.electionAtMs = this.drawElectionAtMs()
     this.#persist()
   }

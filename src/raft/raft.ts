@@ -19,6 +19,7 @@ import { upgradeKRaftVersion } from './kraft-version.ts'
 import { handleAddRaftVoterResponse, handleRemoveRaftVoterResponse } from './membership.ts'
 import { QuorumState } from './quorum-state.ts'
 import { UNKNOWN_OFFSET } from './role.ts'
+import { updateStanding } from './standing.ts'
 import type {
   Leadership,
   Peer,
@@ -66,7 +67,7 @@ export class Raft {
       const isDone =
         answer.error === undefined
           ? RESPONSE_HANDLERS[apiKey](quorum, to, answer.body as never)
-          : (ERROR_HANDLERS[apiKey]?.(quorum, answer.error) ?? false)
+          : (ERROR_HANDLERS[apiKey]?.(quorum, answer.error, to) ?? false)
       if (!isDone) quorum.channel.backOff(to.id)
       if (answer.error === ErrorCode.BROKER_NOT_AVAILABLE) connectionRefused(quorum, to)
     }
@@ -127,6 +128,12 @@ export class Raft {
     this.#poll()
   }
 
+  /** Resigns if this node leads, and enough voters are in sync to elect another one. */
+  handOver(): void {
+    const quorum = this.#quorum
+    if (quorum.role.name === 'leader' && quorum.role.hasSuccessor(quorum)) this.resign(quorum.role.epoch)
+  }
+
   /**
    * Upgrades kraft.version to `level`. This node must be the leader in `epoch`. With `validateOnly`, the method only
    * checks that the upgrade is possible. Asking for the current level is not an error.
@@ -181,15 +188,6 @@ export class Raft {
       : role.name === 'follower' && role.hasAllCommitted
   }
 
-  /**
-   * Whether this voter may have lost acknowledged records because its disk was replaced (see
-   * `RaftOptions.mayHaveLostLog`). The value becomes false once this voter's log has all committed records, or once a
-   * new cluster has its first leader.
-   */
-  get mayHaveLostLog(): boolean {
-    return this.#quorum.mayHaveLostLog
-  }
-
   get voters(): VoterSet {
     return this.#quorum.voters
   }
@@ -209,7 +207,7 @@ export class Raft {
    */
   #poll(): void {
     const quorum = this.#quorum
-    if (quorum.mayHaveLostLog && this.hasAllCommitted) quorum.mayHaveLostLog = false
+    updateStanding(quorum)
     if (quorum.isShuttingDown) {
       const nextMs = quorum.role.name === 'resigned' ? quorum.role.poll(quorum) : Number.POSITIVE_INFINITY
       this.#nextMs = quorum.isShutDown ? Number.POSITIVE_INFINITY : Math.min(nextMs, quorum.shutdownAtMs)
@@ -247,7 +245,7 @@ type ResponseHandlers = {
 }
 
 const RESPONSE_HANDLERS: ResponseHandlers = {
-  [API_KEY.FETCH]: (quorum, _, response) => handleFetchResponse(quorum, response),
+  [API_KEY.FETCH]: handleFetchResponse,
   [API_KEY.API_VERSIONS]: handleApiVersionsResponse,
   [API_KEY.VOTE]: handleVoteResponse,
   [API_KEY.BEGIN_QUORUM_EPOCH]: (quorum, _, response) => handleBeginQuorumEpochResponse(quorum, response),
@@ -259,7 +257,9 @@ const RESPONSE_HANDLERS: ResponseHandlers = {
 }
 
 /** The handlers for failed requests, for those APIs where the kind of failure matters. */
-const ERROR_HANDLERS: { readonly [apiKey: number]: (quorum: QuorumState, errorCode: ErrorCode) => boolean } = {
+const ERROR_HANDLERS: {
+  readonly [apiKey: number]: (quorum: QuorumState, errorCode: ErrorCode, from: Peer) => boolean
+} = {
   [API_KEY.API_VERSIONS]: handleApiVersionsError,
   [API_KEY.VOTE]: handleVoteError,
   [API_KEY.UPDATE_RAFT_VOTER]: handleUpdateRaftVoterError,

@@ -72,6 +72,22 @@ export interface EpochEnd {
   readonly endOffset: Offset
 }
 
+/** A committed batch. The time of its append tells it from a batch of another quorum with the same epoch and offset. */
+export interface CommittedBatch extends EpochEnd {
+  readonly timestamp: number
+}
+
+/** How far a controller can vouch for its log, which decides its part in elections (ADR 24). */
+export type Standing =
+  /** The log has every record that the voter has acknowledged. */
+  | { readonly kind: 'whole' }
+  /** The log is empty, and no other node is known to have one. The voter takes part only in founding a cluster. */
+  | { readonly kind: 'new' }
+  /** Acknowledged records may be missing. `formerEnd` is where the log ended before, if that is known. */
+  | { readonly kind: 'forgetful'; readonly formerEnd?: EpochEnd | undefined }
+  /** An operator has declared this log the valid one. The voter leads alone until a majority has copied it. */
+  | { readonly kind: 'recovered' }
+
 /**
  * The election state that is stored in the quorum-state file. `leaderId` is -1 if no leader is known. `leaderId` and
  * `votedKey` may both be set.
@@ -125,6 +141,10 @@ export interface LogView {
    */
   readonly previousVoters?: VoterSet | undefined
   readonly kraftVersion: 0 | 1
+  /** The last batch that this node has seen committed, also before a restart. The log may have lost it since. */
+  readonly lastCommitted?: CommittedBatch | undefined
+  /** The end of the records in the log and its snapshots that are known to be committed. */
+  readonly committedEnd?: EpochEnd | undefined
 }
 
 export interface RaftConfig {
@@ -161,12 +181,7 @@ export interface RaftOptions {
   readonly log: LogView
   /** The content of the quorum-state file, or undefined if the file does not exist. */
   readonly stored: ElectionState | undefined
-  /**
-   * True if this voter may have lost records that it had acknowledged, for example because its disk was replaced. Such
-   * a loss is suspected if the node starts with an unformatted metadata directory, or with partition data but an empty
-   * metadata log. The default is false.
-   */
-  readonly mayHaveLostLog?: boolean
+  readonly standing: Standing
   readonly clock: Clock
   readonly random: Random
 }
@@ -323,7 +338,11 @@ export interface Leadership {
  * append, sync or new epoch in the log, even if the state machine did not ask for that change.
  */
 export interface Ready {
-  /** The new content of the quorum-state file. It must be written and synced before any other action. */
+  /** The evidence that the leader lacks committed records. The node must stop, and perform no other action. */
+  readonly lostHistory: string | undefined
+  /** The new standing. It must be written and synced before the following actions. */
+  readonly standing: Standing | undefined
+  /** The new content of the quorum-state file. It must be written and synced before the following actions. */
   readonly electionState: ElectionState | undefined
   /**
    * The new high watermark. The caller must first carry out the truncation, appends and snapshot installation that the

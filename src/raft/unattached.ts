@@ -39,7 +39,8 @@ export class Unattached implements RoleState {
 
   /** Looks for the leader by sending Fetch requests to other nodes, until the election timeout expires. */
   poll(quorum: QuorumState): number {
-    if (quorum.mayStartElection && this.electionAtMs <= quorum.nowMs) {
+    if (!quorum.mayStartElection) return fetchFromAnyNode(quorum)
+    if (this.electionAtMs <= quorum.nowMs) {
       quorum.becomeProspective()
       return quorum.nowMs
     }

@@ -260,6 +260,11 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
         replace:
           'votedId === NO_NODE || votedDirectoryId.length > 0 ? undefined : { id: votedId, directoryId: votedDirectoryId }',
       },
+      {
+        file: 'src/quorum/damage/restore-election.ts',
+        find: ' && one.votedKey?.id === other.votedKey?.id',
+        replace: '',
+      },
     ],
   },
   {
@@ -314,6 +319,11 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
         file: 'src/raft/voters.ts',
         find: 'known.id === key.id && (known.directoryId === ZERO_UUID || known.directoryId === key.directoryId)',
         replace: 'known.id === key.id && known.directoryId !== undefined',
+      },
+      {
+        file: 'src/raft/quorum-state.ts',
+        find: 'this.#standing = options.standing',
+        replace: 'this.#standing = WHOLE',
       },
     ],
   },

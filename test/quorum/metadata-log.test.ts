@@ -16,6 +16,8 @@ function filled() {
     new MetadataLog({
       environment: createLogEnvironment(system, silentLogger),
       dir: '/meta',
+      isController: true,
+      hasOtherControllers: true,
       config: { 'metadata.log.segment.bytes': 200, 'metadata.log.segment.ms': 1e9 },
     })
   const log = open()

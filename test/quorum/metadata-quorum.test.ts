@@ -108,42 +108,46 @@ function contents(quorum: MetadataQuorum) {
   )
 }
 
-t.test('a quorum that starts in an empty directory creates the same files as Apache Kafka does', async (t) => {
-  const system = world()
-  const quorum = open(system)
-  t.strictSame(
-    [...system.disk.files().keys()].filter((file) => !/\.(index|timeindex|txnindex)$/.test(file)),
-    [
-      `${LOG_DIR}/00000000000000000000-0000000000.checkpoint`,
-      `${LOG_DIR}/00000000000000000000.log`,
-      `${LOG_DIR}/partition.metadata`,
-      `${LOG_DIR}/quorum-state`,
-      `${DIR}/bootstrap.checkpoint`,
-    ],
-  )
-  t.strictSame(contents(quorum), [{ offset: 0, epoch: 1, types: [2, 5, 6] }])
-  t.match(quorum, {
-    epoch: 1,
-    kraftVersion: 1,
-    nextOffset: 3,
-    voters: [{ id: 1, directoryId: directoryOf(1), endpoints }],
-  })
-  t.strictSame(quorum.bootstrapRecords, freshFeatureRecords())
-  await live(quorum, system)
-  t.equal(system.disk.readFile(`${LOG_DIR}/leader-epoch-checkpoint`).toString(), '0\n1\n1 0\n')
-  t.strictSame(contents(quorum).slice(1, 2), [
-    {
-      offset: 3,
-      epoch: 1,
-      types: [
-        'BeginTransactionRecord',
-        ...new Array(6).fill('FeatureLevelRecord'),
-        'ConfigRecord',
-        'EndTransactionRecord',
+t.test(
+  'a quorum that starts in an empty directory creates the files of Apache Kafka, and quorum-progress',
+  async (t) => {
+    const system = world()
+    const quorum = open(system)
+    t.strictSame(
+      [...system.disk.files().keys()].filter((file) => !/\.(index|timeindex|txnindex)$/.test(file)),
+      [
+        `${LOG_DIR}/00000000000000000000-0000000000.checkpoint`,
+        `${LOG_DIR}/00000000000000000000.log`,
+        `${LOG_DIR}/partition.metadata`,
+        `${LOG_DIR}/quorum-progress`,
+        `${LOG_DIR}/quorum-state`,
+        `${DIR}/bootstrap.checkpoint`,
       ],
-    },
-  ])
-})
+    )
+    t.strictSame(contents(quorum), [{ offset: 0, epoch: 1, types: [2, 5, 6] }])
+    t.match(quorum, {
+      epoch: 1,
+      kraftVersion: 1,
+      nextOffset: 3,
+      voters: [{ id: 1, directoryId: directoryOf(1), endpoints }],
+    })
+    t.strictSame(quorum.bootstrapRecords, freshFeatureRecords())
+    await live(quorum, system)
+    t.equal(system.disk.readFile(`${LOG_DIR}/leader-epoch-checkpoint`).toString(), '0\n1\n1 0\n')
+    t.strictSame(contents(quorum).slice(1, 2), [
+      {
+        offset: 3,
+        epoch: 1,
+        types: [
+          'BeginTransactionRecord',
+          ...new Array(6).fill('FeatureLevelRecord'),
+          'ConfigRecord',
+          'EndTransactionRecord',
+        ],
+      },
+    ])
+  },
+)
 
 t.test('the quorum-state file stores the leader id and the leader epoch', async (t) => {
   const system = world()
@@ -370,15 +374,14 @@ t.test('if the quorum-state file is missing, the leader epoch continues from the
   t.equal(open(system).epoch, 3)
 })
 
-t.test('a node refuses to start if its quorum-state file cannot be parsed', async (t) => {
+t.test('a quorum-state file that cannot be parsed is reported, and no epoch is used twice', async (t) => {
   const system = world()
   await open(system).close()
-  for (const text of ['', '{', '{"leaderId":1}', '\0\0']) {
+  for (const [index, text] of ['', '{', '{"leaderId":1}', '\0\0'].entries()) {
     system.disk.replaceFile(`${LOG_DIR}/quorum-state`, text)
-    t.throws(() => open(system), {
-      name: 'QuorumError',
-      message: /metadata in \/disk\/data cannot be read: quorum-state/,
-    })
+    const quorum = open(system)
+    t.same([quorum.epoch, quorum.damage.map(({ file }) => file)], [index + 2, [`${LOG_DIR}/quorum-state`]])
+    await quorum.close()
   }
 })
 
@@ -523,6 +526,7 @@ t.test('a restart reads the latest snapshot and the log records that follow it',
   t.strictSame(listSnapshots(system.disk, LOG_DIR), [{ offset: 0, epoch: 0 }, id])
   t.notOk(system.disk.exists(path.join(LOG_DIR, `${snapshotName(id)}.part`)), 'the incomplete snapshot is removed')
   both.log.truncateFullyAndStartAt(id.offset)
+  system.disk.remove(`${LOG_DIR}/quorum-progress`)
   system.disk.crash('written')
   const alone = open(system)
   t.strictSame(imageOf(alone), before, 'from the snapshot alone')
@@ -537,11 +541,11 @@ t.test(
     const quorum = open(system)
     quorum.log.truncateFullyAndStartAt(10)
     system.disk.crash('written')
-    t.throws(() => open(system), /the snapshot of the records below is missing/)
+    t.throws(() => open(system), /a segment or a snapshot is missing/)
   },
 )
 
-t.test('a truncated or damaged snapshot is refused', async (t) => {
+t.test('a single node refuses a truncated or damaged snapshot if its log lacks the records', async (t) => {
   const system = world()
   const quorum = open(system)
   await quorum.append([topic('a')])
@@ -560,15 +564,12 @@ t.test('a truncated or damaged snapshot is refused', async (t) => {
   const flipped = Buffer.from(whole)
   flipped[whole.length >> 1]! ^= 0xff
   const bad = [Buffer.alloc(0), whole.subarray(0, -footerBytes), whole.subarray(0, -7), flipped]
-  for (const name of [snapshotName(id), snapshotName({ ...id, offset: id.offset + 1000 })]) {
-    const file = path.join(LOG_DIR, name)
-    for (const bytes of bad) {
-      system.disk.replaceFile(file, bytes)
-      const message = `the metadata snapshot ${file} is damaged: `
-      t.throws(() => open(system), { name: 'QuorumError', message })
-    }
-    system.disk.remove(file)
+  const file = path.join(LOG_DIR, snapshotName({ ...id, offset: id.offset + 1000 }))
+  for (const bytes of bad) {
+    system.disk.replaceFile(file, bytes)
+    t.throws(() => open(system), { name: 'QuorumError', message: `the metadata log is damaged in ${file}` })
   }
+  system.disk.remove(file)
   t.strictSame(namesOf(open(system)), ['a'], 'the log is unchanged')
 })
 

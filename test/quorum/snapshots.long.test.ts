@@ -8,7 +8,7 @@ import { ControlType } from '../../protocol/records/control.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { record } from '../../src/metadata/record.ts'
 import type { QuorumConfig } from '../../src/quorum/config.ts'
-import { listSnapshots, snapshotName } from '../../src/quorum/snapshot.ts'
+import { decodeSnapshot, listSnapshots, snapshotName } from '../../src/quorum/snapshot.ts'
 import { SnapshotStore } from '../../src/quorum/snapshot-store.ts'
 import { LOG_DIR, QuorumCluster, type QuorumNode, topic, voterOf } from './cluster.ts'
 
@@ -39,7 +39,11 @@ t.test('all nodes take the same snapshots at the same offsets', async (t) => {
   await cluster.settled()
   const contentsOf = (node: QuorumNode) => {
     const store = new SnapshotStore({ disk: node.disk, random: cluster.random }, LOG_DIR)
-    return store.ids.map((id) => [...store.batches(id)].map(({ records }) => records.map(({ value }) => value)))
+    return store.ids.map((id) =>
+      [...decodeSnapshot(node.disk.readFile(`${LOG_DIR}/${snapshotName(id)}`))].map(({ records }) =>
+        records.map(({ value }) => value),
+      ),
+    )
   }
   for (const node of cluster.nodes) {
     const bases = [...node.contents.map(({ offset }) => offset), node.quorum.nextOffset]

@@ -11,6 +11,7 @@ import type {
   SentApi,
   ServedApi,
   SnapshotId,
+  Standing,
   Voter,
   VoterSet,
 } from '../../src/raft/types.ts'
@@ -59,7 +60,7 @@ export interface NodeOptions {
   readonly config?: Partial<RaftConfig>
   readonly log: MemoryLog
   readonly stored?: ElectionState | undefined
-  readonly mayHaveLostLog?: boolean
+  readonly standing?: Standing
 }
 
 /**
@@ -96,6 +97,7 @@ export class TestNode {
   readonly #network: Network
   readonly #pending = new Map<number, (answer: Reply) => void>()
   #asked: { readonly apiKey: number; readonly settle: (answer: Answer) => void }[] = []
+  #standing: Standing | undefined
   #nextToken = 1
   #part = Buffer.alloc(0)
   #timer: { cancel(): void } | undefined
@@ -106,6 +108,10 @@ export class TestNode {
     this.options = options
     this.log = options.log
     this.stored = options.stored
+  }
+
+  get standing(): Standing {
+    return this.#standing ?? this.options.standing ?? { kind: 'whole' }
   }
 
   get leads(): boolean {
@@ -129,7 +135,7 @@ export class TestNode {
       config: { ...CONFIG, ...this.options.config },
       log: this.log,
       stored: this.stored,
-      mayHaveLostLog: this.options.mayHaveLostLog ?? false,
+      standing: this.standing,
       clock: this.#network.time,
       random: this.#network.random.fork(),
     })
@@ -200,6 +206,8 @@ export class TestNode {
 
   #carryOut(): void {
     const ready = this.raft.ready()
+    if (ready.lostHistory) throw new Error(ready.lostHistory)
+    if (ready.standing) this.#standing = ready.standing
     if (ready.electionState) this.stored = ready.electionState
     if (ready.highWatermark !== undefined) this.highWatermark = ready.highWatermark
     const hasChanged = this.#changeLog(ready)

@@ -10,7 +10,7 @@ import { Simulation } from './simulation.ts'
 function emptyVoter() {
   const sim = new Simulation(5)
   const staticVoters = [1, 2, 3].map(staticVoter)
-  const node = sim.add({ id: 1, log: new MemoryLog(), staticVoters, mayHaveLostLog: true })
+  const node = sim.add({ id: 1, log: new MemoryLog(), staticVoters, standing: { kind: 'new' } })
   const grants = (asked: Vote) => partitionOf(request(sim, node, 52, vote(asked))).voteGranted
   return { node, grants }
 }
@@ -21,7 +21,7 @@ t.test(
     const { node, grants } = emptyVoter()
     t.equal(grants({ id: 2, epoch: 4, last: { epoch: 3, offset: 100 } }), false)
     t.equal(node.raft.leadership.epoch, 4, 'the higher epoch is taken over')
-    t.ok(node.raft.mayHaveLostLog)
+    t.equal(node.standing.kind, 'forgetful')
   },
 )
 
@@ -30,29 +30,26 @@ t.test(
   async (t) => {
     const { node, grants } = emptyVoter()
     t.equal(grants({ id: 2, epoch: 1, last: { epoch: 0, offset: 0 } }), true)
-    t.notOk(node.raft.mayHaveLostLog)
+    t.equal(node.standing.kind, 'whole')
     t.equal(grants({ id: 2, epoch: 2, last: { epoch: 1, offset: 3 } }), true)
   },
 )
 
 for (const count of [2, 4]) {
-  t.test(
-    `a voter that has lost its log still counts toward the majority in an election among ${count} voters`,
-    async (t) => {
-      const sim = Simulation.of(7, { count, kraftVersion: 0 })
-      sim.until('a leader', () => sim.leader !== undefined)
-      sim.leader!.append('kept')
-      sim.until('commits', () => sim.committed.some(({ value }) => value === 'kept'))
-      const [lost, ...others] = sim.nodes.toSorted((one, other) => Number(one.leads) - Number(other.leads))
-      for (const node of sim.nodes) node.crash()
-      sim.nodes.splice(sim.nodes.indexOf(lost!), 1)
-      const staticVoters = [lost!, ...others].map(({ id }) => staticVoter(id))
-      sim.add({ id: lost!.id, log: new MemoryLog(), staticVoters, mayHaveLostLog: true })
-      for (const node of others.slice(0, count / 2)) node.start()
-      sim.until('a leader again', () => sim.leader !== undefined)
-      t.ok(sim.leader!.log.entries.some(({ value }) => value === 'kept'))
-    },
-  )
+  t.test(`${count} voters elect a leader with all records after one of them has lost its log`, async (t) => {
+    const sim = Simulation.of(7, { count, kraftVersion: 0 })
+    sim.until('a leader', () => sim.leader !== undefined)
+    sim.leader!.append('kept')
+    sim.until('commits', () => sim.committed.some(({ value }) => value === 'kept'))
+    const [lost, ...others] = sim.nodes.toSorted((one, other) => Number(one.leads) - Number(other.leads))
+    for (const node of sim.nodes) node.crash()
+    sim.nodes.splice(sim.nodes.indexOf(lost!), 1)
+    const staticVoters = [lost!, ...others].map(({ id }) => staticVoter(id))
+    sim.add({ id: lost!.id, log: new MemoryLog(), staticVoters, standing: { kind: 'new' } })
+    for (const node of others) node.start()
+    sim.until('a leader again', () => sim.leader !== undefined)
+    t.ok(sim.leader!.log.entries.some(({ value }) => value === 'kept'))
+  })
 }
 
 /**
@@ -76,7 +73,7 @@ function quorumDuringRefetch() {
     ...lost.options,
     log: new MemoryLog(),
     config: { fetchMaxBytes: 1 },
-    mayHaveLostLog: true,
+    standing: { kind: 'new' },
   })
   // Stop before the voter with the new disk has refetched the whole log.
   sim.until('a part of the log', () => replaced.log.endOffset >= behind.log.endOffset)
@@ -92,10 +89,10 @@ for (const end of ['crash', 'shutdown'] as const) {
       behind.start()
       sim.run(20_000)
       t.equal(sim.leader?.id, undefined)
-      t.ok(replaced.raft.mayHaveLostLog)
+      t.equal(replaced.standing.kind, 'forgetful')
       leader.crash()
       leader.start()
-      sim.until('the whole log', () => !replaced.raft.mayHaveLostLog)
+      sim.until('the whole log', () => replaced.standing.kind === 'whole')
       t.ok(replaced.log.entries.some(({ value }) => value === 'kept'))
     },
   )
@@ -103,7 +100,7 @@ for (const end of ['crash', 'shutdown'] as const) {
 
 t.test('a voter that has lost its log can be elected once it has caught up', async (t) => {
   const { sim, leader, behind, replaced } = quorumDuringRefetch()
-  sim.until('the whole log', () => !replaced.raft.mayHaveLostLog)
+  sim.until('the whole log', () => replaced.standing.kind === 'whole')
   leader.crash()
   behind.start()
   sim.until('a leader again', () => sim.leader !== undefined)
@@ -113,12 +110,12 @@ t.test('a voter that has lost its log can be elected once it has caught up', asy
 t.test('a new cluster elects its first leader, and a voter that joins late helps to elect the next one', async (t) => {
   const sim = new Simulation(5)
   const staticVoters = [1, 2, 3].map(staticVoter)
-  const start = (id: number) => sim.add({ id, log: new MemoryLog(), staticVoters, mayHaveLostLog: true })
+  const start = (id: number) => sim.add({ id, log: new MemoryLog(), staticVoters, standing: { kind: 'new' } })
   for (const id of [1, 2]) start(id)
   sim.until('a leader', () => sim.leader !== undefined)
   const first = sim.leader!
   const late = start(3)
-  sim.until('the whole log', () => !late.raft.mayHaveLostLog)
+  sim.until('the whole log', () => late.standing.kind === 'whole')
   first.crash()
   sim.until('a leader again', () => sim.leader !== undefined)
   t.not(sim.leader!.id, first.id)

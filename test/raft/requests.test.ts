@@ -173,7 +173,7 @@ t.test(
         follower.answer(1, { errorCode: 0, responses: [{ partitions: [partition] }], nodeEndpoints: [] })
       }
       t.ok(highWatermark > 1)
-      t.throws(() => answerWith(highWatermark - 1), /below the high watermark/, kind)
+      t.throws(() => answerWith(highWatermark - 1), /the leader lacks the offsets/, kind)
     }
   },
 )

@@ -12,6 +12,7 @@ import {
   storageDirs,
   storageInfo,
 } from '../../node/storage/format-storage.ts'
+import { recoverStorage } from '../../node/storage/recover-storage.ts'
 import { CommandError } from './common/command-error.ts'
 
 interface FormatArguments {
@@ -30,6 +31,13 @@ interface FormatArguments {
   ignoreFormatted: boolean
 }
 
+interface RepairArguments {
+  config: string | undefined
+  dataDir: string | undefined
+  processes: number | undefined
+  execute: boolean
+}
+
 /**
  * Defines `odradek storage format|info|random-uuid`, the equivalent of kafka-storage. `odradek start` normally formats
  * the log directories itself. Manual formatting is needed to:
@@ -38,7 +46,7 @@ interface FormatArguments {
  */
 export const storageCommand: CommandModule = {
   command: 'storage',
-  describe: 'format log directories before the first start, and show their ids',
+  describe: 'format log directories before the first start, show their ids, and repair them',
   builder: (yargs) =>
     yargs
       .command('random-uuid', 'print a new cluster id', {}, () => {
@@ -50,18 +58,23 @@ export const storageCommand: CommandModule = {
       .command('format', 'format the log directories of a node', formatOptions, (args) =>
         format(args as unknown as FormatArguments),
       )
-      .demandCommand(1, 'Missing command: storage format, info or random-uuid.'),
+      .command('recover', 'rebuild the metadata quorum from this stopped node', recoverOptions, (args) =>
+        recover(args as unknown as RepairArguments & { from: string[] }),
+      )
+      .demandCommand(1, 'Missing command: storage format, info, random-uuid or recover.'),
   handler: () => {},
 }
+
+const PROCESSES = {
+  type: 'number',
+  requiresArg: true,
+  describe: 'as for start: use the directories of the first of the nodes of this machine',
+} as const
 
 const configOption = (yargs: Argv) =>
   yargs
     .option('config', { alias: 'c', type: 'string', demandOption: true, describe: 'a server.properties file' })
-    .option('processes', {
-      type: 'number',
-      requiresArg: true,
-      describe: 'as for start: use the directories of the first of the nodes of this machine',
-    })
+    .option('processes', PROCESSES)
 
 const formatOptions = (yargs: Argv) =>
   configOption(yargs)
@@ -101,8 +114,40 @@ const formatOptions = (yargs: Argv) =>
       describe: 'skip directories that are already formatted',
     })
 
+const repairOptions = (yargs: Argv) =>
+  yargs
+    .option('config', { alias: 'c', type: 'string', requiresArg: true, describe: 'a server.properties file' })
+    .option('data-dir', { alias: 'd', type: 'string', requiresArg: true, describe: 'the data directory of the node' })
+    .option('processes', PROCESSES)
+    .option('execute', { type: 'boolean', default: false, describe: 'carry out the plan; without it, nothing changes' })
+
+const recoverOptions = (yargs: Argv) =>
+  repairOptions(yargs).option('from', {
+    type: 'string',
+    array: true,
+    default: [],
+    describe: 'also read this copy of __cluster_metadata-0 from another node of the cluster',
+  })
+
+function repairConfigOf({ config, dataDir, processes }: RepairArguments): BrokerConfig {
+  if (config === undefined && dataDir === undefined) throw new CommandError('Give --config FILE or --data-dir DIR.')
+  const flags = dataDir === undefined ? {} : { 'log.dirs': dataDir }
+  return storageConfig(
+    { ...(config === undefined ? { file: {}, environment: process.env } : readNodeConfig(config)), flags },
+    processes,
+  )
+}
+
+function recover(options: RepairArguments & { from: string[] }): void {
+  const print = (line: string) => process.stdout.write(`${line}\n`)
+  recoverStorage(createSystem(), { ...options, config: repairConfigOf(options), print })
+}
+
 export function configOf({ config, processes }: { config: string; processes?: number | undefined }): BrokerConfig {
-  const sources = readNodeConfig(config)
+  return storageConfig(readNodeConfig(config), processes)
+}
+
+function storageConfig(sources: Parameters<typeof resolveConfig>[0], processes: number | undefined): BrokerConfig {
   if (processes !== undefined) return machineNodes(sources, 1).first.config.values
   const { values } = resolveConfig(sources)
   storageDirs(values).forEach(refuseShared)

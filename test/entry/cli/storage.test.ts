@@ -1,9 +1,10 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
+import { startBroker } from '../../../src/entry/library/start-broker.ts'
 import { readPropertiesFile } from '../../../src/node/config/config.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 import { Node } from '../../../src/node/node.ts'
@@ -91,4 +92,24 @@ t.test('storage format rejects invalid voters and cluster ids', async (t) => {
 
 t.test('storage random-uuid prints a cluster id', async (t) => {
   t.match(await storage('random-uuid'), { code: 0, stdout: /^[\w-]{22}\n$/ })
+})
+
+t.test('storage recover names the lost offsets of a single broker, and acts only with --execute', async (t) => {
+  const { dir: dataDir } = configFile(t)
+  const first = await startBroker({ dataDir, topics: { kept: { partitions: 1, seed: [{ value: 'x' }] } } })
+  t.match(await storage('recover', '-d', dataDir, '--execute'), { code: 1, stderr: /in use|locked/ })
+  await first.stop()
+  const segment = join(dataDir, '__cluster_metadata-0', `${'0'.repeat(20)}.log`)
+  const bytes = readFileSync(segment)
+  // The first batches have the voters, the feature levels and the registration of the broker.
+  writeFileSync(segment, bytes.fill(0, 0, bytes.indexOf('PLAINTEXT')))
+  t.match(await storage('recover', '-d', dataDir), {
+    code: 0,
+    stdout: /Lost: the metadata at offsets 0 to .*Nothing was changed/s,
+  })
+  await t.rejects(startBroker({ dataDir }), { message: /odradek storage recover/ })
+  t.match(await storage('recover', '-d', dataDir, '--execute'), { code: 0, stdout: /Recovered/ })
+  await using second = await startBroker({ dataDir })
+  const read = await runCommand(['consume', 'kept', '-b', `127.0.0.1:${second.port}`, '--exit'])
+  t.match(read, { code: 0, stdout: 'x\n' })
 })

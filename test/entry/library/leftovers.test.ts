@@ -17,9 +17,9 @@ t.test('a failed start leaves no file open', { skip: process.platform !== 'linux
   const dataDir = t.testdir()
   await t.rejects(startBroker({ dataDir, topics: { a: { partitions: 1, seed: [{ value: 'x', partition: 1 }] } } }))
   t.same(openFilesIn(dataDir), [], 'after a wrong seed')
-  writeFileSync(join(dataDir, '__cluster_metadata-0', 'quorum-state'), '{"lead')
-  await t.rejects(startBroker({ dataDir }), { message: /quorum-state/ })
-  t.same(openFilesIn(dataDir), [], 'after a damaged quorum-state')
+  writeFileSync(join(dataDir, '__cluster_metadata-0', `${'0'.repeat(20)}.log`), 'no batch')
+  await t.rejects(startBroker({ dataDir }), { message: /the metadata log is damaged/ })
+  t.same(openFilesIn(dataDir), [], 'after a damaged metadata log')
 })
 
 t.test('a healthy cluster logs no warning when it stops', async (t) => {

@@ -70,7 +70,7 @@ t.test('a start that fails releases the lock on the data directory', async (t) =
   const unreachable = { 'controller.quorum.voters': '1@a:1,2@b:2' }
   const damaged = join(home, 'damaged')
   mkdirSync(join(damaged, '__cluster_metadata-0'), { recursive: true })
-  writeFileSync(join(damaged, '__cluster_metadata-0', 'quorum-state'), 'no JSON')
+  writeFileSync(join(damaged, '__cluster_metadata-0', '00000000000000000009-0000000001.checkpoint'), 'no snapshot')
   for (const [name, config, dataDir] of [
     ['ConfigError', badListener, join(home, 'bad-listener')],
     ['ConfigError', unreachable, join(home, 'unreachable')],

@@ -1,0 +1,119 @@
+import { basename, join, resolve } from 'node:path'
+import type { Disk } from '../../base/disk.ts'
+import { silentLogger } from '../../base/logger.ts'
+import type { System } from '../../base/ports.ts'
+import { createLogEnvironment } from '../../log/environment.ts'
+import { parseDirName } from '../../log/file-names.ts'
+import { LogDir, META_FILE } from '../../log/log-dir.ts'
+import { METADATA_TOPIC } from '../../metadata/topic-names.ts'
+import {
+  EPOCH_JUMP,
+  executeRecovery,
+  PRODUCER_ID_JUMP,
+  planRecovery,
+  type RecoveryPlan,
+} from '../../quorum/damage/recover.ts'
+import { ensureDirSupported } from '../../quorum/directory-check.ts'
+import { metadataLogDir } from '../../quorum/metadata-log.ts'
+import { addressesOf } from '../../quorum/setup.ts'
+import { type BrokerConfig, ConfigError } from '../config/config.ts'
+import { isController } from '../config/listeners.ts'
+import { firstFeatures, metadataDir, storageDirs } from './format-storage.ts'
+
+export interface RecoverOptions {
+  readonly config: BrokerConfig
+  /** Copies of other nodes' metadata logs, or the log directories that contain them. */
+  readonly from: readonly string[]
+  readonly execute: boolean
+  readonly print: (line: string) => void
+}
+
+/**
+ * Prints the plan for rebuilding the metadata quorum from a stopped node, and carries it out if `execute` is set.
+ *
+ * @throws DiskError ELOCKED if the node is running
+ */
+export function recoverStorage(
+  system: Omit<System, 'network'>,
+  { config, from, execute, print }: RecoverOptions,
+): void {
+  const { disk } = system
+  const dir = resolve(metadataDir(config))
+  if (execute && !isController(config))
+    throw new ConfigError(
+      `This node is not a controller: copy ${metadataLogDir(dir)} to one, and name it there with --from.`,
+    )
+  const unformatted = new ConfigError(
+    `${dir} has no complete ${META_FILE}: restore that file, or run odradek storage format.`,
+  )
+  if (!disk.exists(join(dir, META_FILE))) throw unformatted
+  const locked = new LogDir(disk, dir, silentLogger)
+  try {
+    const { nodeId: id, directoryId, clusterId } = locked.meta ?? {}
+    if (typeof id !== 'number' || !directoryId) throw unformatted
+    ensureDirSupported(disk, dir)
+    const options = {
+      environment: createLogEnvironment(system, silentLogger),
+      dir,
+      local: { id, directoryId },
+      staticVoters: addressesOf(config).staticVoters,
+      from: from
+        .map((copy) => resolve(copy))
+        .map((copy) => (disk.exists(metadataLogDir(copy)) ? metadataLogDir(copy) : copy)),
+      freshRecords: () => firstFeatures(config),
+    }
+    const plan = planRecovery(options)
+    print(`Node ${id} of cluster ${clusterId}`)
+    for (const line of [...foundLines(plan, unknownPartitions(disk, config, plan)), '', ...planLines(plan, id), ''])
+      print(line)
+    if (!execute) {
+      print(
+        'Nothing was changed. Stop all nodes, and add --execute on one controller only: that with the newest metadata.',
+      )
+      return
+    }
+    print(`Recovered. The former files are in ${executeRecovery(options, plan)}.`)
+    print('Start this node first, and then the others. Controllers that have lost data start on empty directories.')
+    if (plan.voters !== undefined && config['controller.quorum.bootstrap.servers'].length > 0)
+      print(
+        `Format those with --cluster-id ${clusterId} --no-initial-controllers, and set controller.quorum.auto.join.enable=true on all other controllers.`,
+      )
+  } finally {
+    locked.release()
+  }
+}
+
+function unknownPartitions(disk: Disk, config: BrokerConfig, { image }: RecoveryPlan): string[] {
+  const entries = storageDirs(config).flatMap((dir) => (disk.exists(resolve(dir)) ? disk.list(resolve(dir)) : []))
+  return entries.flatMap(({ name, isDirectory }) => {
+    const of = isDirectory ? parseDirName(name) : undefined
+    if (of?.kind !== 'log' || of.topic === METADATA_TOPIC) return []
+    return image.topics.byName.get(of.topic)?.partitions.has(of.partition) ? [] : name
+  })
+}
+
+function* foundLines(
+  { sources, end, image, missing, orphans }: RecoveryPlan,
+  unknown: readonly string[],
+): Generator<string> {
+  const topics = [...image.topics.byId.values()]
+  const partitions = topics.reduce((sum, topic) => sum + topic.partitions.size, 0)
+  for (const source of sources) yield `Read ${source}`
+  yield `Newest metadata: epoch ${end.epoch}, offset ${end.endOffset - 1}`
+  yield `Topics: ${topics.length}, partitions: ${partitions}, brokers: ${[...image.cluster.brokers.keys()].join(', ') || 'none'}`
+  for (const range of missing) yield `Lost: the metadata at offsets ${range.start} to ${range.end - 1}`
+  if (orphans > 0) yield `Lost: later records that depend on it (${orphans})`
+  if (missing.length > 0)
+    yield 'Check topics, configurations, users and ACLs afterwards, or add an intact copy with --from.'
+  if (unknown.length > 0) yield `Not in the metadata, and renamed to -stray at the next start: ${unknown.join(', ')}`
+}
+
+const planLines = ({ sources, snapshot, voters }: RecoveryPlan, id: number): string[] => [
+  'Plan:',
+  `- Save ${basename(sources[0]!)}, and replace it by a snapshot in epoch ${snapshot.epoch}. Changes that only other nodes have are given up.`,
+  voters
+    ? `- Make node ${id} the only voter.`
+    : `- Let node ${id} lead alone until a majority of controller.quorum.voters has copied its log.`,
+  `- Skip ${EPOCH_JUMP} leader epochs of each partition, and ${PRODUCER_ID_JUMP} producer ids.`,
+  '- Let each partition elect its most complete replica. odradek elect --unclean --all ends the wait for absent brokers.',
+]

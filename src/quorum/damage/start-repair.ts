@@ -1,0 +1,143 @@
+import path from 'node:path'
+import { encodePartitionMetadata } from '../../../protocol/checkpoint/partition-metadata.ts'
+import { type Disk, DiskError } from '../../base/disk.ts'
+import { fileIn } from '../../base/file-in.ts'
+import type { LogEnvironment } from '../../log/environment.ts'
+import { LOG_SUFFIX, PARTITION_METADATA_FILE, segmentFile } from '../../log/file-names.ts'
+import type { CutFile } from '../../log/set-aside.ts'
+import { METADATA_TOPIC_ID } from '../../raft/partition.ts'
+import { WHOLE } from '../../raft/standing.ts'
+import { QuorumError } from '../quorum-error.ts'
+import { type Diagnosis, diagnose } from './diagnosis.ts'
+import { type DamageReport, damageText, type MetadataDamage, readIfPossible } from './metadata-damage.ts'
+import type { ProgressStore } from './progress-store.ts'
+import { readPart, type SegmentFile, type Survey, surveyLog } from './survey.ts'
+
+/** Matches the files that the log rebuilds from its batches: indexes, producer snapshots, lists of epochs and gaps. */
+const DERIVED = /(index|\.snapshot|-checkpoint)$/
+
+export interface RepairOptions {
+  readonly environment: LogEnvironment
+  readonly isController: boolean
+  /** Whether the configuration names other controllers. */
+  readonly hasOtherControllers: boolean
+  /** Whether the node has partition data, which proves that it has had committed metadata. */
+  readonly hasPartitions?: boolean
+}
+
+interface Records {
+  readonly progress: ProgressStore
+  readonly damage: DamageReport
+}
+
+/**
+ * Leaves an intact snapshot and a log without gaps in `dir`, and sets the rest aside. A controller that loses synced
+ * records by this is marked as forgetful before any file changes (ADR 24).
+ *
+ * @throws QuorumError if records are lost that no other node can have. Nothing has changed then.
+ */
+export function repairAtStart(dir: string, options: RepairOptions, { progress, damage }: Records): void {
+  const { environment, isController, hasOtherControllers, hasPartitions } = options
+  const { standing, synced } = progress.current
+  const isKnown = progress.found === 'intact' && standing.kind !== 'new'
+  const survey = surveyLog(environment.disk, dir, synced)
+  const diagnosis = diagnose(dir, survey, isKnown ? synced : undefined)
+  const isBlank = isController && diagnosis.end.endOffset === 0 && !isKnown && standing.kind !== 'forgetful'
+  const emptied = { file: dir, reason: 'it is empty, although the node has partitions', start: 0 }
+  const loss = diagnosis.loss ?? (isBlank && hasPartitions ? emptied : undefined)
+  const hasPeers = hasOtherControllers || (survey.voters?.length ?? 0) > 1
+  if (isController && (!hasPeers || standing.kind === 'recovered')) ensureNothingLost(loss, progress)
+
+  report({ progress, damage }, survey, { ...diagnosis, loss })
+  if (progress.found === 'damaged') environment.disk.remove(progress.path)
+  if (loss && isController) {
+    const formerEnd = standing.kind === 'whole' ? diagnosis.formerEnd : undefined
+    progress.setStanding({ kind: 'forgetful', formerEnd }, damageText(loss))
+  } else if (isBlank && hasPeers) progress.assume({ standing: { kind: 'new' } })
+  else if (standing.kind === 'new') progress.assume({ standing: WHOLE })
+  adjustProgress(progress, diagnosis, hasPartitions === true)
+  cut(environment, dir, survey, diagnosis)
+  removeDerived(environment.disk, dir)
+}
+
+function report({ progress, damage }: Records, { damagedSnapshots }: Survey, { covered, loss }: Diagnosis): void {
+  if (progress.found === 'damaged')
+    damage.add({ file: progress.path, reason: 'it is unreadable or has a wrong checksum' }, 'written anew')
+  for (const snapshot of damagedSnapshots) if (snapshot !== loss) damage.add(snapshot, 'set aside')
+  if (covered) damage.add(covered, 'set aside; a snapshot has these records')
+  if (loss) damage.add(loss, 'set aside; the node copies the log again, and does not vote until then')
+}
+
+function adjustProgress(progress: ProgressStore, { kept: [run], end }: Diagnosis, hasPartitions: boolean): void {
+  if (progress.current.synced.endOffset > end.endOffset) progress.save({ synced: end })
+  if (progress.found === 'intact' || !hasPartitions || run?.startOffset !== 0) return
+  // Without a record of the commits, the partitions prove at least that the first batch was committed.
+  const { epoch, endOffset, timestamp } = run.first
+  progress.assume({ committed: { epoch, endOffset, timestamp } })
+}
+
+function ensureNothingLost(loss: MetadataDamage | undefined, { abstention, current }: ProgressStore): void {
+  if (loss !== undefined && current.standing.kind === 'recovered')
+    throw new QuorumError(
+      `odradek storage recover did not finish, or its result is damaged (${loss.file}): run it again`,
+    )
+  const problem = loss ? damageText(loss) : abstention
+  if (problem === undefined) return
+  throw new QuorumError(
+    `${problem}. No other controller has a copy. Restore the directory from a backup, or run odradek storage recover, ` +
+      'which shows what can be saved.',
+  )
+}
+
+/** Reduces the files to the runs that are kept. A crash at any step leaves those runs in the directory. */
+function cut({ disk, setAside }: LogEnvironment, dir: string, survey: Survey, diagnosis: Diagnosis): void {
+  const { end, loss, covered } = diagnosis
+  const segments = survey.segments.toReversed().flatMap((segment) => separate(disk, segment, diagnosis) ?? [])
+  const snapshots = survey.damagedSnapshots.map(({ file }) => ({ file, baseOffset: 0, name: path.basename(file) }))
+  const files: CutFile[] = [...snapshots, ...segments]
+  if (files.length === 0) return
+  const start = Math.min(end.endOffset, ...files.flatMap(({ baseOffset, copy }) => (copy ? [] : baseOffset)))
+  const reason = loss ? 'refetched' : covered || snapshots.length > 0 ? 'outdated' : 'unconfirmed'
+  const filled = files.filter(({ file }) => disk.stat(file)!.size > 0)
+  if (filled.length > 0)
+    setAside.keep(dir, { start, end: Math.max(start, survey.runs.at(-1)?.endOffset ?? 0), reason }, filled)
+  for (const { file, copy } of files) {
+    if (copy) shorten(disk, file, copy.from)
+    else disk.remove(file)
+  }
+  disk.syncDir(dir)
+}
+
+/** Returns the part of a segment that must go. If that is its beginning, the rest is first saved as a new segment. */
+function separate(disk: Disk, segment: SegmentFile, { kept, end }: Diagnosis): CutFile | undefined {
+  const { file, baseOffset, sizeBytes } = segment
+  const runs = kept.filter((run) => run.segment === segment)
+  if (runs.length === 0) return sizeBytes === 0 && baseOffset === end.endOffset ? undefined : { file, baseOffset }
+  const [{ from, startOffset }, { to }] = [runs[0]!, runs.at(-1)!]
+  if (from === 0) return to === sizeBytes ? undefined : { file, baseOffset, copy: { from: to, to: sizeBytes } }
+  const rest = readPart(disk, segment, from, to - from)
+  if (!segment.isReadable) throw new DiskError('EIO', `cannot read ${file}`)
+  disk.replaceFile(segmentFile(path.dirname(file), startOffset, LOG_SUFFIX), rest, { sync: true })
+  return startOffset === baseOffset ? undefined : { file, baseOffset }
+}
+
+function shorten(disk: Disk, name: string, size: number): void {
+  const file = disk.open(name)
+  try {
+    file.truncate(size)
+    file.sync()
+  } finally {
+    file.close()
+  }
+}
+
+/** Removes the files that could contradict the verified batches. Opening the log reads all batches anyway. */
+function removeDerived(disk: Disk, dir: string): void {
+  for (const { name } of disk.exists(dir) ? disk.list(dir) : []) {
+    const file = fileIn(dir, name)
+    const isWrongId =
+      name === PARTITION_METADATA_FILE &&
+      readIfPossible(disk, file)?.toString() !== encodePartitionMetadata(METADATA_TOPIC_ID)
+    if (isWrongId || DERIVED.test(name)) disk.remove(file)
+  }
+}
