@@ -494,8 +494,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     patches: [
       {
         file: 'src/coordinator/transaction/transaction-shard.ts',
-        find: 'const { config } = this.#env\n    this.#confirm()',
-        replace: 'const { config } = this.#env\n    this.#prepared.clear()\n    this.#confirm()',
+        find: 'budget.loaded()\n    this.#confirm()',
+        replace: 'budget.loaded()\n    this.#prepared.clear()\n    this.#confirm()',
       },
     ],
   },
