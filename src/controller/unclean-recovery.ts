@@ -163,6 +163,6 @@ function electionLine({ leader, absent }: Choice): string {
 function waitLine({ absent, waitMs }: Choice): string {
   if (waitMs < Infinity)
     return `no replica is known to be clean; waiting up to ${waitMs} ms for the log of ${brokers(absent)}`
-  const remedy = 'odradek elect --unclean ends the wait, and may lose records'
+  const remedy = 'odradek elect --unclean --topic NAME ends the wait, and may lose records'
   return `waiting for ${brokers(absent)}: no other replica is known to have all committed records; ${remedy}`
 }
