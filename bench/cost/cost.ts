@@ -22,7 +22,7 @@ interface Result extends Stall {
  * for its own responses.
  */
 export async function cost({ workloads, heapMb }: Settings): Promise<object> {
-  process.env.NODE_OPTIONS = `--max-old-space-size=${heapMb}`
+  process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --max-old-space-size=${heapMb}`
   const rows: Record<string, string> = {}
   for (const [name, costCase] of await loadCases<CostCase>(new URL('./cases/', import.meta.url), workloads)) {
     const run = async (broker: StartedBroker, dataDir: string): Promise<void> => {

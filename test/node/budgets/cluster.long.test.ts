@@ -31,7 +31,7 @@ async function addressesOf({ address }: StartedBroker): Promise<string[]> {
 t.test(
   'three brokers in one small heap name careless applications, and serve bystanders after a failover',
   async (t) => {
-    process.env.NODE_OPTIONS = '--max-old-space-size=96'
+    process.env.NODE_OPTIONS = '--max-old-space-size=96 --max-semi-space-size=4'
     t.teardown(() => delete process.env.NODE_OPTIONS)
     const run = async (cluster: StartedBroker) => {
       const controls = `http://${/controls: (?:http:..)?([^\s,]+)/.exec(cluster.output)![1]}`
