@@ -150,6 +150,11 @@ export class SimNode {
     formatStorage({ clock, disk: this.disk, random: random.fork() }, options)
   }
 
+  /** Returns the machine as a command sees it that runs while the node is down. */
+  commandSystem(): System {
+    return this.#system(this.host)
+  }
+
   /**
    * Returns whether a fault is allowed to empty the directory `dir`. A controller's metadata log directory must not be
    * emptied, because the controller would forget its vote.

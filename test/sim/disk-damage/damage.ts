@@ -25,6 +25,8 @@ type TreeDamage = (typeof TREE_DAMAGE)[number]
 /** Blocks are as much smaller than real ones as the segments are. */
 const BLOCK_BYTES = [32, 128, 512]
 
+const PROGRESS_FILE = `${DATA_DIR}/${METADATA_LOG}/quorum-progress`
+
 type Change = (disk: MemoryDisk) => void
 
 /** Names the kind of a file by what is left of its name without offsets, so that new kinds of files are hit too. */
@@ -41,15 +43,17 @@ export class Damage {
   readonly #world: World
   readonly #random: SeededRandom
   readonly #copies: CopyChecker
-  readonly #metadata: ReferenceLog
+  readonly #logs: ReadonlyMap<string, ReferenceLog>
   readonly #undecidable: Undecidable
   readonly #backups = new Map<SimNode, MemoryDisk[]>()
+  /** The boot count at which each node's PROGRESS_FILE was last damaged or set back. */
+  readonly #lostNotes = new Map<SimNode, number>()
 
-  constructor(world: World, copies: CopyChecker, metadata: ReferenceLog, undecidable: Undecidable) {
+  constructor(world: World, copies: CopyChecker, logs: ReadonlyMap<string, ReferenceLog>, undecidable: Undecidable) {
     this.#world = world
     this.#random = world.random.fork()
     this.#copies = copies
-    this.#metadata = metadata
+    this.#logs = logs
     this.#undecidable = undecidable
   }
 
@@ -148,17 +152,25 @@ export class Damage {
     return true
   }
 
-  /** A voter that loses only the end of its log looks like one that never got it, or that crashed while writing it. */
+  /** Excuses an election without the records that only this node has, since it stays away beyond the wait. */
+  noteLongAbsence(absent: SimNode): void {
+    const disks = this.#world.nodes.filter((node) => node !== absent).map(({ disk }) => disk)
+    for (const log of this.#logs.values()) {
+      if (log.name !== METADATA_LOG)
+        this.#undecidable.add(this.#copies.missing(log, disks), 'the only complete replica is away too long')
+    }
+  }
+
+  /** A voter that loses the end of its log, and also its note of that end, looks like one that never got the records. */
   #noteLostTail(node: SimNode, after: MemoryDisk): void {
-    const { records } = this.#metadata
-    const missing = this.#copies.missing(this.#metadata, [after])
+    const metadata = this.#logs.get(METADATA_LOG)!
+    const noteOf = (disk: MemoryDisk) => disk.exists(PROGRESS_FILE) && disk.peek(PROGRESS_FILE).toString('latin1')
+    if (noteOf(after) !== noteOf(node.disk)) this.#lostNotes.set(node, node.bootCount)
+    if (this.#lostNotes.get(node) !== node.bootCount) return
+    const missing = this.#copies.missing(metadata, [after])
     const [first] = missing
-    if (first === undefined || first === records[0] || first !== records.at(-missing.length)) return
-    const before = new Set(this.#copies.missing(this.#metadata, [node.disk]))
-    this.#undecidable.add(
-      missing.filter((record) => !before.has(record)),
-      'a voter lost the end of its log unnoticed',
-    )
+    if (first !== metadata.records[0] && first === metadata.records.at(-missing.length))
+      this.#undecidable.add(missing, 'a voter has gone back in time')
   }
 }
 

@@ -2,6 +2,7 @@ import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
 import type { Damage } from './damage.ts'
+import { ELECTION_WAIT_MS } from './plan.ts'
 import { logOfSegment, METADATA_LOG } from './stored-records.ts'
 
 const STOP_LIMIT_MS = 1500
@@ -49,6 +50,10 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
     else if (random.below(2) === 0) damage.toFile(damaged, (path) => logOfSegment(path) === METADATA_LOG)
     damageSome(scene, damaged)
     await Promise.all([start(scene, outdated), start(scene, damaged)])
+    if (random.below(5) === 0) {
+      damage.noteLongAbsence(complete)
+      await world.sleep(ELECTION_WAIT_MS + 1500)
+    }
     await world.sleep(1000 + random.below(1000))
     await start(scene, complete)
   },

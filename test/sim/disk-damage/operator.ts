@@ -1,33 +1,105 @@
-import { DiskError } from '../../../src/base/disk.ts'
-import type { SimNode } from '../sim-node.ts'
+import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { CLUSTER_ID, type SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
+import { rebuildQuorum } from './rebuild-quorum.ts'
+import type { ReferenceLog } from './reference-log.ts'
+import { DATA_DIR } from './stored-records.ts'
+import type { Undecidable } from './undecidable.ts'
+
+const META_FILE = `${DATA_DIR}/meta.properties`
+const UNREADABLE = /\bEIO\b|log directory failed/
+const WRONG_IDENTITY = /meta\.properties|belongs to (cluster|node|directory id)/
+const DAMAGED_METADATA = /metadata.* damaged/
+const NEEDS_RECOVERY = /storage recover/
+const LOST_HISTORY = /the quorum lacks metadata/
+/** The operator gives the voters this long to elect a leader. */
+const PATIENCE_MS = 3000
 
 /** Does what docs/recovery.md says, from what the nodes report. It knows nothing of the injected damage. */
 export class Operator {
   readonly #world: World
-  readonly #exits = new Map<SimNode, Error>()
+  readonly #metadata: ReferenceLog
+  readonly #exits = new Map<SimNode, string>()
+  #leaderlessSinceMs: number | undefined
+  /** The node from which the quorum was rebuilt, until it is ready. The others stay down meanwhile. */
+  #survivor: SimNode | undefined
 
-  constructor(world: World) {
+  constructor(world: World, metadata: ReferenceLog, undecidable: Undecidable) {
     this.#world = world
-    world.explainsExit = (node, error) => {
-      this.#exits.set(node, error)
-      return !/^(AssertionFailure|TypeError|RangeError)$/.test(error.name)
+    this.#metadata = metadata
+    world.explainsExit = (node, { name, message }) => {
+      this.#exits.set(node, message)
+      if (LOST_HISTORY.test(message)) return undecidable.hasHappened
+      const sentences = [UNREADABLE, WRONG_IDENTITY, DAMAGED_METADATA, NEEDS_RECOVERY]
+      return name !== 'AssertionFailure' && sentences.some((sentence) => sentence.test(message))
     }
   }
 
-  /** The last words of the nodes that are down. */
+  /** Lists the controllers that do not vote, and the last words of the nodes that have stopped. */
   complaints(): string[] {
-    return [...this.#exits].map(([{ host }, { message }]) => `${host} said: ${message}`)
+    return [
+      ...this.#abstaining().map(({ host }) => `${host} does not vote`),
+      ...[...this.#exits].map(([{ host }, message]) => `${host} said: ${message}`),
+    ]
   }
 
   attend(): void {
-    for (const node of this.#world.nodes) {
+    if (this.#survivor?.state === 'up') this.#survivor = undefined
+    if (this.#isQuorumLost()) {
+      this.#note('rebuilds the quorum')
+      this.#survivor = rebuildQuorum(this.#world, this.#metadata, (node, said) => this.#mend(node, said))
+      this.#leaderlessSinceMs = undefined
+      this.#exits.clear()
+    }
+    for (const node of this.#survivor ? [this.#survivor] : this.#world.nodes) {
       if (node.state === 'up') this.#exits.delete(node)
       if (node.state !== 'down') continue
-      const error = this.#exits.get(node)
-      if (error instanceof DiskError || error?.message.includes('EIO'))
-        for (const path of node.disk.paths()) node.disk.failReads(path, undefined)
+      this.#mend(node, this.#exits.get(node) ?? '')
       node.boot()
     }
+  }
+
+  #abstaining(): SimNode[] {
+    return this.#world.nodes.filter(({ id, components }) => {
+      const quorum = components?.quorum
+      const directoryId = components?.logs.dirs[0]?.id
+      const isVoter = quorum?.voters.some(
+        (voter) => voter.id === id && [ZERO_UUID, directoryId].includes(voter.directoryId),
+      )
+      return quorum !== undefined && (quorum.mayHaveForgotten !== undefined || !isVoter)
+    })
+  }
+
+  #isQuorumLost(): boolean {
+    const { nodes, time } = this.#world
+    if (nodes.some(({ components }) => components?.controller?.role.isActive)) {
+      this.#leaderlessSinceMs = undefined
+      return false
+    }
+    this.#leaderlessSinceMs ??= time.monotonicMs()
+    if (time.monotonicMs() - this.#leaderlessSinceMs < PATIENCE_MS) return false
+    return (
+      2 * this.#abstaining().length > nodes.length ||
+      [...this.#exits.values()].some((said) => NEEDS_RECOVERY.test(said))
+    )
+  }
+
+  #mend(node: SimNode, said: string): void {
+    if (UNREADABLE.test(said)) {
+      this.#note('copies a disk with ddrescue')
+      for (const path of node.disk.paths()) node.disk.failReads(path, undefined)
+    } else if (WRONG_IDENTITY.test(said)) this.#restoreIdentity(node)
+  }
+
+  #restoreIdentity({ id, disk }: SimNode): void {
+    this.#note('writes meta.properties again')
+    const [directoryId] = this.#world.newestImage!.cluster.brokers.get(id)!.logDirs
+    const lines = ['version=1', `cluster.id=${CLUSTER_ID}`, `node.id=${id}`, `directory.id=${directoryId}`]
+    disk.replaceFile(META_FILE, `${lines.join('\n')}\n`, { sync: true })
+  }
+
+  #note(what: string): void {
+    this.#world.trace.note('operator', what)
+    this.#world.count(`operator: ${what}`)
   }
 }

@@ -7,6 +7,8 @@ import { DATA_DIR } from './stored-records.ts'
 
 export const PLAIN_TOPIC = 'events'
 const NODES = 3
+/** The controller waits this long for absent replicas before it elects the most complete one of the others. */
+export const ELECTION_WAIT_MS = 5000
 
 export interface DamagePlan extends ClusterPlan {
   /** Each has one partition. */
@@ -32,15 +34,22 @@ const FLAGS = {
   'controller.quorum.fetch.timeout.ms': '1000',
   'controller.quorum.request.timeout.ms': '1000',
   'controller.quorum.retry.backoff.ms': '100',
+  'odradek.unclean.recovery.wait.ms': String(ELECTION_WAIT_MS),
 }
 
 export function planDamage(random: SeededRandom): DamagePlan {
   const cluster = planCluster(random, NODES, { hasTransactions: random.below(3) === 0 })
   const compacted = random.below(3) === 0 ? CLEANUP_TOPICS.filter(({ name }) => isCompacted(name)) : []
   const flushing = random.below(3) === 0 && { 'log.flush.interval.messages': '1' }
+  const joining = cluster.isDynamic && { 'controller.quorum.auto.join.enable': 'true' }
   return {
     ...cluster,
-    flags: cluster.flags.map(({ 'replica.selector.class': _, ...flags }) => ({ ...flags, ...FLAGS, ...flushing })),
+    flags: cluster.flags.map(({ 'replica.selector.class': _, ...flags }) => ({
+      ...flags,
+      ...FLAGS,
+      ...flushing,
+      ...joining,
+    })),
     topics: [{ name: PLAIN_TOPIC, configs: {} }, ...compacted].map(({ name, configs }) => ({
       name,
       partitions: 1,

@@ -25,10 +25,14 @@ const AFTERMATH_MS = 6000
  */
 export async function runDiskDamage(world: World, minutes: number): Promise<History> {
   const run = new DamageRun(world)
-  await run.start()
-  const endMs = world.time.monotonicMs() + minutes * 60_000
-  while (run.goesOn && world.time.monotonicMs() < endMs) await run.incident()
-  await run.finish().catch((error) => world.fail(error))
+  try {
+    await run.start()
+    const endMs = world.time.monotonicMs() + minutes * 60_000
+    while (run.goesOn && world.time.monotonicMs() < endMs) await run.incident()
+    await run.finish()
+  } catch (error) {
+    world.fail(error)
+  }
   return run.clients.history
 }
 
@@ -50,8 +54,8 @@ class DamageRun {
     this.#commits = new CommitChecker(world, this.#undecidable)
     this.#copies = new CopyChecker(world, this.#commits.logs, this.#undecidable)
     world.checkers.push(this.#commits, this.#copies)
-    this.#damage = new Damage(world, this.#copies, this.#commits.logOf(METADATA_LOG), this.#undecidable)
-    this.#operator = new Operator(world)
+    this.#damage = new Damage(world, this.#copies, this.#commits.logs, this.#undecidable)
+    this.#operator = new Operator(world, this.#commits.logOf(METADATA_LOG), this.#undecidable)
     this.clients = new Clients(world, plan, this.#commits)
   }
 
@@ -78,7 +82,7 @@ class DamageRun {
     const left = [...world.nodes]
     const draw = () => left.splice(random.below(left.length), 1)[0]!
     await finished(world, name, incident({ world, random, damage: this.#damage, nodes: [draw(), draw(), draw()] }))
-    await this.#attendUntil('recovery', () => findUnhealthy(world))
+    await this.#attendUntil('recovery', () => [...findUnhealthy(world), ...this.#operator.complaints()])
     for (const log of this.#commits.logs.values()) {
       const missing = new Set(world.nodes.flatMap(({ disk }) => this.#copies.missing(log, [disk])))
       this.#undecidable.settle(log.records.filter((record) => !missing.has(record)))
@@ -119,7 +123,7 @@ class DamageRun {
       if (!this.goesOn) return []
       this.#operator.attend()
       const left = missing()
-      return left.length === 0 ? [] : [...left, ...this.#operator.complaints()]
+      return left.length === 0 ? [] : [...new Set([...left, ...this.#operator.complaints()])]
     }
     return until(this.#world, what, look, RECOVERED_WITHIN_MS)
   }
