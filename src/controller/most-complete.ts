@@ -35,8 +35,10 @@ const lastLeaderOf = ({ isr, lastKnownElr }: PartitionImage): number | undefined
 export function byCompleteness(partition: PartitionImage, ends: ReadonlyMap<number, LogEnd>): number[] {
   const last = lastLeaderOf(partition)
   // A log that retention has emptied has no epoch. All offsets below its end were committed, so only its length counts.
-  const newest = Math.max(...[...ends.values()].map(({ lastEpoch }) => lastEpoch))
-  const epochOf = ({ lastEpoch }: LogEnd) => (lastEpoch < 0 ? newest : lastEpoch)
+  // The same goes for an epoch that no leader has had yet, which is damage.
+  const isKnown = (epoch: number) => epoch >= 0 && epoch <= partition.leaderEpoch
+  const newest = Math.max(-1, ...[...ends.values()].map(({ lastEpoch }) => lastEpoch).filter(isKnown))
+  const epochOf = ({ lastEpoch }: LogEnd) => (isKnown(lastEpoch) ? lastEpoch : newest)
   const compare = (one: number, other: number) => {
     const [a, b] = [ends.get(one)!, ends.get(other)!]
     const byLog = epochOf(b) - epochOf(a) || b.endOffset - a.endOffset || a.damagedOffsets - b.damagedOffsets
@@ -66,6 +68,8 @@ export function choose(
   const mayAnswer = unanswered.length > 0 || absent.some((id) => image.cluster.brokers.has(id) && !isActive(image, id))
   const limitsMs = [config['odradek.unclean.recovery.timeout.ms']]
   if (isCovered || trusted !== undefined) limitsMs.push(mayAnswer ? config['odradek.unclean.recovery.wait.ms'] : 0)
+  // After `storage recover` no last leader is known, and the other brokers run on new disks.
+  if (last === undefined && !mayAnswer) limitsMs.push(0)
   if (election === 'UNCLEAN') limitsMs.push(UNCLEAN_TOPIC_WAIT_MS)
   return { leader, absent, waitMs: Math.min(...limitsMs) }
 }

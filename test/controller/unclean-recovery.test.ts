@@ -3,14 +3,15 @@ import { silentLogger } from '../../src/base/logger.ts'
 import type { LogEnd } from '../../src/controller/most-complete.ts'
 import type { DecisionConfig } from '../../src/controller/ports.ts'
 import { UncleanRecovery } from '../../src/controller/unclean-recovery.ts'
+import type { PartitionImage } from '../../src/metadata/image.ts'
 import { brokerRecord } from '../../src/metadata/image-records.ts'
-import { clusterOf, decisionConfig, replayed } from './harness.ts'
+import { clusterOf, decisionConfig, directoryOf, replayed } from './harness.ts'
 import { partitionIn, TOPIC, withTopic } from './partitions.ts'
 
 /** A partition on the brokers 1 to 3 without a clean replica. Broker 1 was its last leader. */
-function recovering(away: number[] = [], config: Partial<DecisionConfig> = {}) {
+function recovering(away: number[] = [], config: Partial<DecisionConfig> = {}, state: Partial<PartitionImage> = {}) {
   const brokers = [1, 2, 3].map((id) => ({ id, fenced: away.includes(id) }))
-  let image = withTopic(clusterOf(...brokers), { leader: -1, isr: [], lastKnownElr: [1] })
+  let image = withTopic(clusterOf(...brokers), { leader: -1, isr: [], lastKnownElr: [1], ...state })
   const lines: string[] = []
   const recovery = new UncleanRecovery(
     { ...decisionConfig, ...config },
@@ -35,6 +36,7 @@ t.test('logs are compared by last epoch, length and damage, and the last leader 
     return leaderAt(0)
   }
   t.equal(leaderOf({}, {}, {}), 1)
+  t.equal(leaderOf({ lastEpoch: 1028, endOffset: 9 }, {}, {}), 2, 'a flipped bit in an epoch')
   t.equal(leaderOf({ damagedOffsets: 1 }, {}, {}), 2)
   t.equal(leaderOf({}, {}, { endOffset: 11, damagedOffsets: 5 }), 3)
   t.equal(leaderOf({ lastEpoch: 3, endOffset: 99 }, { lastEpoch: -1, endOffset: 0 }, {}), 3)
@@ -71,4 +73,13 @@ t.test('the wait is long if the live replicas may never have had all committed r
 
 t.test('the last leader leads after the wait if no broker can be asked', async (t) => {
   t.strictSame([0, 29_999, 30_000].map(recovering().leaderAt), [-1, -1, 1])
+})
+
+t.test('brokers that run on new disks are awaited only if one of them was the last leader', async (t) => {
+  const leaderAfter = (...lastKnownElr: number[]) => {
+    const { report, leaderAt } = recovering([], {}, { lastKnownElr, directories: [8, 2, 9].map(directoryOf) })
+    report(2)
+    return leaderAt(0)
+  }
+  t.strictSame([leaderAfter(), leaderAfter(2), leaderAfter(1)], [2, 2, -1])
 })

@@ -22,6 +22,8 @@ const SLICE_MS = 250
 /** The simulator counts how often the nodes log a line that starts with one of these texts. */
 const COUNTED_LINES = [
   ['copying a compacted log anew', 'copies anew'],
+  ['set aside records that may', 'losses set aside'],
+  ['set aside records as a', 'precautions set aside'],
   ['compacted a log', 'compactions'],
   ['records are missing between two segments', 'holes found at a start'],
 ] as const
