@@ -176,6 +176,7 @@ export class Client {
   readonly onStalled: ClientOptions['onStalled']
   #bootstrap: Connection
   #reconnecting: Promise<void> | undefined
+  #isAccepted = false
   #clusterId: string | null = null
   readonly #options: Settings
   readonly #open: Open
@@ -289,17 +290,14 @@ export class Client {
       await this.#reconnecting
     }
     try {
-      return await this.#bootstrap.send(key, body, options)
+      const response = await this.#bootstrap.send(key, body, options)
+      this.#isAccepted = true
+      return response
     } catch (error) {
-      // If the server hangs up before its first Metadata response, append a hint about the likely cause (`closedHint`)
+      // If the server hangs up before its first response, append a hint about the likely cause (`closedHint`)
       // to the error message. After that response the hint would be misleading, because the server has already accepted
       // this client.
-      if (
-        closedHint === undefined ||
-        this.#brokers.size > 0 ||
-        !(error instanceof PeerError) ||
-        error.code !== 'ECLOSED'
-      )
+      if (closedHint === undefined || this.#isAccepted || !(error instanceof PeerError) || error.code !== 'ECLOSED')
         throw error
       throw new ClientError(`${error.message}. ${closedHint}`)
     }

@@ -44,6 +44,8 @@ export function checkThrottle({ throttle, wait }: { throttle: number | undefined
 export async function runMoves(client: Client, moves: readonly Move[], options: RunOptions): Promise<void> {
   const waiting = [...moves]
   const running = new Map<string, Move>()
+  // This tells the client the addresses through which it can reconnect.
+  await client.topics([])
   try {
     for (;;) {
       await retrying(client, () => removeFinished(client, running))
