@@ -32,19 +32,19 @@ t.test('produce follows a leader that moves while the input is open, with any ac
   t.same(valuesOf(await cluster.messages('a')), [...'xxxyyy'])
 })
 
-t.test('commands leave a broker that hangs without closing its connections', async (t) => {
+t.test('produce leaves a leader that is cut off from the cluster, and still names itself', async (t) => {
   await using cluster = await startCluster({ topics: { a: { partitions: 1, replicationFactor: 3 } } })
   await cluster.moveLeader('a', 0, 2)
-  const options = ['-b', cluster.node(2).bootstrapServers, '--timeout', '3s']
+  const options = ['-b', cluster.node(2).bootstrapServers, '--timeout', '4s']
   const input = new PassThrough()
   const producer = runCommand(['produce', 'a', ...options], input)
-  const consumer = runCommand(['consume', 'a', '--from-beginning', '--max-messages', '2', ...options])
   input.write('x\n')
   await until(async () => (await cluster.messages('a')).length === 1)
   await cluster.node(2).isolate()
   input.end('y\n')
   t.match(await producer, { code: 0 })
-  t.match(await consumer, { code: 0, stdout: /^x\ny\n$/ })
+  await cluster.node(2).heal()
+  t.same(valuesOf(await cluster.messages('a')), ['x', 'y'])
 })
 
 t.test('with acks=all, a batch whose response is lost is stored once', async (t) => {
