@@ -103,6 +103,8 @@ t.test('an observer can become a voter, and the leader can remove itself', async
   fourth.format({ kind: 'none' })
   await c.boot(104)
   await c.allInSync()
+  // The leader learns that the observer has caught up only from the fetch after its sync.
+  await c.run(500)
   t.equal(fourth.components!.quorum.state, 'observer')
   t.equal(await add(c, keyOf(fourth)), ErrorCode.NONE)
   t.same(lastVoters(c, first)!.ids, [101, 102, 103, 104])

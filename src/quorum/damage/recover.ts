@@ -97,7 +97,7 @@ export function planRecovery(options: RecoveryOptions): RecoveryPlan {
   return {
     ...salvaged,
     missing: [...salvaged.missing, ...(formerEnd > endOffset ? [{ start: endOffset, end: formerEnd }] : [])],
-    image: withoutLeaders(withFeatures(salvaged.image, options)),
+    image: withoutLeaders(withFeatures(salvaged.image, options), local.id),
     sources,
     snapshot,
     voters: isStatic ? undefined : [own],
@@ -123,14 +123,14 @@ function withFeatures(image: MetadataImage, { environment, dir, freshRecords }: 
 }
 
 /** The survivor's leaders and ISRs may be outdated. Without them, the controller elects the most complete replicas. */
-function withoutLeaders(image: MetadataImage): MetadataImage {
+function withoutLeaders(image: MetadataImage, survivor: number): MetadataImage {
   const { metadataVersion: level, levels } = image.features
   const delta = new MetadataDelta(image)
   for (const broker of image.cluster.brokers.values()) delta.replay(brokerRecord({ ...broker, fenced: true }, level))
   for (const { id, partitions } of image.topics.byId.values()) {
     if (partitions.size === 0) delta.replay(record('RemoveTopicRecord', 0, { topicId: id }))
     for (const partition of partitions.values())
-      delta.replay(partitionRecord(id, leaderless(partition, levels.has(FEATURE.ELR_VERSION)), level))
+      delta.replay(partitionRecord(id, leaderless(partition, survivor, levels.has(FEATURE.ELR_VERSION)), level))
   }
   const nextProducerId = BigInt(image.producerIds.next + PRODUCER_ID_JUMP)
   delta.replay(record('ProducerIdsRecord', 0, { brokerId: -1, brokerEpoch: -1n, nextProducerId }))
@@ -138,15 +138,17 @@ function withoutLeaders(image: MetadataImage): MetadataImage {
 }
 
 /** Without eligible leader replicas an ISR cannot be empty. The state RECOVERING then marks its member as unclean. */
-function leaderless(partition: PartitionImage, hasElr: boolean): PartitionImage {
-  const { replicas, isr, leaderEpoch, partitionEpoch } = partition
+function leaderless(partition: PartitionImage, survivor: number, hasElr: boolean): PartitionImage {
+  const { replicas, isr, elr, leaderEpoch, partitionEpoch } = partition
   const isReplicated = replicas.length > 1
+  // A survivor that was in sync stands in for the last leader, so that the controller does not wait for lost disks.
+  const trusted = isReplicated ? [...isr, ...elr].filter((id) => id === survivor) : replicas
   return {
     ...partition,
     leader: NO_LEADER,
-    isr: hasElr ? [] : isr.slice(0, 1),
+    isr: hasElr ? [] : [...trusted, ...isr].slice(0, 1),
     elr: [],
-    lastKnownElr: hasElr && !isReplicated ? replicas : [],
+    lastKnownElr: hasElr ? trusted : [],
     leaderRecoveryState: !hasElr && isReplicated ? LEADER_RECOVERY.RECOVERING : LEADER_RECOVERY.RECOVERED,
     leaderEpoch: leaderEpoch + EPOCH_JUMP,
     partitionEpoch: partitionEpoch + EPOCH_JUMP,

@@ -37,7 +37,11 @@ for (const dynamic of [false, true]) {
       await create(cluster, name)
     }
     const { topics, producerIds } = survivor.quorum.loader.image
-    t.hasStrict(topics.byName.get('a')!.partitions.get(0), { leader: -1, leaderEpoch: 10_004 })
+    t.hasStrict(topics.byName.get('a')!.partitions.get(0), {
+      leader: -1,
+      leaderEpoch: 10_004,
+      lastKnownElr: [survivor.id],
+    })
     t.equal(producerIds.next, 1_000_000)
     for (const node of [leader, second]) {
       node.replaceDisk()
