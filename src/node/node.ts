@@ -154,6 +154,10 @@ export class Node {
     return { tls: this.#tls, mechanismsOf: (listener) => this.#sasl?.listeners.get(listener)?.mechanisms ?? [] }
   }
 
+  get #servesClients(): boolean {
+    return this.#serves && !this.#setup.clientHold?.isHolding
+  }
+
   /** Parts of the running node; undefined before the start and after the stop. */
   get components(): NodeComponents | undefined {
     return this.#components
@@ -184,7 +188,7 @@ export class Node {
       hooks: this.#setup.hooks,
       tls: this.#tls,
       components: () => this.#components,
-      status: () => (this.#stopping || this.#isBrokerStopped ? 'stopping' : this.#serves ? 'ok' : 'starting'),
+      status: () => (this.#stopping || this.#isBrokerStopped ? 'stopping' : this.#servesClients ? 'ok' : 'starting'),
     })
     this.#registry = await this.#openRegistry()
     if (this.#listeners.controllers.length === 0) return
@@ -361,7 +365,7 @@ export class Node {
       listener: this.#listeners!.interBroker,
       connector: this.#connectors!.toBrokers,
       components: () => this.#components,
-      serves: () => this.#serves,
+      serves: () => this.#servesClients,
     })
   }
 

@@ -1,10 +1,10 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { HostPort } from '../../src/base/network.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { Program, ready } from '../node/broker-process.ts'
+import { isFree } from '../ports.ts'
 import { expect, Violation } from './content.ts'
 import { sleep, within } from './waiting.ts'
 
@@ -267,12 +267,4 @@ export async function freePorts(random: SeededRandom, count: number): Promise<nu
     else await sleep(1)
   }
   return [...found]
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer()
-    server.once('error', () => resolve(false))
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
-  })
 }

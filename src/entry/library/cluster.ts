@@ -4,6 +4,7 @@ import type { HostPort } from '../../base/network.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
 import { formatHostPort, formatShifted, parseListeners } from '../../net/listener.ts'
+import { ClientHold } from '../../node/client-hold.ts'
 import { type BrokerConfig, ConfigError, resolveConfig } from '../../node/config/config.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
 import { type NodeSetup, type StartOptions, setUp } from '../../node/config/options.ts'
@@ -89,6 +90,7 @@ export class Cluster {
   readonly #warnings: Logger
   readonly #instruments: Instruments | undefined
   readonly #common: BrokerConfig
+  readonly #clientHold = new ClientHold()
   /** All nodes share one console, which keeps running when a node stops. */
   #console: OpenConsole | undefined
   #initialData: InitialData
@@ -127,7 +129,10 @@ export class Cluster {
     }
     this.nodes = Array.from({ length: setup.brokers }, (_, i) => {
       const id = i + 1
-      const make = (ports: Ports) => nodeSetup(setup, common, this.#freshClusterId, id, ports)
+      const make = (ports: Ports) => ({
+        ...nodeSetup(setup, common, this.#freshClusterId, id, ports),
+        clientHold: this.#clientHold,
+      })
       const port = setup.port === 0 ? 0 : setup.port + i
       return new ClusterMember(id, port, {
         system: { ...system, network: links.of(id) },
@@ -189,6 +194,7 @@ export class Cluster {
       await Promise.all(this.nodes.map((node) => node.hasTopics(topics)))
       const view = startView(this.#system, () => this.#components)
       await writeInitialData(view, this.#system, this.#initialData, this.#warnings)
+      this.#clientHold.release()
       const members = () => this.nodes.map((node) => node.forTests())
       const running = () => this.nodes.flatMap(({ broker }) => broker ?? [])
       this.#console = await maybeOpenConsole(

@@ -6,13 +6,15 @@ import type { NodeAddresses } from './ready-line.ts'
 /** During a shutdown, how often the parent process logs the child processes that are still running. */
 const REPORT_WAIT_MS = 10_000
 
-/** The message that tells a child process which node to start. It is the only message that the parent sends. */
+/** The message that tells a child process which node to start. */
 export interface ChildOrder {
   readonly options: StartOptions
   readonly clusterId: string
+  /** If true, clients wait until the parent sends a second message, which the child confirms. */
+  readonly holdsClients: boolean
 }
 
-/** The only message from a child process, sent when its node is ready. */
+/** The first message from a child process, sent when its node is ready. */
 export interface ChildReport {
   readonly addresses: NodeAddresses
   readonly pid: number
@@ -46,6 +48,13 @@ export class ChildNodes {
       child.once('message', (report) => resolve(report as ChildReport))
       child.send(order)
     })
+  }
+
+  /** Resolves when the children that were started with `holdsClients` serve clients, or have exited. */
+  async releaseClients(): Promise<void> {
+    const released = (child: ChildProcess) => new Promise((resolve) => child.once('message', resolve).send('release'))
+    const running = [...this.#children].filter(([child]) => child.connected)
+    await Promise.all(running.map(([child, exited]) => Promise.race([released(child), exited])))
   }
 
   async #watch(child: ChildProcess, nodeId: number): Promise<void> {

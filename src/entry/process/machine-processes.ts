@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createLogger } from '../../base/system/logger.ts'
+import { ClientHold } from '../../node/client-hold.ts'
 import { machineNodes } from '../../node/config/machine-nodes.ts'
 import { type NodeSetup, setUp } from '../../node/config/options.ts'
 import { refuseUnfinishedLoad } from '../../tools/instruments/load/start-load.ts'
@@ -10,7 +11,7 @@ import { ChildNodes, type ChildOrder, type ChildReport } from './child-nodes.ts'
 import { announce, type ProcessOptions, runNode } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { nodeAddresses, readyLine } from './ready-line.ts'
-import { loadWhileServing, warnOfOtherTopics } from './start-topics.ts'
+import { isWholeCluster, loadWhileServing, warnOfOtherTopics } from './start-topics.ts'
 
 const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
   createLogger({ level: logLevel, format: logFormat }).child({ node: config.values['node.id'] })
@@ -33,16 +34,21 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
     end.begin()
   })
   end.beforeStop = () => children.stop()
-  const { node, openConsole } = await runNode({ ...first, topics: [] }, logger, end)
+  // A cluster with nodes on other machines may be in use, and its clients must not wait for the load.
+  const holdsClients = dump !== undefined && isWholeCluster(first)
+  const clientHold = holdsClients ? new ClientHold() : undefined
+  const { node, openConsole } = await runNode({ ...first, topics: [], clientHold }, logger, end)
   const reports = await Promise.all(
-    others.map((other) => children.start({ options: other, clusterId: node.clusterId })),
+    others.map((other) => children.start({ options: other, clusterId: node.clusterId, holdsClients })),
   )
-  noteListener(node, logger, clientDir)
   await node.createTopics(first.topics).catch((error) => {
     end.begin()
     throw error
   })
   await loadWhileServing(node, { ...first, dump }, logger, end)
+  clientHold?.release()
+  if (holdsClients) await children.releaseClients()
+  noteListener(node, logger, clientDir)
   warnOfOtherTopics(node, first.topics, logger)
   const own = nodeAddresses(node, first.config.values, await openConsole())
   const all = [own, ...reports.map(({ addresses }) => addresses)]
@@ -55,11 +61,18 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
 export async function startChildProcess(): Promise<void> {
   const end = new ProcessShutdown()
   process.once('disconnect', () => end.begin())
-  const [{ options, clusterId }] = (await once(process, 'message')) as [ChildOrder]
+  const [{ options, clusterId, holdsClients }] = (await once(process, 'message')) as [ChildOrder]
   // The IPC channel to the parent process must not keep this process alive after a failed start.
   process.channel?.unref()
-  const setup = { ...setUp(options), clusterId, topics: [] }
+  const clientHold = holdsClients ? new ClientHold() : undefined
+  const setup = { ...setUp(options), clusterId, topics: [], clientHold }
   const { node } = await runNode(setup, loggerOf(setup), end)
   const addresses = nodeAddresses(node, setup.config.values)
-  process.send!({ addresses, pid: process.pid } satisfies ChildReport, (error: Error | null) => error && end.begin())
+  const report = (message: ChildReport | 'released') =>
+    process.send!(message, (error: Error | null) => error && end.begin())
+  process.once('message', () => {
+    clientHold?.release()
+    report('released')
+  })
+  report({ addresses, pid: process.pid })
 }

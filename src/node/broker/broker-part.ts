@@ -508,6 +508,7 @@ export class BrokerPart {
     const api = this.#api
     const dispatch = reportFailedAssertions(api.dispatch, onFatal)
     const isMeasured = live.values['odradek.admin.listener'] !== null
+    const measured = isMeasured ? measurements.requests.measured(dispatch) : dispatch
     return new NetServer({
       system,
       logger: logger.child({}, 'odradek.net'),
@@ -516,7 +517,7 @@ export class BrokerPart {
       interBroker: listeners.interBroker,
       hostName: hostname(),
       principal: ANONYMOUS,
-      dispatch: isMeasured ? measurements.requests.measured(dispatch) : dispatch,
+      dispatch: this.#resources.setup.clientHold?.wrap(measured) ?? measured,
       onRequest: noteVersion,
       onRefused: (connection, reason) => this.observer.refused(connection.clientId, connection, reason),
       authenticator: (listener) => saslServer?.authenticator(listener),

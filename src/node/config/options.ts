@@ -6,6 +6,7 @@ import { securityProtocolOf } from '../../net/listener.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
 import type { TokenValidator } from '../../security/oauth/token-validator.ts'
 import type { Dump } from '../../tools/dump/reader.ts'
+import type { ClientHold } from '../client-hold.ts'
 import type { NodeHooks } from '../hooks.ts'
 import type { NodeComponents } from '../node-components.ts'
 import { clusterIdByConfig } from './cluster-id.ts'
@@ -82,6 +83,8 @@ export interface NodeSetup {
   readonly maxTailBytes?: number | undefined
   /** The number of nodes that share this process's heap. The default is 1. */
   readonly nodesInProcess?: number
+  /** If set, the started node serves only other nodes until this hold is released. */
+  readonly clientHold?: ClientHold | undefined
   /** A hook that runs during startup, after the broker has created its initial topics and before it serves clients. */
   beforeServing?(node: NodeComponents): Promise<void>
 }

@@ -5,7 +5,7 @@ import type { Clock } from '../../base/time.ts'
 
 const REQUESTS = 'kafka_network_requestmetrics'
 /** Matches the client ids with which followers fetch. */
-const FOLLOWER = /^broker-\d+-fetcher/
+export const FOLLOWER = /^broker-\d+-fetcher/
 
 interface Counts {
   readonly request: string

@@ -1,8 +1,19 @@
 import { existsSync, readdirSync } from 'node:fs'
+import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { Program, ready, run } from '../../node/broker-process.ts'
 import { withoutSignals } from '../../platform.ts'
-import { batchAt, groupAt, makeDump, pathsOf, positionsOf, rangesOf, withAdmin } from '../../tools/dump/setup.ts'
+import { freePortRow } from '../../ports.ts'
+import {
+  batchAt,
+  groupAt,
+  makeDump,
+  pathsOf,
+  positionsOf,
+  rangesOf,
+  schemaAt,
+  withAdmin,
+} from '../../tools/dump/setup.ts'
 import { start } from '../../tools/instruments/setup.ts'
 import { until } from '../../until.ts'
 
@@ -27,7 +38,7 @@ const batches = OFFSETS.map((offset) => batchAt([offset], { padding: 200_000 }))
 const load = makeDump(
   path('dump'),
   [{ name: 'orders', configs: { 'cleanup.policy': 'compact' }, partitions: [batches, batches, batches] }],
-  { groups: GROUPS.map((groupId) => groupAt(groupId, 'orders', 500)) },
+  { groups: GROUPS.map((groupId) => groupAt(groupId, 'orders', 500)), schemas: [schemaAt(1, 'orders-value')] },
 )
 
 for (const [layout, flags] of Object.entries(LAYOUTS)) {
@@ -62,6 +73,45 @@ for (const [layout, flags] of Object.entries(LAYOUTS)) {
       t.equal((await program.exited).code, 0)
     },
   )
+}
+
+for (const layout of ['--brokers 3', '--processes 3'] as const) {
+  t.test(`clients that keep retrying are served only after the load (cluster layout: ${layout})`, async (t) => {
+    const port = await freePortRow(3)
+    const flags = LAYOUTS[layout].map((flag) => flag.replace(/^0$|(?<=:)0(?=,)/, String(port)))
+    const retry = { retries: 600, initialRetryTime: 20, maxRetryTime: 100 }
+    const brokers = [0, 1, 2].map((at) => `127.0.0.1:${port + at}`)
+    const kafka = new Kafka({ brokers, retry, logLevel: logLevel.NOTHING })
+    const [producer, consumer] = [
+      kafka.producer({ retry }),
+      kafka.consumer({ groupId: 'f', retry, maxWaitTimeInMs: 100 }),
+    ]
+    const offsets: string[] = []
+    const consume = async () => {
+      await consumer.connect()
+      await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+      await consumer.run({
+        eachMessage: async ({ partition, message }) => void (partition === 0 && offsets.push(message.offset)),
+      })
+    }
+    const producing = producer
+      .connect()
+      .then(() => producer.send({ topic: 'orders', messages: [{ key: 'k', value: 'new' }] }))
+    const registry = ['--schema-registry', String(await freePortRow(3))]
+    const subjects = until(() =>
+      fetch(`http://127.0.0.1:${registry[1]}/subjects`).then(
+        (answer) => answer.ok && answer.json(),
+        () => false,
+      ),
+    )
+    const program = new Program({ args: ['start', '-d', path(`held${port}`), ...flags, ...registry, '--load', load] })
+    t.teardown(() => program.kill())
+    await Promise.all([ready(program), consume()])
+    t.match(await producing, [{ baseOffset: '1001' }])
+    t.equal(await until(() => offsets[0]), '500')
+    t.same(await subjects, ['orders-value'])
+    await Promise.all([producer.disconnect(), consumer.disconnect()])
+  })
 }
 
 t.test(

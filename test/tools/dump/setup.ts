@@ -57,6 +57,9 @@ export const groupAt = (groupId: string, topic: string, offset: number, partitio
   offsets: [{ topic, partition, offset, metadata: 'note' }],
 })
 
+export const schemaAt = (id: number, subject: string, schema = '"string"') =>
+  ({ subject, version: 3, id, deleted: false, schemaType: 'AVRO', schema, references: [] }) as const
+
 /** Returns a function that gives paths in the temporary directory of a test. */
 export function pathsOf(t: Test): (...names: string[]) => string {
   const dir = t.testdir()
