@@ -1,15 +1,15 @@
 // Tests `odradek dump`, which copies the data of a cluster into files. A new cluster that has loaded these files must
 // look the same to clients as the source cluster. Incident.java writes the test data to the source cluster.
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { startBroker, startCluster } from '../../dist/index.mjs'
 import { run as odradek, startBrokerProcess } from '../../dist/test/node/broker-process.js'
 import { java, SharedNode } from '../apache/node.js'
 import { eventually, run, scenario } from '../lib/runner.js'
+import { kcat } from './kcat.js'
+import { dumpWhileInUse, loadBesideClients } from './live.js'
 
 const TOPICS = ['compacted', 'truncated', 'transactional']
 const PARTITIONS = [0, 1, 2, 3, 4]
@@ -18,7 +18,12 @@ const PARTITIONS = [0, 1, 2, 3, 4]
  * the truncated topic, and 15 committed records in the transactional topic.
  */
 const RECORDS = PARTITIONS.length * (21 + 263 + 15)
-const CONFIG = { 'log.cleaner.backoff.ms': 200, 'group.consumer.assignment.interval.ms': 0 }
+const CONFIG = {
+  'log.cleaner.backoff.ms': 200,
+  'group.consumer.assignment.interval.ms': 0,
+  'log.retention.check.interval.ms': 500,
+  'log.initial.task.delay.ms': 0,
+}
 const SCHEMAS = {
   unused: { schema: '"int"' },
   money: { schema: { type: 'record', name: 'Money', fields: [{ name: 'cents', type: 'long' }] } },
@@ -29,9 +34,6 @@ const OPTIONS = { deadlineMs: 300_000 }
 
 const dir = mkdtempSync(join(tmpdir(), 'odradek-dump-'))
 process.on('exit', () => rmSync(dir, { recursive: true, force: true }))
-
-const kcat = async (servers, ...args) =>
-  (await promisify(execFile)('kcat', ['-b', servers, ...args], { encoding: 'latin1', maxBuffer: 2 ** 26 })).stdout
 
 /**
  * Returns all committed records as kcat prints them, together with the start offset and the end offset of each
@@ -54,6 +56,17 @@ async function dump(servers, name, ...args) {
   const { code, stdout, stderr } = await odradek(['dump', '-b', servers, '-o', join(dir, name), ...args])
   assert.deepEqual({ code, stderr }, { code: 0, stderr: '' })
   return stdout.trim()
+}
+
+/** Apache Kafka never delivers a batch that exceeds the window of a quota. */
+async function checkQuota(servers) {
+  const file = join(dir, 'large-record')
+  writeFileSync(file, 'x'.repeat(900_000))
+  await odradek(['quotas', 'set', '--client-id', 'odradek-dump', 'consumer_byte_rate=10240', '-b', servers])
+  await kcat(servers, '-P', '-t', 'large', file)
+  const { code, stderr } = await odradek(['dump', '-b', servers, '-o', join(dir, 'quota'), '--topic', 'large'])
+  assert.match(stderr, /a quota allows no progress/)
+  assert.equal(code, 1)
 }
 
 scenario(
@@ -85,6 +98,7 @@ scenario(
         ({ subject }) => subject !== 'unused',
       )
       assert.deepEqual(await jsonAt(`${url}/schemas`), named)
+      await checkQuota(apache.bootstrap)
       note(summary)
     } finally {
       await Promise.all([loaded?.program.kill(), registry.stop(), apache.kill()])
@@ -124,6 +138,34 @@ scenario(
     } finally {
       await Promise.all([source.stop(), loaded?.stop()])
     }
+  },
+  OPTIONS,
+)
+
+scenario(
+  'a backup of Apache Kafka in use is restored beside retrying clients',
+  async ({ note }) => {
+    const apache = await SharedNode.create({ ...CONFIG, 'transaction.state.log.num.partitions': 1 })
+    let before
+    try {
+      await apache.format('odradek')
+      await apache.start('apache')
+      before = await dumpWhileInUse(apache.bootstrap, join(dir, 'apache-in-use'))
+    } finally {
+      await apache.kill()
+      await apache.remove()
+    }
+    note(await loadBesideClients(join(dir, 'apache-in-use'), before))
+  },
+  OPTIONS,
+)
+
+scenario(
+  'a backup of three nodes in use is restored beside retrying clients',
+  async ({ note }) => {
+    const source = await startCluster({ config: CONFIG })
+    const before = await dumpWhileInUse(source.bootstrapServers, join(dir, 'in-use')).finally(() => source.stop())
+    note(await loadBesideClients(join(dir, 'in-use'), before))
   },
   OPTIONS,
 )

@@ -1,12 +1,18 @@
 // This file imports schema versions from another registry, and keeps their ids. The schemas are trusted, so they are
 // neither parsed nor checked for compatibility. The same goes for schemas that another registry writes directly to
 // `_schemas`.
-import type { CompatibilityLevel } from './config.ts'
 import { type Content, fingerprintOf } from './content.ts'
 import { notPermitted } from './errors.ts'
-import { contextOf, memoryOfVersion, type RegistryState } from './state.ts'
+import { contextOf, memoryOfVersion, type RegistryState, type Settings } from './state.ts'
 import type { Store } from './store.ts'
-import { configRecord, newVersionRecord, type TopicRecord } from './topic-records.ts'
+import {
+  configRecord,
+  highestIdRecord,
+  type Mode,
+  modeRecord,
+  newVersionRecord,
+  type TopicRecord,
+} from './topic-records.ts'
 
 /**
  * Imported versions are written to the `_schemas` topic in batches. A batch is full once its schema texts total at
@@ -28,25 +34,46 @@ export interface ImportedVersion extends Content {
   readonly deleted: boolean
 }
 
-export interface ImportedLevel {
-  /** The subject that has this compatibility level, or null for the whole registry. */
+export interface ImportedSettings {
+  /** The subject that has these settings, or null for the whole registry. */
   readonly subject: string | null
-  readonly level: CompatibilityLevel
+  readonly config?: Settings
+  readonly mode?: Mode
 }
 
-/**
- * Imports the global compatibility level and the levels of subjects. A level that is already set in this registry is
- * not overwritten.
- */
-export async function importLevels(store: Store, levels: readonly ImportedLevel[]): Promise<void> {
-  for (let from = 0; from < levels.length; from += RECORDS_PER_WRITE) {
-    await store.write(({ configs }) => {
-      const records = levels
-        .slice(from, from + RECORDS_PER_WRITE)
-        .filter(({ subject }) => configs.get(subject)?.compatibilityLevel === undefined)
-        .map(({ subject, level }) => configRecord(subject, { ...configs.get(subject), compatibilityLevel: level }))
-      return { records, result: undefined }
-    })
+export interface ImportedRegistry {
+  readonly versions: readonly ImportedVersion[]
+  readonly settings: readonly ImportedSettings[]
+  /** The highest id that the other registry has assigned, even if its schema is deleted. */
+  readonly highestId: number
+}
+
+/** Adds what the registry lacks, so it can be repeated. A setting that is already set is not overwritten. */
+export async function importRegistry(store: Store, { versions, settings, highestId }: ImportedRegistry): Promise<void> {
+  await importVersions(store, versions)
+  const write = (recordsOf: (state: RegistryState) => TopicRecord[]) =>
+    store.write((state) => ({ records: recordsOf(state), result: undefined }))
+  if (highestId > 0) await write((state) => (highestId > state.highestId ? [highestIdRecord(highestId)] : []))
+  for (const part of inWrites(settings, (one) => JSON.stringify(one).length))
+    await write((state) => part.flatMap((one) => settingsRecords(state, one)))
+}
+
+function settingsRecords({ configs, modes }: RegistryState, { subject, config = {}, mode }: ImportedSettings) {
+  const own = configs.get(subject) ?? {}
+  return [
+    ...(Object.keys(config).some((key) => !(key in own)) ? [configRecord(subject, { ...config, ...own })] : []),
+    ...(mode !== undefined && !modes.has(subject) ? [modeRecord(subject, mode)] : []),
+  ]
+}
+
+function* inWrites<Item>(items: readonly Item[], charactersOf: (item: Item) => number): Generator<Item[]> {
+  for (let from = 0; from < items.length; ) {
+    const part: Item[] = []
+    for (let size = 0; from < items.length && size < CHARACTERS_PER_WRITE && part.length < RECORDS_PER_WRITE; ) {
+      size += charactersOf(items[from]!)
+      part.push(items[from++]!)
+    }
+    yield part
   }
 }
 
@@ -54,14 +81,9 @@ export async function importLevels(store: Store, levels: readonly ImportedLevel[
  * Adds the versions that the registry lacks. Throws a RegistryError, without writing anything, if an id or a version
  * number is already used by another schema.
  */
-export async function importVersions(store: Store, versions: readonly ImportedVersion[]): Promise<void> {
+async function importVersions(store: Store, versions: readonly ImportedVersion[]): Promise<void> {
   await store.read((state) => void missingOf(state, versions))
-  for (let from = 0; from < versions.length; ) {
-    const part: ImportedVersion[] = []
-    for (let size = 0; from < versions.length && size < CHARACTERS_PER_WRITE && part.length < RECORDS_PER_WRITE; ) {
-      size += versions[from]!.schema.length
-      part.push(versions[from++]!)
-    }
+  for (const part of inWrites(versions, ({ schema }) => schema.length)) {
     await store.write((state) => ({ records: missingOf(state, part).map(recordOf), result: undefined }))
   }
 }

@@ -3,7 +3,7 @@ import type { System } from '../base/ports.ts'
 import type { Guard, RouteTable } from '../http/routes.ts'
 import type { RegistryConfig } from './config.ts'
 import { RegistryError, schemaNotFound } from './errors.ts'
-import { type ImportedLevel, type ImportedVersion, importLevels, importVersions } from './import.ts'
+import { type ImportedRegistry, importRegistry } from './import.ts'
 import { JobRunner } from './jobs/runner.ts'
 import type { JobThread, SchemasTopic } from './ports.ts'
 import type { SchemaLookup } from './records/lookup.ts'
@@ -72,12 +72,11 @@ export class Registry {
   }
 
   /**
-   * Imports schema versions and compatibility levels from another registry. Schema ids are kept. Throws a RegistryError
+   * Imports schema versions and settings from another registry. Schema ids are kept. Throws a RegistryError
    * if the import fails, for example because an id is already used by another schema.
    */
-  async importVersions(versions: readonly ImportedVersion[], levels: readonly ImportedLevel[]): Promise<void> {
-    await importVersions(this.#store, versions)
-    await importLevels(this.#store, levels)
+  importAll(imported: ImportedRegistry): Promise<void> {
+    return importRegistry(this.#store, imported)
   }
 
   /**

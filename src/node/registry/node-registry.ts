@@ -42,7 +42,7 @@ export interface NodeRegistry {
    * Imports schemas that `odradek dump` has exported, and keeps their ids. Rejects with a RegistryError if an id or a
    * version is already used by a different schema.
    */
-  readonly importVersions: Registry['importVersions']
+  readonly importAll: Registry['importAll']
   /**
    * Starts reading the `_schemas` topic in the background, so that the first request does not have to wait for the
    * topic to be read.
@@ -85,7 +85,7 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
         throw cause instanceof RegistryError ? new ConfigError(cause.message, { cause }) : cause
       }
     },
-    importVersions: (versions, levels) => registry.importVersions(versions, levels),
+    importAll: (imported) => registry.importAll(imported),
     load: () => void registry.load().catch(() => {}),
     expectDeletion: () => registry.expectDeletion(),
     close() {

@@ -18,7 +18,7 @@ export interface RegistryClientOptions {
   readonly timeoutMs?: number | undefined
 }
 
-class RegistryClientError extends ExpectedError {
+export class RegistryClientError extends ExpectedError {
   override name = 'RegistryClientError'
   /** The registry's `error_code`, such as 40401, or undefined if no registry has answered. */
   readonly errorCode: number | undefined

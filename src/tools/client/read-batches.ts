@@ -1,9 +1,10 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
+import { readRecords } from '../../../protocol/records/record.ts'
 import { type Client, type Connection, check } from './client.ts'
 import { fetchPartitions } from './fetch.ts'
 import { ISOLATION, type IsolationLevel } from './offsets.ts'
-import { type LedPartition, leaderOf, positionText, type TopicPartition } from './topic-partitions.ts'
+import { type LedPartition, leaderOf, partitionKey, positionText, type TopicPartition } from './topic-partitions.ts'
 
 export interface ReadBatch {
   readonly batch: BatchView
@@ -52,6 +53,8 @@ export interface CommittedBatches extends TopicPartition {
   readonly batches: readonly BatchView[]
   /** The offset that follows the last fetched batch, aborted or not. It is undefined if no batch was fetched. */
   readonly next: number | undefined
+  /** Whether an offset between the fetch offset and `next` has no record, aborted or not, as after compaction. */
+  readonly hasGaps: boolean
   /** The total size of the fetched records, in bytes. */
   readonly bytes: number
 }
@@ -68,10 +71,20 @@ export async function fetchCommitted(
   maxBytes: number,
 ): Promise<{ partitions: CommittedBatches[]; throttleTimeMs: number }> {
   const fetched = await fetchPartitions(leader, positions, { isolationLevel: ISOLATION.READ_COMMITTED, maxBytes })
+  const offsets = new Map(positions.map((position) => [partitionKey(position), position.offset]))
   const partitions = fetched.partitions.map(({ batches, ...partition }) => ({
     ...partition,
     batches: batches.filter(({ isAborted }) => !isAborted).map(({ batch }) => batch),
     next: batches.at(-1)?.batch.nextOffset,
+    hasGaps: batches.some(({ batch }, at) =>
+      lacksOffsets(batch, batches[at - 1]?.batch.nextOffset ?? offsets.get(partitionKey(partition))!),
+    ),
   }))
   return { ...fetched, partitions }
+}
+
+/** Returns whether offsets are missing between `from` and the batch, or within the batch. */
+function lacksOffsets(batch: BatchView, from: number): boolean {
+  if (batch.magic === 2) return batch.recordCount < batch.nextOffset - Math.min(from, batch.baseOffset)
+  return [...readRecords(batch)].filter(({ offset }) => offset >= from).length < batch.nextOffset - from
 }

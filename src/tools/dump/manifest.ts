@@ -8,11 +8,11 @@ import { isObject } from '../../base/json/value.ts'
 import { decodeTextFile } from '../../base/text-file.ts'
 import { LOG_SUFFIX, partitionDirName, segmentFile } from '../../log/file-names.ts'
 import { problemOfTopicName } from '../../metadata/topic-names.ts'
-import { COMPATIBILITY_LEVELS } from '../../registry/config.ts'
+import { COMPATIBILITY_LEVELS, type CompatibilityLevel } from '../../registry/config.ts'
 import { sortedJson } from '../../registry/content.ts'
 import { SCHEMA_TYPES } from '../../registry/formats/schema.ts'
-import type { ImportedLevel, ImportedVersion } from '../../registry/import.ts'
-import { isReference } from '../../registry/topic-records.ts'
+import type { ImportedSettings, ImportedVersion } from '../../registry/import.ts'
+import { isReference, MODES } from '../../registry/topic-records.ts'
 import { isInternal } from '../client/internal-topics.ts'
 
 export const MANIFEST_FILE = 'manifest.json'
@@ -69,8 +69,12 @@ export interface DumpContent {
   readonly topics: readonly DumpedTopic[]
   readonly groups: readonly DumpedGroup[]
   readonly schemas: readonly ImportedVersion[]
-  /** The compatibility levels of the schema registry. A manifest may lack this field. */
-  readonly compatibility?: readonly ImportedLevel[]
+  /** The compatibility levels of the registry. Releases that do not know `schemaSettings` load only these. */
+  readonly compatibility?: readonly { subject: string | null; level: CompatibilityLevel }[]
+  readonly schemaSettings?: readonly ImportedSettings[]
+  readonly highestSchemaId?: number
+  /** What `odradek dump` has said that it leaves out. */
+  readonly warnings?: readonly string[]
 }
 
 export interface Manifest extends DumpContent {
@@ -127,10 +131,20 @@ const count = (value: unknown) => Number.isSafeInteger(value) && (value as numbe
 const positiveInt32 = (value: unknown) => count(value) && value !== 0 && (value as number) < 2 ** 31
 const optional = (fits: (value: unknown) => boolean) => (value: unknown) => value === undefined || fits(value)
 
-const isLevel = (value: unknown) =>
+const oneOf = (words: readonly unknown[]) => (value: unknown) => words.includes(value)
+const listOf = (fits: (value: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(fits)
+const subjectOrNull = (value: unknown) => value === null || text(value)
+const level = oneOf(COMPATIBILITY_LEVELS)
+
+const isLevel = (value: unknown) => isObject(value) && subjectOrNull(value.subject) && level(value.level)
+const isConfig = (value: unknown) =>
+  isObject(value) && optional(level)(value.compatibilityLevel) && optional(text)(value.alias)
+
+export const isSettings = (value: unknown): value is ImportedSettings =>
   isObject(value) &&
-  (value.subject === null || text(value.subject)) &&
-  COMPATIBILITY_LEVELS.some((level) => level === value.level)
+  subjectOrNull(value.subject) &&
+  optional(isConfig)(value.config) &&
+  optional(oneOf(MODES))(value.mode)
 
 const MANIFEST_SHAPE: Shape = {
   createdAt: text,
@@ -151,14 +165,17 @@ const MANIFEST_SHAPE: Shape = {
       id: positiveInt32,
       guid: optional(text),
       deleted: (value) => typeof value === 'boolean',
-      schemaType: (value) => SCHEMA_TYPES.some((type) => type === value),
+      schemaType: oneOf(SCHEMA_TYPES),
       schema: text,
       references: [isReference],
       metadata: optional(isObject),
       ruleSet: optional(isObject),
     },
   ],
-  compatibility: optional((value) => Array.isArray(value) && value.every(isLevel)),
+  compatibility: optional(listOf(isLevel)),
+  schemaSettings: optional(listOf(isSettings)),
+  highestSchemaId: optional(count),
+  warnings: optional(listOf(text)),
 }
 
 function checkShape(value: unknown, shape: Shape, place: string): void {

@@ -1,6 +1,5 @@
-import { existsSync } from 'node:fs'
 import { open, readFile, realpath, stat } from 'node:fs/promises'
-import { join, resolve, sep } from 'node:path'
+import { dirname, join, resolve, sep } from 'node:path'
 import { crc32c } from '../../../protocol/checksum.ts'
 import { type BatchView, batches, claimedBatchSize, HEADER_UP_TO_MAGIC } from '../../../protocol/records/batch.ts'
 import {
@@ -16,6 +15,7 @@ import {
 } from './manifest.ts'
 
 const READ_BYTES = 1024 * 1024
+const MISSING = 'the file is missing. A rule for *.log in .gitignore or .dockerignore may have left it out'
 
 /** Statistics about the records of an exported topic. They are collected while the topic's files are verified. */
 export interface TopicFacts {
@@ -47,9 +47,9 @@ export class Dump {
   static async open(given: string): Promise<Dump> {
     const dir = resolve(given)
     const file = join(dir, MANIFEST_FILE)
-    if (!existsSync(dir)) throw new DumpError(`The dump ${dir} does not exist.`)
+    if (await isMissing(dir)) throw new DumpError(`The dump ${dir} does not exist.`)
     if (!(await stat(dir)).isDirectory()) throw new DumpError(`${dir} is a file: name the directory of the dump.`)
-    if (!existsSync(file))
+    if (await isMissing(file))
       throw new DumpError(`${file} is missing: the directory is not a dump, or odradek dump was interrupted.`)
     const realDir = await realpath(dir)
     let dump: Dump
@@ -58,7 +58,7 @@ export class Dump {
         throw new Error(`a manifest has at most ${MAX_MANIFEST_BYTES / 2 ** 20} MiB`)
       dump = new Dump(dir, realDir, decodeManifest(await readFile(file)))
     } catch (cause) {
-      throw refusal(file, cause)
+      throw await refusal(file, cause)
     }
     for (const topic of dump.manifest.topics) dump.facts.set(topic.name, await dump.#verify(topic))
     return dump
@@ -99,18 +99,42 @@ export class Dump {
           yield chunk
         }
       } catch (cause) {
-        throw refusal(file, cause)
+        throw await refusal(file, cause)
       }
     }
     if ((next ?? startOffset) === endOffset) return
     const problem = new Error(`the records of ${topic.name}-${partition} do not end at offset ${endOffset}`)
-    throw refusal(join(this.dir, MANIFEST_FILE), problem)
+    throw await refusal(join(this.dir, MANIFEST_FILE), problem)
   }
 }
 
-function refusal(file: string, cause: unknown): DumpError {
+/** Throws a DumpError if it cannot be told whether the path exists, as in a directory that this user may not enter. */
+async function isMissing(path: string): Promise<boolean> {
+  try {
+    await stat(path)
+    return false
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return true
+    throw await refusal(path, cause)
+  }
+}
+
+async function refusal(file: string, cause: unknown): Promise<DumpError> {
   const { code, message } = cause as NodeJS.ErrnoException
-  return new DumpError(`${file} cannot be loaded: ${code === 'ENOENT' ? 'the file is missing' : message}.`, { cause })
+  const problem = code === 'ENOENT' ? MISSING : code === 'EACCES' || code === 'EPERM' ? await denial(file) : message
+  return new DumpError(`${file} cannot be loaded: ${problem}.`, { cause })
+}
+
+/** Names the owner of the file, or of the directory above it that denies the access. */
+async function denial(path: string): Promise<string> {
+  const user = process.geteuid?.()
+  if (user === undefined || path === dirname(path)) return 'permission is denied'
+  const found = await stat(path).catch(() => undefined)
+  if (found === undefined) return denial(dirname(path))
+  return (
+    `permission is denied to uid ${user}. The owner of ${path} is uid ${found.uid}, and its mode is ` +
+    `${(found.mode & 0o777).toString(8)}: run as the owner, or give access with chown -R or chmod -R`
+  )
 }
 
 /**

@@ -29,6 +29,8 @@ const FILE_MODE = 0o600
 const SEGMENT_BYTES = 128 * 1024 * 1024
 /** In Apache Kafka's segments, every offset must be within this distance of the base offset. */
 const MAX_RELATIVE_OFFSET = 2 ** 31 - 1
+/** These files keep a repository's rules from ignoring the segments of a committed dump, or changing their line ends. */
+const GIT_FILES = { '.gitignore': '!*.log\n', '.gitattributes': '*.log binary\n' }
 
 /**
  * Creates the directory of a dump (an export of topics, groups and schemas), and writes the manifest that lists its
@@ -72,6 +74,11 @@ export class DumpWriter {
     const bytes = Buffer.from(encodeManifest(content))
     if (bytes.length > MAX_MANIFEST_BYTES)
       throw new DumpError(`${file} would be larger than ${MAX_MANIFEST_BYTES / 2 ** 20} MiB: dump fewer topics.`)
+    for (const [name, text] of Object.entries(GIT_FILES)) {
+      const path = join(this.#dir, name)
+      this.#created.push(path)
+      writing(path, () => writeFileSync(path, text, { mode: FILE_MODE, flag: 'wx' }))
+    }
     this.#created.push(unfinished, file)
     writing(file, () => {
       writeFileSync(unfinished, bytes, { mode: FILE_MODE, flag: 'wx' })
@@ -81,9 +88,10 @@ export class DumpWriter {
 
   /** Syncs the files and directories of the finished export to disk, so that they survive a power failure. */
   sync(): void {
+    const others = [...Object.keys(GIT_FILES), MANIFEST_FILE].map((name) => join(this.#dir, name))
     // Open the files with 'r+', because Windows syncs only files that are open for writing. Skip the directories on
     // Windows, which cannot sync them.
-    for (const file of [...this.#segmentFiles, join(this.#dir, MANIFEST_FILE)]) syncPath(file, 'r+')
+    for (const file of [...this.#segmentFiles, ...others]) syncPath(file, 'r+')
     if (process.platform !== 'win32') for (const dir of this.#changedDirs) syncPath(dir, 'r')
   }
 

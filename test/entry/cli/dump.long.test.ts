@@ -226,7 +226,17 @@ t.test(
         .slice(before)
         .map(({ api }) => api),
     )
-    t.same([...sent].sort(), ['ApiVersions', 'DescribeConfigs', 'Fetch', 'ListGroups', 'ListOffsets', 'Metadata'])
+    t.same([...sent].sort(), [
+      'ApiVersions',
+      'DescribeAcls',
+      'DescribeClientQuotas',
+      'DescribeConfigs',
+      'DescribeUserScramCredentials',
+      'Fetch',
+      'ListGroups',
+      'ListOffsets',
+      'Metadata',
+    ])
     t.same(await offsetsInFiles(path('dump')), [0, 1, 2, 5], 'the files have two records and two markers')
     t.match(await dump(source, path('none'), '--topic', 'new'), { code: 1 })
     await t.rejects(source.messages('new'), /there is no topic new/)
@@ -310,7 +320,7 @@ t.test('odradek dump handles failures of the source cluster while it is reading 
     const dumping = dump(broker, path('gone'), '--rate', '50K', '--timeout', '1s')
     await hasBegun(path('gone'))
     await broker.stop()
-    t.match(await dumping, { code: 1, stderr: /no progress for 1 s\. Cannot connect/ })
+    t.match(await dumping, { code: 1, stderr: /No progress for 1 s: Cannot connect/ })
     t.notOk(existsSync(path('gone')))
   })
 
@@ -405,7 +415,9 @@ t.test(
     }))
     const old = BatchView.at(buildMessageSet({ magic: 1, codec: Codec.GZIP, records }))
     const files = new DumpWriter(pathsOf(t)('dump')).partition('a', 0)
-    const [batch] = new PartitionCopy({ topic: 'a', partition: 0, leaderId: 1, offset: 6, end: 8 }, files).write([old])
-    t.match([...readRecords(batch!)], [{ offset: 6, timestamp: T }, { offset: 7 }])
+    const written: BatchView[] = []
+    const options = { isCompacted: false, onWritten: (batches: readonly BatchView[]) => written.push(...batches) }
+    new PartitionCopy({ topic: 'a', partition: 0, offset: 6, end: 8 }, files, options).take([old], false)
+    t.match([...readRecords(written[0]!)], [{ offset: 6, timestamp: T }, { offset: 7 }])
   },
 )

@@ -1,4 +1,15 @@
-import { cpSync, existsSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { startBroker } from '../../../src/entry/library/start-broker.ts'
@@ -43,7 +54,7 @@ t.test('a directory written by odradek dump is verified when it is opened', asyn
       Dump.open(changed(SEGMENT, (file) => truncateSync(file, 80))),
       /07\.log cannot be loaded: it has 80 bytes/,
     )
-    await t.rejects(Dump.open(changed(SEGMENT, rmSync)), /07\.log cannot be loaded: the file is missing/)
+    await t.rejects(Dump.open(changed(SEGMENT, rmSync)), /07\.log cannot be loaded: the file is missing.*\.gitignore/)
   })
 
   t.test(
@@ -123,5 +134,27 @@ t.test(
     for await (const chunk of dump.batches(topic!, 0)) read.push(...chunk.map(({ bytes }) => bytes))
     t.ok(Buffer.concat(read).equals(Buffer.concat(batches.map(({ bytes }) => bytes))))
     t.match(topic!.partitions[0]!.segments, [{ baseOffset: 0 }, { baseOffset: 2 ** 32 }])
+  },
+)
+
+t.test(
+  'a dump that the user may not read is refused with the name of its owner',
+  { skip: withoutFileModes },
+  async (t) => {
+    const parent = mkdtempSync(join(tmpdir(), 'odradek-dump-'))
+    t.teardown(() => rmSync(parent, { recursive: true }))
+    const dir = makeDump(join(parent, 'dump'), [{ name: 'orders', partitions: [[batchAt([7])]] }])
+    const paths = [parent, dir, join(dir, 'manifest.json'), join(dir, 'orders-0'), join(dir, SEGMENT)]
+    const owner = process.geteuid!()
+    for (const path of paths.toReversed()) chmodSync(path, 0)
+    for (const path of paths) {
+      // File modes do not apply to root.
+      process.seteuid!(owner || 65_534)
+      const message = await Dump.open(dir).then(String, (error: Error) => error.message)
+      process.seteuid!(owner)
+      t.match(message, 'permission is denied')
+      t.match(message, `The owner of ${path} is uid ${owner}`)
+      chmodSync(path, 0o755)
+    }
   },
 )

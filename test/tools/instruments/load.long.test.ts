@@ -1,26 +1,28 @@
 import { readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../protocol/records/build.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { type BrokerOptions, startBroker } from '../../../src/entry/library/start-broker.ts'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
+import { BrokerPart } from '../../../src/node/broker/broker-part.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 import { Dump } from '../../../src/tools/dump/reader.ts'
 import { instrumentedNode } from '../../../src/tools/instruments/instrumented-node.ts'
 import { unfinishedLoadFile } from '../../../src/tools/instruments/load/start-load.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { ROOT } from '../../node/broker-process.ts'
-import { batchAt, groupAt, makeDump, offsetsIn, pathsOf, positionsOf, rangesOf } from '../dump/setup.ts'
-import { start } from './setup.ts'
+import { until } from '../../until.ts'
+import { batchAt, groupAt, makeDump, offsetsIn, pathsOf, positionsOf, rangesOf, schemaAt } from '../dump/setup.ts'
+import { QUICK, start } from './setup.ts'
 
 const ORDERS = { name: 'orders', partitions: [[batchAt([7, 9]), batchAt([41_207])], 5, 0] }
 const DAY_MS = 86_400_000
-
-const schemaAt = (id: number, subject: string, schema = '"string"') =>
-  ({ subject, version: 3, id, deleted: false, schemaType: 'AVRO', schema, references: [] }) as const
 
 const jsonAt = async (url: string) => (await fetch(url)).json()
 
@@ -147,6 +149,33 @@ t.test(
     t.same(await offsetsIn(cluster, 'old'), [7])
   },
 )
+
+t.test('kafkajs reaches the end of a loaded partition whose last offsets have no record', async (t) => {
+  const empty = BatchView.at(buildBatch({ baseOffset: 5, lastOffsetDelta: 0, records: [] }))
+  const load = makeDump(pathsOf(t)('dump'), [{ name: 'a', partitions: [[batchAt([0]), empty]] }])
+  const { broker, kafka } = await start(t, {}, { load })
+  const consumer = kafka.consumer({ groupId: 'idle', ...QUICK })
+  const values: string[] = []
+  await consumer.subscribe({ topic: 'a', fromBeginning: true })
+  await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) })
+  await until(async () => (await positionsOf(broker.bootstrapServers, 'idle')).includes('a-0@6'))
+  await consumer.disconnect()
+  t.same(values, ['v0'])
+  t.same(await rangesOf(broker.bootstrapServers, 'a'), ['0..6'])
+})
+
+t.test('a load repeats the commit of a group after retriable errors', async (t) => {
+  const errors = [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR, ErrorCode.REQUEST_TIMED_OUT]
+  const { call } = BrokerPart.prototype
+  t.capture(BrokerPart.prototype, 'call', function (this: BrokerPart, ...args: Parameters<typeof call>) {
+    if (args[0] === API_KEY.OFFSET_COMMIT && errors.length > 0) throw new ProtocolError(errors.pop()!)
+    return call.apply(this, args)
+  })
+  const load = makeDump(pathsOf(t)('dump'), [ORDERS], { groups: [groupAt('billing', 'orders', 9)] })
+  const { broker } = await start(t, {}, { load })
+  t.same(errors, [])
+  t.same(await positionsOf(broker.bootstrapServers, 'billing'), ['orders-0@9 note'])
+})
 
 t.test('a restart on the same data directory does not load the dump again', async (t) => {
   const path = pathsOf(t)

@@ -1,9 +1,13 @@
 import type { CommandModule } from 'yargs'
+import { SlabPool } from '../../../base/slabs.ts'
 import { CommandError } from '../common/command-error.ts'
 import { type BootstrapArguments, bootstrapServer } from '../common/options.ts'
+import { progress, warn } from '../common/progress.ts'
 import { parseTime } from '../common/times.ts'
+import { withClient } from '../common/with-client.ts'
 import { type RegistryArguments, registryClient, registryOptions } from '../registry-options.ts'
 
+const CLIENT_ID = 'odradek-dump'
 const RATE_UNITS: Readonly<Record<string, number>> = { '': 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 }
 
 interface DumpArguments extends BootstrapArguments, RegistryArguments {
@@ -39,7 +43,7 @@ export const dumpCommand: CommandModule = {
         describe: 'a group whose offsets to copy; may be repeated',
       },
       since: { type: 'string', describe: 'begin at the first record of this time, such as -2h or 2026-01-31T18:30' },
-      until: { type: 'string', describe: 'end before the first record of this time' },
+      until: { type: 'string', describe: 'end after the last record before this time' },
       rate: { type: 'string', describe: 'read at most this many bytes per second, such as 500K or 20M' },
       sync: { type: 'boolean', default: false, describe: 'wait until the files are on the disk, as a backup needs' },
       ...registryOptions,
@@ -64,9 +68,14 @@ async function dump(args: DumpArguments): Promise<void> {
     bytesPerSecond: rate === undefined ? Number.POSITIVE_INFINITY : parseRate(rate),
     sync: args.sync,
     registry: hasRegistry ? registryClient(args) : undefined,
+    onProgress: progress,
+    onWarning: warn,
   }
   const { takeDump } = await import('./take-dump.ts')
-  process.stdout.write(`${await takeDump(args.bootstrapServer, output, options)}\n`)
+  // A pool lets Fetch responses reuse buffers, which saves time on allocation and garbage collection.
+  const source = { ...args.bootstrapServer, slabs: new SlabPool() }
+  const dumping = withClient(source, (client) => takeDump(client, output, options), CLIENT_ID)
+  process.stdout.write(`${await dumping.finally(() => progress(''))}\n`)
 }
 
 function parseRate(text: string): number {

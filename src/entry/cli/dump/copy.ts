@@ -6,11 +6,16 @@ import { hold, release } from '../../../base/slabs.ts'
 import { type Client, check } from '../../../tools/client/client.ts'
 import { OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
 import { type CommittedBatches, fetchCommitted } from '../../../tools/client/read-batches.ts'
-import { ledPartitions, NO_LEADER, partitionKey, partitionText } from '../../../tools/client/topic-partitions.ts'
-import { CommandError } from '../common/command-error.ts'
-import { warn } from '../common/progress.ts'
-import type { PartitionCopy } from './partition-copy.ts'
-import type { PlannedTopic } from './plan.ts'
+import { retrying } from '../../../tools/client/retry.ts'
+import {
+  findLeaders,
+  leaderOf,
+  partitionKey,
+  partitionText,
+  positionText,
+  type TopicPartition,
+} from '../../../tools/client/topic-partitions.ts'
+import { DumpError } from '../../../tools/dump/manifest.ts'
 
 // The next three constants limit the size and the number of concurrent Fetch requests, so that the memory use of
 // `odradek dump` does not grow with the size of the cluster that it copies.
@@ -23,28 +28,31 @@ const LEADERS_AT_ONCE = 4
  */
 const FETCH_SECONDS = 0.1
 
-export interface CopyOptions {
-  readonly topics: readonly PlannedTopic[]
-  readonly copies: readonly PartitionCopy[]
-  readonly bytesPerSecond: number
-  /** Called after each write to a partition's files, with the batches that were written. */
-  onProgress(written: readonly BatchView[]): void
+/** A range of a partition that is being read, and the receiver of its batches. */
+export interface PartitionRead extends TopicPartition {
+  /** The next offset to fetch. */
+  offset: number
+  readonly end: number
+  /**
+   * Receives the committed batches of one Fetch, which may reach beyond the range. Their bytes are valid only during
+   * the call. `hasGaps` tells whether the source has no record at some of the fetched offsets.
+   */
+  take(batches: readonly BatchView[], hasGaps: boolean): void
+  /** Called if the source has deleted the offsets from `from` up to, but not including, `to` before they were read. */
+  onDeleted?(from: number, to: number): void
 }
 
-/**
- * Copies the remaining records of all partitions from their current leaders. If a leader moves, this function fails,
- * and can then be called again to continue.
- */
-export async function copyRecords(client: Client, options: CopyOptions): Promise<void> {
-  const unfinished = options.copies.filter(({ isDone }) => !isDone)
-  const topics = await client.topics([...new Set(unfinished.map(({ topic }) => topic))])
-  const plannedIds = new Map(options.topics.map(({ name, topicId }) => [name, topicId]))
-  const replaced = topics.find(({ name, topicId }) => plannedIds.get(name) !== topicId)
-  if (replaced !== undefined)
-    throw new CommandError(`Topic ${replaced.name} was deleted and created again during the dump.`)
-  const leaders = new Map(ledPartitions(topics).map((led) => [partitionKey(led), led.leaderId]))
-  const byLeader = [...groupBy(unfinished, (copy) => leaders.get(partitionKey(copy)) ?? NO_LEADER)]
-  const fetcher = new Fetcher(client, options)
+const isUnfinished = ({ offset, end }: PartitionRead): boolean => offset < end
+
+/** Reads each range to its end, and follows leaders that move. Fails after the client's timeout without progress. */
+export function readPartitions(client: Client, reads: readonly PartitionRead[], bytesPerSecond: number): Promise<void> {
+  return retrying(client, (progressed) =>
+    readFromLeaders(client, reads.filter(isUnfinished), new Fetcher(client, bytesPerSecond, progressed)),
+  )
+}
+
+async function readFromLeaders(client: Client, reads: readonly PartitionRead[], fetcher: Fetcher): Promise<void> {
+  const byLeader = [...groupBy(reads, await findLeaders(client, reads))]
   const work = async () => {
     for (let next = byLeader.pop(); next !== undefined; next = byLeader.pop()) await fetcher.copyFrom(...next)
   }
@@ -55,8 +63,8 @@ export async function copyRecords(client: Client, options: CopyOptions): Promise
   if (fetcher.failure !== undefined) throw fetcher.failure
 }
 
-/** The batches fetched for one partition, and the writer (`copy`) that saves them to the dump. */
-type Answer = CommittedBatches & { readonly copy: PartitionCopy }
+/** The batches fetched for one partition, and their receiver. */
+type Answer = CommittedBatches & { readonly copy: PartitionRead }
 
 /**
  * Advances a partition's fetch offset past the fetched batches. Returns false if the response has an error or no
@@ -65,7 +73,7 @@ type Answer = CommittedBatches & { readonly copy: PartitionCopy }
 function advance({ copy, errorCode, next }: Answer): boolean {
   if (errorCode !== ErrorCode.NONE || next === undefined) return false
   if (next <= copy.offset)
-    throw new CommandError(`${partitionText(copy)}: the broker sends no records from offset ${copy.offset}.`)
+    throw new DumpError(`${partitionText(copy)}: the broker sends no records from offset ${copy.offset}.`)
   copy.offset = Math.min(next, copy.end)
   return true
 }
@@ -77,13 +85,15 @@ function advance({ copy, errorCode, next }: Answer): boolean {
 class Fetcher {
   failure: Error | undefined
   readonly #client: Client
-  readonly #options: CopyOptions
+  readonly #bytesPerSecond: number
+  readonly #onProgress: () => void
   /** The earliest time at which the next Fetch may be sent without exceeding the rate limit. */
   #nextFetchMs = 0
 
-  constructor(client: Client, options: CopyOptions) {
+  constructor(client: Client, bytesPerSecond: number, onProgress: () => void) {
     this.#client = client
-    this.#options = options
+    this.#bytesPerSecond = bytesPerSecond
+    this.#onProgress = onProgress
   }
 
   /** Stops all fetching, and keeps the first error as the reason. */
@@ -95,15 +105,15 @@ class Fetcher {
    * Copies the given partitions from their leader. Stops early if the dump has failed, even if the failure concerns
    * another broker.
    */
-  async copyFrom(leaderId: number, copies: PartitionCopy[]): Promise<void> {
-    if (leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(copies[0]!))
-    const leader = await this.#client.broker(leaderId)
-    const maxBytes = Math.min(FETCH_BYTES, Math.ceil(this.#options.bytesPerSecond * FETCH_SECONDS))
-    let active: PartitionCopy[] = []
+  async copyFrom(leaderId: number, copies: PartitionRead[]): Promise<void> {
+    const leader = await leaderOf(this.#client, { ...copies[0]!, leaderId })
+    const maxBytes = Math.min(FETCH_BYTES, Math.ceil(this.#bytesPerSecond * FETCH_SECONDS))
+    let active: PartitionRead[] = []
     let writing: Promise<void> | undefined
+    let throttledMs = 0
     try {
       while (this.failure === undefined) {
-        active = active.filter(({ isDone }) => !isDone)
+        active = active.filter(isUnfinished)
         active.push(...copies.splice(0, PARTITIONS_PER_FETCH - active.length))
         if (active.length === 0) return
         const sentMs = this.#client.system.clock.monotonicMs()
@@ -119,11 +129,23 @@ class Fetcher {
         // briefly after a leader change, so treat it as a retriable error.
         const isEmpty = partitions.every(({ errorCode, next }) => errorCode === ErrorCode.NONE && next === undefined)
         if (isEmpty && throttleTimeMs === 0) check(ErrorCode.OFFSET_NOT_AVAILABLE, partitionText(active[0]!))
+        throttledMs = isEmpty
+          ? throttledMs + Math.max(throttleTimeMs, this.#client.system.clock.monotonicMs() - sentMs)
+          : 0
+        if (throttledMs > this.#client.timeoutMs) throw this.#quotaError(active[0]!)
         await this.#pause(partitions, sentMs, throttleTimeMs)
       }
     } finally {
       await writing
     }
+  }
+
+  /** Apache Kafka never sends a batch that is larger than the quota allows in its whole window. */
+  #quotaError(read: PartitionRead): DumpError {
+    return new DumpError(
+      `${positionText(read)}: a quota allows no progress within ${this.#client.timeoutMs / 1000} s. ` +
+        'Raise the consumer_byte_rate of this user or of the client odradek-dump, or raise --timeout.',
+    )
   }
 
   /**
@@ -134,9 +156,9 @@ class Fetcher {
     this.failure = error
   }
 
-  async #checkError(copy: PartitionCopy, leaderId: number, errorCode: number): Promise<void> {
+  async #checkError(copy: PartitionRead, leaderId: number, errorCode: number): Promise<void> {
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && (await this.#skipDeleted(copy, leaderId))) return
-    check(errorCode, partitionText(copy))
+    check(errorCode, positionText(copy))
   }
 
   /**
@@ -155,11 +177,12 @@ class Fetcher {
     for (const buffer of held) release(buffer)
   }
 
-  #write({ copy, batches }: Answer): void {
+  #write({ copy, batches, hasGaps }: Answer): void {
     try {
-      this.#options.onProgress(copy.write(batches))
+      copy.take(batches, hasGaps)
+      this.#onProgress()
     } catch (error) {
-      throw error instanceof ProtocolError ? new CommandError(`${partitionText(copy)}: ${error.message}.`) : error
+      throw error instanceof ProtocolError ? new DumpError(`${partitionText(copy)}: ${error.message}.`) : error
     }
   }
 
@@ -167,14 +190,13 @@ class Fetcher {
    * Checks whether the source cluster has deleted the records that were to be fetched next. If so, this method advances
    * `copy` to the partition's log start offset and returns true.
    */
-  async #skipDeleted(copy: PartitionCopy, leaderId: number): Promise<boolean> {
+  async #skipDeleted(copy: PartitionRead, leaderId: number): Promise<boolean> {
     const { topic, partition } = copy
     const [start] = (await offsetsAt(this.#client, [{ topic, partition, leaderId }], OFFSET_OF.EARLIEST)).values()
     if (start === undefined || start.offset <= copy.offset) return false
-    warn(
-      `the offsets ${copy.offset} to ${start.offset - 1} of ${partitionKey(copy)} were deleted before they were read`,
-    )
-    copy.skipTo(start.offset)
+    const next = Math.min(start.offset, copy.end)
+    copy.onDeleted?.(copy.offset, next)
+    copy.offset = next
     return true
   }
 
@@ -183,7 +205,7 @@ class Fetcher {
    */
   async #pause(partitions: readonly CommittedBatches[], sentMs: number, throttleTimeMs: number): Promise<void> {
     const bytes = partitions.reduce((sum, partition) => sum + partition.bytes, 0)
-    this.#nextFetchMs = Math.max(this.#nextFetchMs, sentMs) + (1000 * bytes) / this.#options.bytesPerSecond
+    this.#nextFetchMs = Math.max(this.#nextFetchMs, sentMs) + (1000 * bytes) / this.#bytesPerSecond
     const waitMs = Math.max(this.#nextFetchMs - this.#client.system.clock.monotonicMs(), throttleTimeMs)
     if (waitMs > 0) await this.#client.pause(waitMs)
   }

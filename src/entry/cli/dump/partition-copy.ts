@@ -2,54 +2,72 @@ import { BatchView } from '../../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../../protocol/records/build.ts'
 import { filterRecords } from '../../../../protocol/records/filter.ts'
 import { runSteps } from '../../../../protocol/steps.ts'
-import type { Position } from '../../../tools/client/topic-reader.ts'
 import type { DumpedPartition } from '../../../tools/dump/manifest.ts'
 import type { PartitionWriter } from '../../../tools/dump/writer.ts'
+import type { PartitionRead } from './copy.ts'
+import type { Range } from './ranges.ts'
+
+interface CopyOptions {
+  readonly isCompacted: boolean
+  onWritten(batches: readonly BatchView[]): void
+}
 
 /** Copies a range of offsets of one partition into segment files, and tracks how far the copy has come. */
-export class PartitionCopy {
+export class PartitionCopy implements PartitionRead {
   readonly topic: string
   readonly partition: number
-  readonly end: number
-  /** The next offset to fetch. */
+  start: number
   offset: number
-  #start: number
+  end: number
+  /** Whether records have vanished from the source whose keys may have newer values behind `end`. */
+  mayLackKeys = false
+  /** The time from the first Fetch to the latest one that met a gap. */
+  lastGapAfterMs = 0
+  /** The ranges of offsets that the source deleted before they were read. */
+  readonly deleted: [from: number, to: number][] = []
+  #firstFetchMs: number | undefined
   /** The offset that follows the last written batch, or undefined before the first write. */
   #written: number | undefined
   readonly #writer: PartitionWriter
+  readonly #options: CopyOptions
 
-  constructor({ topic, partition, offset, end }: Position, writer: PartitionWriter) {
+  constructor({ topic, partition, offset, end }: Range, writer: PartitionWriter, options: CopyOptions) {
     this.topic = topic
     this.partition = partition
-    this.end = end
+    this.start = offset
     this.offset = offset
-    this.#start = offset
+    this.end = end
     this.#writer = writer
+    this.#options = options
   }
 
-  get isDone(): boolean {
-    return this.offset >= this.end
+  extendTo(end: number): void {
+    this.end = Math.max(this.end, end)
+    this.mayLackKeys = false
+  }
+
+  onDeleted(from: number, to: number): void {
+    this.deleted.push([from, to])
+    this.mayLackKeys ||= this.#options.isCompacted
+    if (this.#written === undefined) this.start = to
   }
 
   /**
-   * Continues the copy at `offset`. This is needed when the source cluster has deleted the records before that offset.
-   */
-  skipTo(offset: number): void {
-    this.offset = Math.min(offset, this.end)
-    if (this.#written === undefined) this.#start = this.offset
-  }
-
-  /**
-   * Writes the fetched records that lie within the offset range to be copied, and returns the batches that it wrote.
+   * Writes the fetched records that lie within the offset range to be copied.
    *
-   * @throws ProtocolError if a batch is damaged
+   * @throws ProtocolError if a batch must be trimmed, but cannot be decoded
    * @throws DumpError if a segment file cannot be written
    */
-  write(fetched: readonly BatchView[]): BatchView[] {
+  take(fetched: readonly BatchView[], hasGaps: boolean): void {
+    const nowMs = performance.now()
+    this.#firstFetchMs ??= nowMs
+    // A gap counts in any topic, since cleanup.policy may have changed during the dump.
+    this.mayLackKeys ||= hasGaps
+    if (hasGaps) this.lastGapAfterMs = nowMs - this.#firstFetchMs
     const kept = fetched.flatMap((batch) => this.#withinRange(batch) ?? [])
     this.#writer.append(kept)
     this.#written = kept.at(-1)?.nextOffset ?? this.#written
-    return kept
+    this.#options.onWritten(kept)
   }
 
   /**
@@ -57,9 +75,8 @@ export class PartitionCopy {
    * message sets from before Kafka 0.11 to the current batch format.
    */
   #withinRange(batch: BatchView): BatchView | undefined {
-    const from = this.#written ?? this.#start
+    const from = this.#written ?? this.start
     if (batch.lastOffset < from || (batch.magic === 2 && batch.baseOffset >= this.end)) return undefined
-    batch.ensureValid()
     if (batch.magic === 2 && batch.baseOffset >= from && batch.lastOffset < this.end) return batch
     const isKept = ({ offset }: { offset: number }) => offset >= from && offset < this.end
     const bytes = runSteps(filterRecords(batch, isKept, { lastOffset: Math.min(batch.lastOffset, this.end - 1) }))
@@ -72,8 +89,8 @@ export class PartitionCopy {
    * last offset, as in Apache Kafka's compaction.
    */
   finish(): DumpedPartition {
-    if ((this.#written ?? this.#start) < this.end)
+    if ((this.#written ?? this.start) < this.end)
       this.#writer.append([BatchView.at(buildBatch({ baseOffset: this.end - 1, lastOffsetDelta: 0, records: [] }))])
-    return { startOffset: this.#start, endOffset: this.end, segments: this.#writer.segments }
+    return { startOffset: this.start, endOffset: this.end, segments: this.#writer.segments }
   }
 }

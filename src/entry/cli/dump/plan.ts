@@ -1,6 +1,7 @@
 // This file decides which topics, offset ranges and groups `odradek dump` copies from a cluster. The requests sent here
 // must change nothing in the cluster. That rules out FindCoordinator, which creates `__consumer_offsets` if the topic
 // is missing.
+
 import { groupBy } from '../../../base/group-by.ts'
 import { problemOfTopicName } from '../../../metadata/topic-names.ts'
 import { type Client, check, type TopicMetadata } from '../../../tools/client/client.ts'
@@ -9,13 +10,11 @@ import { type CommittedOffset, offsetsOfGroups } from '../../../tools/client/gro
 import { tryListGroups } from '../../../tools/client/groups.ts'
 import { inParts } from '../../../tools/client/in-parts.ts'
 import { isInternal } from '../../../tools/client/internal-topics.ts'
-import { ISOLATION, OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
 import { checkAll } from '../../../tools/client/outcomes.ts'
-import { ledPartitions, NO_LEADER, partitionKey } from '../../../tools/client/topic-partitions.ts'
-import type { Position } from '../../../tools/client/topic-reader.ts'
-import type { DumpedGroup } from '../../../tools/dump/manifest.ts'
-import { CommandError } from '../common/command-error.ts'
-import { startPositions } from '../consume/consume-range.ts'
+import { ledPartitions } from '../../../tools/client/topic-partitions.ts'
+import { DumpError, type DumpedGroup } from '../../../tools/dump/manifest.ts'
+import { groupsOffline } from './omissions.ts'
+import { type Period, type PlannedRange, planRanges } from './ranges.ts'
 
 /**
  * The topic configs that `odradek dump` copies even if the topic only inherits them from the brokers. These configs are
@@ -24,7 +23,7 @@ import { startPositions } from '../consume/consume-range.ts'
 const INHERITED = ['cleanup.policy', 'max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms']
 
 /** The user's choice of what `odradek dump` copies. */
-export interface Selection {
+export interface Selection extends Period {
   /**
    * The topics to copy. An empty list selects the topics in which `groups` have committed offsets. If `groups` is empty
    * too, all non-internal topics are copied.
@@ -32,14 +31,15 @@ export interface Selection {
   readonly topics: readonly string[]
   /** The groups whose committed offsets are copied. An empty list means all groups. */
   readonly groups: readonly string[]
-  readonly sinceMs: number | undefined
-  readonly untilMs: number | undefined
 }
 
 export interface PlannedTopic extends Pick<TopicMetadata, 'name' | 'topicId'> {
   readonly configs: Readonly<Record<string, string>>
   /** The range of offsets to copy from each partition, in the order of the partitions. */
-  readonly ranges: readonly Position[]
+  readonly ranges: readonly PlannedRange[]
+  /** Undefined if this user may not describe the topic's configs. */
+  readonly isCompacted: boolean | undefined
+  readonly deleteRetentionMs: number
 }
 
 export interface Plan {
@@ -50,40 +50,32 @@ export interface Plan {
 }
 
 export async function planDump(client: Client, selection: Selection): Promise<Plan> {
-  const { sinceMs, untilMs } = selection
-  // The groups' committed offsets are read before the partitions' end offsets, so that no committed offset lies beyond
-  // the copied records.
+  // The groups' committed offsets are read before the partitions' end offsets, so that the dump has all that
+  // a group has read, and all that it has written in response.
   const allGroups = await readGroups(client, selection.groups)
   const topics = await chooseTopics(client, selection, allGroups)
   const names = topics.map(({ name }) => name)
   const groups = groupsIn(new Set(names), allGroups, selection.groups)
   const configs = await topicConfigs(client, names)
-  const partitions = ledPartitions(topics)
-  const highWatermarks = await offsetsAt(client, partitions, OFFSET_OF.LATEST)
-  const start =
-    sinceMs === undefined ? ({ kind: 'beginning' } as const) : ({ kind: 'time', timestamp: sinceMs } as const)
-  const positions = await startPositions(client, partitions, {
-    start,
-    untilMs,
-    isolationLevel: ISOLATION.READ_COMMITTED,
-  })
-  const ranges = positions.map((range) => ({ ...range, end: Math.max(range.offset, range.end) }))
+  const ranges = await planRanges(client, ledPartitions(topics), selection)
   const byTopic = groupBy(ranges, ({ topic }) => topic)
   const withoutConfigs = names.filter((name) => !configs.get(name)?.length)
-  const unstable = ranges.filter(
-    (range) => untilMs === undefined && range.end < highWatermarks.get(partitionKey(range))!.offset,
-  )
   return {
     topics: topics.map(({ name, topicId }) => {
-      return { name, topicId, configs: ownConfigs(configs.get(name) ?? []), ranges: byTopic.get(name) ?? [] }
+      const all = configs.get(name) ?? []
+      const setting = (key: string) => all.find((config) => config.name === key)?.value
+      return {
+        name,
+        topicId,
+        configs: ownConfigs(all),
+        ranges: byTopic.get(name) ?? [],
+        isCompacted: setting('cleanup.policy')?.includes('compact'),
+        deleteRetentionMs: Number(setting('delete.retention.ms') ?? Number.POSITIVE_INFINITY),
+      }
     }),
     groups,
     notes: [
       ...withoutConfigs.map((name) => `the configs of topic ${name} are left out: this user may not describe them`),
-      ...unstable.map(
-        (range) => `${partitionKey(range)} ends at offset ${range.end}, where an open transaction begins`,
-      ),
-      ...positionsOutside(groups, ranges),
       ...(selection.groups.length === 0 ? await groupsOffline(client) : []),
     ],
   }
@@ -109,21 +101,8 @@ async function readGroups(client: Client, named: readonly string[]): Promise<Dum
     }
   }
   const missing = named.find((groupId) => !groups.has(groupId))
-  if (missing !== undefined)
-    throw new CommandError(`Group ${missing} does not exist, or this user may not describe it.`)
+  if (missing !== undefined) throw new DumpError(`Group ${missing} does not exist, or this user may not describe it.`)
   return [...groups.values()]
-}
-
-/**
- * Returns a warning if a partition of `__consumer_offsets` has no leader. ListGroups silently omits the groups stored
- * in such a partition, so the dump may be incomplete.
- */
-async function groupsOffline(client: Client): Promise<string[]> {
-  // Requests the metadata of all topics instead of naming `__consumer_offsets`. Older releases of Kafka would create
-  // that topic if the request named it.
-  const offsetsTopic = (await client.topics(null)).filter(({ name }) => name === '__consumer_offsets')
-  const offline = ledPartitions(offsetsTopic).filter(({ leaderId }) => leaderId === NO_LEADER)
-  return offline.length === 0 ? [] : [`groups may be missing from the dump: ${partitionKey(offline[0]!)} has no leader`]
 }
 
 const dumpedOffset = ({ topic, partition, offset, metadata }: CommittedOffset): DumpedGroup['offsets'] =>
@@ -134,7 +113,7 @@ async function chooseTopics(client: Client, selection: Selection, groups: readon
   const found = await client.topics(named.length > 0 ? named : null)
   const internal = named.length > 0 ? found.find(isInternal) : undefined
   if (internal !== undefined)
-    throw new CommandError(
+    throw new DumpError(
       `Topic ${internal.name} is internal: dump groups with --group, and schemas with --schema-registry.`,
     )
   const consumed = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
@@ -142,7 +121,7 @@ async function chooseTopics(client: Client, selection: Selection, groups: readon
   const topics = found.filter((topic) => !isInternal(topic) && (!onlyConsumed || consumed.has(topic.name)))
   // Topic names are used in file paths, so any name that is not a valid Kafka topic name is rejected.
   const problem = topics.map(({ name }) => problemOfTopicName(name)).find(Boolean)
-  if (problem !== undefined) throw new CommandError(`A topic cannot be dumped: ${problem}.`)
+  if (problem !== undefined) throw new DumpError(`A topic cannot be dumped: ${problem}.`)
   return topics.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
@@ -156,7 +135,7 @@ function groupsIn(topics: ReadonlySet<string>, groups: readonly DumpedGroup[], n
     const offsets = group.offsets.filter(({ topic }) => topics.has(topic))
     if (offsets.length > 0) return [{ ...group, offsets }]
     if (named.length === 0) return []
-    throw new CommandError(`Group ${group.groupId} has no offsets in the topics of this dump: leave out its --group.`)
+    throw new DumpError(`Group ${group.groupId} has no offsets in the topics of this dump: leave out its --group.`)
   })
 }
 
@@ -165,21 +144,4 @@ function ownConfigs(configs: readonly Config[]): Record<string, string> {
     configSource === CONFIG_SOURCE.DYNAMIC_TOPIC_CONFIG ||
     (configSource !== CONFIG_SOURCE.DEFAULT_CONFIG && INHERITED.includes(name))
   return Object.fromEntries(configs.filter(isSet).flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
-}
-
-/** Returns a warning for each group whose committed offset lies outside the dumped range. */
-function positionsOutside(groups: readonly DumpedGroup[], ranges: readonly Position[]): string[] {
-  const byKey = new Map(ranges.map((range) => [partitionKey(range), range]))
-  return groups.flatMap(({ groupId, offsets }) => {
-    const outside = offsets.find((position) => {
-      const range = byKey.get(partitionKey(position))
-      return range !== undefined && (position.offset < range.offset || position.offset > range.end)
-    })
-    if (outside === undefined) return []
-    const { offset, end } = byKey.get(partitionKey(outside))!
-    return (
-      `group ${groupId} is at offset ${outside.offset} of ${partitionKey(outside)}, but the dump reaches from ` +
-      `${offset} to ${end}: after a load, its consumers follow their auto.offset.reset`
-    )
-  })
 }

@@ -1,16 +1,24 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import type { RegistryClient } from '../../../registry/records/registry-client.ts'
-import { contentText } from '../../../tools/dump/manifest.ts'
+import type { Client } from '../../../tools/client/client.ts'
+import { ISOLATION, OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
+import { retrying } from '../../../tools/client/retry.ts'
+import { findLeaders, partitionKey } from '../../../tools/client/topic-partitions.ts'
+import { contentText, type DumpContent, DumpError } from '../../../tools/dump/manifest.ts'
 import { DumpWriter } from '../../../tools/dump/writer.ts'
-import type { Bootstrap } from '../common/options.ts'
-import { progress, warn } from '../common/progress.ts'
-import { copyRecords } from './copy.ts'
+import { readPartitions } from './copy.ts'
+import { fitGroups } from './group-positions.ts'
+import { accessRulesLeftOut, recordsLeftOut, schemasLeftOut, someOf } from './omissions.ts'
 import { PartitionCopy } from './partition-copy.ts'
-import { planDump, type Selection } from './plan.ts'
-import { NamedSchemas, readLevels, readSchemas } from './schemas.ts'
-import { Source } from './source.ts'
+import { type PlannedTopic, planDump, type Selection } from './plan.ts'
+import { EndSearch, SEARCH_BYTES } from './ranges.ts'
+import { readSettings } from './registry-settings.ts'
+import { isOutage, NamedSchemas, readSchemas } from './schemas.ts'
+import { readSchemasTopic, SCHEMAS_TOPIC } from './schemas-topic.ts'
 
 const PROGRESS_MS = 200
+/** How often the end of a compacted partition may move before the dump gives up. */
+const MAX_EXTENSIONS = 20
 
 export interface DumpOptions {
   readonly selection: Selection
@@ -19,84 +27,187 @@ export interface DumpOptions {
   readonly sync: boolean
   /** The schema registry from which schemas are copied. If it is undefined, no schemas are copied. */
   readonly registry: RegistryClient | undefined
+  onProgress(text: string): void
+  /** Called for everything that the dump leaves out. */
+  onWarning(text: string): void
 }
 
 /**
  * Copies a cluster's data into a directory (a "dump"), and returns a summary line with the numbers of records, groups
  * and schemas. If the copying fails, the files written so far are removed.
  */
-export async function takeDump(bootstrap: Bootstrap, dir: string, options: DumpOptions): Promise<string> {
+export async function takeDump(client: Client, dir: string, options: DumpOptions): Promise<string> {
   const writer = new DumpWriter(dir)
   try {
-    return await writeDump(new Source(bootstrap), writer, options)
+    return await new DumpRun(client, writer, options).run()
   } catch (error) {
     writer.discard()
     throw error
-  } finally {
-    progress('')
   }
 }
 
-async function writeDump(source: Source, writer: DumpWriter, options: DumpOptions): Promise<string> {
-  const { selection, bytesPerSecond, registry } = options
-  const createdAt = new Date().toISOString()
-  // Send a trial request to the schema registry before reading any records, so that a wrong address or wrong
-  // credentials are reported at once.
-  await registry?.get('/schemas/types')
-  const { topics, groups, notes } = await source.run((client) => planDump(client, selection))
-  for (const note of notes) warn(note)
-  const copiesByTopic = topics.map(({ name, ranges }) =>
-    ranges.map((range) => new PartitionCopy(range, writer.partition(name, range.partition))),
-  )
-  const copies = copiesByTopic.flat()
-  const takesAll = selection.topics.length + selection.groups.length === 0
-  const named = registry === undefined || takesAll ? undefined : new NamedSchemas()
-  const tally = new Tally(copies)
-  const onProgress = (written: readonly BatchView[]) => {
-    source.progressed()
-    tally.add(written)
-    for (const batch of written) named?.scan(batch)
-  }
-  await source.run((client) => copyRecords(client, { topics, copies, bytesPerSecond, onProgress }))
-  if (registry !== undefined) progress('reading schemas')
-  const schemas = registry === undefined ? [] : await readSchemas(registry, named?.names)
-  const compatibility = registry === undefined ? [] : await readLevels(registry, schemas, takesAll)
-  const dumped = topics.map(({ name, configs }, at) => {
-    return { name, configs, partitions: copiesByTopic[at]!.map((copy) => copy.finish()) }
-  })
-  writer.finish({ createdAt, topics: dumped, groups, schemas, compatibility })
-  if (options.sync) {
-    progress('syncing files')
-    writer.sync()
-  }
-  return contentText(tally.records, groups.length, schemas.length)
-}
-
-/** Counts the records and bytes that were written, and shows the progress if the command runs in a terminal. */
-class Tally {
-  records = 0
+class DumpRun {
+  readonly #client: Client
+  readonly #writer: DumpWriter
+  readonly #options: DumpOptions
+  readonly #takesAll: boolean
+  readonly #hasUntil: boolean
+  /** The schemas that the copied records name. It is undefined if the dump takes all schemas, or none. */
+  readonly #named: NamedSchemas | undefined
+  readonly #warnings = new Set<string>()
+  #copies: readonly PartitionCopy[] = []
+  #records = 0
   #bytes = 0
   #shownMs = 0
-  readonly #copies: readonly PartitionCopy[]
-  readonly #offsets: number
 
-  constructor(copies: readonly PartitionCopy[]) {
-    this.#copies = copies
-    this.#offsets = this.#offsetsLeft
+  constructor(client: Client, writer: DumpWriter, options: DumpOptions) {
+    const { selection, registry } = options
+    this.#client = client
+    this.#writer = writer
+    this.#options = options
+    this.#takesAll = selection.topics.length + selection.groups.length === 0
+    this.#hasUntil = selection.untilMs !== undefined
+    this.#named = registry === undefined || this.#takesAll ? undefined : new NamedSchemas()
   }
 
-  get #offsetsLeft(): number {
-    return this.#copies.reduce((sum, { offset, end }) => sum + end - offset, 0)
+  async run(): Promise<string> {
+    const client = this.#client
+    const { selection, registry, sync, onProgress } = this.#options
+    const createdAt = new Date().toISOString()
+    // Send a trial request to the schema registry before reading any records, so that a wrong address or wrong
+    // credentials are reported at once.
+    await registry?.get('/schemas/types')
+    const plan = await retrying(client, () => planDump(client, selection))
+    const notes = await retrying(client, async () => [
+      ...plan.notes,
+      ...(registry === undefined ? await schemasLeftOut(client) : []),
+      ...(this.#takesAll ? await accessRulesLeftOut(client) : []),
+    ])
+    for (const note of notes) this.#warn(note)
+    const topics = await this.#copyTopics(plan.topics)
+    const groups = fitGroups(plan.groups, this.#copies, this.#hasUntil, this.#warn)
+    const ofRegistry =
+      registry === undefined
+        ? { schemas: [] }
+        : await retrying(client, () => this.#readRegistry(registry, plan.topics), { passes: isOutage })
+    this.#writer.finish({ createdAt, topics, groups, ...ofRegistry, warnings: [...this.#warnings] })
+    if (sync) {
+      onProgress('syncing files')
+      this.#writer.sync()
+    }
+    return contentText(this.#records, groups.length, ofRegistry.schemas.length)
   }
 
-  add(written: readonly BatchView[]): void {
-    for (const { isControl, recordCount, sizeInBytes } of written) {
-      if (!isControl) this.records += recordCount
-      this.#bytes += sizeInBytes
+  readonly #warn = (text: string): void => {
+    if (this.#warnings.has(text)) return
+    this.#warnings.add(text)
+    this.#options.onWarning(text)
+  }
+
+  async #copyTopics(topics: readonly PlannedTopic[]): Promise<DumpContent['topics']> {
+    const byTopic = topics.map(({ name, ranges, isCompacted = true }) =>
+      ranges.map((range) => {
+        const files = this.#writer.partition(name, range.partition)
+        return new PartitionCopy(range, files, { isCompacted, onWritten: this.#onWritten })
+      }),
+    )
+    this.#copies = byTopic.flat()
+    if (this.#hasUntil) await this.#searchEnds(topics)
+    await readPartitions(this.#client, this.#copies, this.#options.bytesPerSecond)
+    if (!this.#hasUntil) await this.#overtakeCompaction()
+    await this.#refuseReplaced(topics)
+    return topics.map((topic, at) => {
+      for (const note of recordsLeftOut(topic, byTopic[at]!, this.#hasUntil)) this.#warn(note)
+      return { name: topic.name, configs: topic.configs, partitions: byTopic[at]!.map((copy) => copy.finish()) }
+    })
+  }
+
+  async #searchEnds(topics: readonly PlannedTopic[]): Promise<void> {
+    const { selection, bytesPerSecond, onProgress } = this.#options
+    onProgress('searching for the last records before --until')
+    const searches = topics.flatMap(({ ranges }) => ranges.map((range) => new EndSearch(range, selection)))
+    await readPartitions(this.#client, searches, bytesPerSecond)
+    for (const [at, { foundEnd }] of searches.entries()) this.#copies[at]!.extendTo(foundEnd)
+    const unread = searches.filter(({ hasGivenUp }) => hasGivenUp).map((one) => `${partitionKey(one)}@${one.end}`)
+    if (unread.length > 0)
+      this.#warn(
+        `the search for records before --until ended after ${SEARCH_BYTES / 2 ** 20} MiB without one, ` +
+          `so any that were written much later are left out: it did not read on from ${someOf(unread)}`,
+      )
+  }
+
+  /**
+   * Compaction removes a value when its key gets a newer one, which may lie behind the end of the copy. So a copy that
+   * has met a gap continues to the partition's current end, until it has read such a stretch without a gap.
+   */
+  async #overtakeCompaction(): Promise<void> {
+    const client = this.#client
+    for (let extensions = 0; ; extensions++) {
+      const behind = this.#copies.filter(({ mayLackKeys }) => mayLackKeys)
+      if (behind.length === 0) return
+      if (extensions === MAX_EXTENSIONS)
+        throw new DumpError(
+          `${partitionKey(behind[0]!)} is compacted faster than it is read, so the dump would lack keys: ` +
+            `raise --rate, or the topic's min.compaction.lag.ms.`,
+        )
+      const ends = await retrying(client, async () => {
+        const leaderIdOf = await findLeaders(client, behind)
+        const led = behind.map((copy) => ({ ...copy, leaderId: leaderIdOf(copy) }))
+        return offsetsAt(client, led, OFFSET_OF.LATEST, ISOLATION.READ_COMMITTED)
+      })
+      for (const copy of behind) copy.extendTo(ends.get(partitionKey(copy))!.offset)
+      await readPartitions(client, behind, this.#options.bytesPerSecond)
+    }
+  }
+
+  /** The records are fetched by topic name, so those of a new topic with the same name would get in unnoticed. */
+  async #refuseReplaced(planned: readonly PlannedTopic[]): Promise<void> {
+    const ids = new Map(planned.map(({ name, topicId }) => [name, topicId]))
+    const topics = await retrying(this.#client, () => this.#client.topics(null))
+    const replaced = topics.find(({ name, topicId }) => ids.has(name) && ids.get(name) !== topicId)
+    if (replaced !== undefined)
+      throw new DumpError(`Topic ${replaced.name} was deleted and created again during the dump.`)
+  }
+
+  readonly #onWritten = (written: readonly BatchView[]): void => {
+    for (const batch of written) {
+      if (!batch.isControl) this.#records += batch.recordCount
+      this.#bytes += batch.sizeInBytes
+      this.#named?.scan(batch)
     }
     if (performance.now() - this.#shownMs < PROGRESS_MS) return
     this.#shownMs = performance.now()
-    const percent = Math.floor(100 * (1 - this.#offsetsLeft / this.#offsets))
-    progress(`${percent} %, ${this.records.toLocaleString('en-US')} records, ${(this.#bytes / 2 ** 20).toFixed(1)} MiB`)
+    const offsetsTo = (field: 'offset' | 'end') => this.#copies.reduce((sum, copy) => sum + copy[field] - copy.start, 0)
+    const percent = Math.floor((100 * offsetsTo('offset')) / offsetsTo('end'))
+    const mib = (this.#bytes / 2 ** 20).toFixed(1)
+    this.#options.onProgress(`${percent} %, ${this.#records.toLocaleString('en-US')} records, ${mib} MiB`)
+  }
+
+  async #readRegistry(registry: RegistryClient, topics: readonly PlannedTopic[]) {
+    this.#options.onProgress('reading schemas')
+    const schemas = await readSchemas(registry, this.#named?.names, this.#warn)
+    const highestListed = schemas.at(-1)?.id ?? 0
+    const stored = this.#takesAll ? await this.#readUnlisted(highestListed) : undefined
+    const subjects = [
+      ...(this.#takesAll ? [null] : []),
+      ...schemas.flatMap((version) => [version, ...version.references].map(({ subject }) => subject)),
+      ...topics.flatMap(({ name }) => [`${name}-key`, `${name}-value`]),
+      ...(stored?.subjects ?? []),
+    ]
+    const schemaSettings = await readSettings(registry, subjects, this.#warn)
+    const compatibility = schemaSettings.flatMap(({ subject, config }) =>
+      config?.compatibilityLevel ? { subject, level: config.compatibilityLevel } : [],
+    )
+    return { schemas, compatibility, schemaSettings, highestSchemaId: Math.max(highestListed, stored?.highestId ?? 0) }
+  }
+
+  async #readUnlisted(highestListed: number) {
+    const stored = await readSchemasTopic(this.#client, this.#options.bytesPerSecond)
+    const missing =
+      'aliases, other settings of subjects without versions, and the ids of deleted schemas may be left out'
+    if (stored === undefined || stored.highestId < highestListed)
+      this.#warn(`${missing}: this user cannot read the registry's topic ${SCHEMAS_TOPIC} in this cluster`)
+    else if (stored.unreadableRecords > 0) this.#warn(`${missing}: ${SCHEMAS_TOPIC} has records that cannot be parsed`)
+    return stored
   }
 }

@@ -1,15 +1,19 @@
 // Imports a dump (a directory written by `odradek dump`) into a running cluster. The schemas are imported first, then
 // the topics, and then the offsets of the groups.
+
 import { ExpectedError } from '../../../../protocol/expected-error.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { System } from '../../../base/ports.ts'
 import { RESOURCE } from '../../../metadata/image.ts'
 import { ConfigError, type TopicToCreate } from '../../../node/config/config-sources.ts'
 import { VERSION } from '../../../node/version.ts'
+import { RegistryError } from '../../../registry/errors.ts'
 import { Client } from '../../client/client.ts'
 import { alterConfigs, topicResource } from '../../client/configs.ts'
 import { alterOffsets } from '../../client/group-offsets.ts'
+import { isInternal } from '../../client/internal-topics.ts'
 import { checkAll } from '../../client/outcomes.ts'
+import { isPassingForTopic, retrying } from '../../client/retry.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import { deleteTopics } from '../../client/topics.ts'
 import { contentText } from '../../dump/manifest.ts'
@@ -21,11 +25,14 @@ import { transportTo } from '../local-connection.ts'
 import { creationOf } from '../snapshots.ts'
 import { WaitTimeout } from '../waits.ts'
 import { LoadRecord } from './load-record.ts'
+import { loadedBatches } from './loaded-batches.ts'
 import { withLocalLeaders } from './local-leaders.ts'
 import { hasOnlyDumpedRecords, usedPartitions } from './other-records.ts'
 import { retentionToLift, topicSettings } from './topic-settings.ts'
 
 const PARTITIONS_AT_ONCE = 8
+/** How long a step is repeated while leaders or coordinators are not ready. */
+const RETRY_FOR_MS = 60_000
 
 export interface LoadOptions {
   readonly system: System
@@ -51,6 +58,7 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
     if (record?.isFinished && unfinished === undefined) {
       logger.info(`the dump ${dump.dir} is not loaded again: this data directory has loaded it before`)
       if (record.lacksSchemas && (await load.importSchemas())) {
+        await load.flush()
         record.noteSchemas(true)
         logger.info(`loaded the schemas of ${dump.dir}, which the earlier load had left out`)
       }
@@ -67,8 +75,10 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
     await load.createTopics(topics)
     await load.fillTopics()
     await load.commitGroups()
+    if (record !== undefined) await load.flush()
     record?.finish()
     logger.info(`loaded ${load.contentText} from ${dump.dir}`)
+    for (const warning of dump.manifest.warnings ?? []) logger.info(`odradek dump had warned: ${warning}`)
   } catch (cause) {
     if (!(cause instanceof ExpectedError || cause instanceof FillError || cause instanceof WaitTimeout)) throw cause
     throw new ConfigError(`The dump ${dump.dir} is not loaded: ${cause.message}`, { cause })
@@ -115,12 +125,16 @@ class Load {
     return this.#names.filter((name) => this.#view.findTopic(name) !== undefined)
   }
 
+  #usedPartitions() {
+    return retrying(this.#client, () => usedPartitions(this.#client, this.#existing), { forMs: RETRY_FOR_MS })
+  }
+
   /**
    * Checks that an interrupted import of a dump can safely be repeated. Throws a ConfigError if an imported topic has
    * records that are not from the dump.
    */
   async refuseRecordsOfClients(unfinishedFile: string): Promise<void> {
-    for (const used of await usedPartitions(this.#view, this.#client, this.#existing)) {
+    for (const used of await this.#usedPartitions()) {
       if (await hasOnlyDumpedRecords(this.#client, this.#options.dump, used)) continue
       throw new ConfigError(
         `an earlier load was interrupted, and partition ${partitionKey(used)} has records that are not from the dump. ` +
@@ -136,7 +150,7 @@ class Load {
   async planTopics(): Promise<TopicToCreate[]> {
     const view = this.#view
     const { dump, logger } = this.#options
-    const [used] = await usedPartitions(view, this.#client, this.#existing)
+    const [used] = await this.#usedPartitions()
     if (used !== undefined)
       throw new ConfigError(
         `partition ${partitionKey(used)} has records already. Delete its topic, or use a new data directory.`,
@@ -148,12 +162,17 @@ class Load {
   }
 
   /**
-   * Imports the schemas and their compatibility levels. Returns false if there are schemas to import but no schema
+   * Imports the schemas and their settings. Returns false if there are schemas to import but no schema
    * registry is running.
    */
   async importSchemas(): Promise<boolean> {
-    const { schemas, compatibility = [] } = this.#options.dump.manifest
-    if (schemas.length + compatibility.length > 0) await this.#registry?.importVersions(schemas, compatibility)
+    const { schemas, compatibility = [], schemaSettings, highestSchemaId: highestId = 0 } = this.#options.dump.manifest
+    const settings =
+      schemaSettings ?? compatibility.map(({ subject, level }) => ({ subject, config: { compatibilityLevel: level } }))
+    const passes = (error: Error) => error instanceof RegistryError && error.status >= 500
+    const importAll = async () => this.#registry?.importAll({ versions: schemas, settings, highestId })
+    if (schemas.length + settings.length + highestId > 0)
+      await retrying(this.#client, importAll, { forMs: RETRY_FOR_MS, passes })
     if (schemas.length === 0 || this.#registry !== undefined) return true
     this.#options.logger.warn(
       'the schemas of the dump are not loaded, since no schema registry runs: add --schema-registry, or the option schemaRegistry',
@@ -176,18 +195,17 @@ class Load {
 
   async fillTopics(): Promise<void> {
     const view = this.#view
-    const { dump, dataDir } = this.#options
+    const { dump } = this.#options
     const waiting = dump.manifest.topics.flatMap((topic) =>
       topic.partitions.flatMap(({ startOffset, endOffset }, partition) =>
-        endOffset === 0 ? [] : { topic: topic.name, partition, startOffset, chunks: dump.batches(topic, partition) },
+        endOffset === 0
+          ? []
+          : { topic: topic.name, partition, startOffset, chunks: loadedBatches(dump, topic, partition) },
       ),
     )
     const fillWaiting = async () => {
       for (let stored = waiting.pop(); stored !== undefined; stored = waiting.pop()) {
-        const { log } = await fillPartition(view, stored)
-        // Flush the records before the import is marked as finished. Otherwise a power failure could lose them, and the
-        // restarted broker would not import them again.
-        if (dataDir !== undefined) await Promise.all([log.flush(), log.logStartSaved])
+        await fillPartition(view, stored)
       }
     }
     await withLocalLeaders(view, this.#client, this.#names, async () => {
@@ -220,8 +238,22 @@ class Load {
   }
 
   async commitGroups(): Promise<void> {
-    for (const group of this.#options.dump.manifest.groups)
-      await alterOffsets(await this.#client.coordinator(group.groupId), group, group.offsets)
+    const client = this.#client
+    for (const group of this.#options.dump.manifest.groups) {
+      const commit = async () => alterOffsets(await client.coordinator(group.groupId), group, group.offsets)
+      await retrying(client, commit, { forMs: RETRY_FOR_MS, passes: isPassingForTopic })
+    }
+  }
+
+  /**
+   * Flushes this process's replicas of the records, the group offsets and the schemas. Otherwise a power failure could
+   * lose them after the import is marked as finished, and the restarted broker would not import them again.
+   */
+  async flush(): Promise<void> {
+    const isLoaded = (name: string) => this.#options.dump.facts.has(name) || isInternal({ name, isInternal: false })
+    const logs = this.#view.nodes().flatMap((node) => [...node.logs.all()].filter(({ topic }) => isLoaded(topic)))
+    while (logs.length > 0)
+      await Promise.all(logs.splice(-PARTITIONS_AT_ONCE).flatMap((log) => [log.flush(), log.logStartSaved]))
   }
 
   close(): Promise<void> {

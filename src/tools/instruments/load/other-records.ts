@@ -3,39 +3,23 @@
 
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import type { Client } from '../../client/client.ts'
-import { ClientError } from '../../client/client-error.ts'
 import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { readBatches } from '../../client/read-batches.ts'
-import { isPassing } from '../../client/retry.ts'
 import { type LedPartition, ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import type { Dump } from '../../dump/reader.ts'
-import type { ClusterView } from '../cluster-view.ts'
+import { loadedBatches } from './loaded-batches.ts'
 
-const LED_WITHIN_MS = 60_000
 export interface UsedPartition extends LedPartition {
   readonly endOffset: number
 }
 
-/**
- * Returns each partition of `topics` that has an end offset above 0. The function first waits until every partition has
- * a leader.
- */
-export function usedPartitions(view: ClusterView, client: Client, topics: readonly string[]): Promise<UsedPartition[]> {
-  let problem = ''
-  const look = async () => {
-    try {
-      const partitions = ledPartitions(await client.topics(topics))
-      const ends = await offsetsAt(client, partitions, OFFSET_OF.LATEST)
-      return partitions
-        .map((partition) => ({ ...partition, endOffset: ends.get(partitionKey(partition))!.offset }))
-        .filter(({ endOffset }) => endOffset > 0)
-    } catch (error) {
-      if (!(error instanceof ClientError && isPassing(error))) throw error
-      problem = error.message
-      return undefined
-    }
-  }
-  return view.waits.until(look, () => problem, { timeoutMs: LED_WITHIN_MS })
+/** Returns each partition of `topics` that has an end offset above 0. */
+export async function usedPartitions(client: Client, topics: readonly string[]): Promise<UsedPartition[]> {
+  const partitions = ledPartitions(await client.topics(topics))
+  const ends = await offsetsAt(client, partitions, OFFSET_OF.LATEST)
+  return partitions
+    .map((partition) => ({ ...partition, endOffset: ends.get(partitionKey(partition))!.offset }))
+    .filter(({ endOffset }) => endOffset > 0)
 }
 
 /**
@@ -48,7 +32,7 @@ export async function hasOnlyDumpedRecords(client: Client, dump: Dump, used: Use
   const [last] = await readBatches(client, used, used.endOffset - 1, 1)
   const topic = dump.manifest.topics.find(({ name }) => name === used.topic)!
   if (last === undefined || used.partition >= topic.partitions.length) return false
-  for await (const chunk of dump.batches(topic, used.partition)) {
+  for await (const chunk of loadedBatches(dump, topic, used.partition)) {
     const dumped = chunk.find(({ nextOffset }) => nextOffset >= used.endOffset)
     if (dumped !== undefined) return isLoadedFrom(dumped, last.batch)
   }

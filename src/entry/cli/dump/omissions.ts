@@ -1,0 +1,65 @@
+// Finds what a dump leaves out, and words the warnings about it.
+import { describeAcls } from '../../../tools/client/acls.ts'
+import { type Client, lacksApi } from '../../../tools/client/client.ts'
+import { ClientError } from '../../../tools/client/client-error.ts'
+import { describeQuotas } from '../../../tools/client/quotas.ts'
+import { credentialsOf } from '../../../tools/client/scram-users.ts'
+import { ledPartitions, NO_LEADER, partitionKey } from '../../../tools/client/topic-partitions.ts'
+import type { PartitionCopy } from './partition-copy.ts'
+import type { PlannedTopic } from './plan.ts'
+import { SCHEMAS_TOPIC, schemasRanges } from './schemas-topic.ts'
+
+const MAX_SHOWN = 5
+
+export const someOf = (names: readonly (string | number)[]): string =>
+  names.slice(0, MAX_SHOWN).join(', ') + (names.length > MAX_SHOWN ? ' and others' : '')
+
+/** Resolves with undefined if the cluster refuses the request or lacks its API. */
+const unlessRefused = <T>(answer: Promise<T>): Promise<T | undefined> =>
+  answer.catch((error: Error) => (error instanceof ClientError || lacksApi(error) ? undefined : Promise.reject(error)))
+
+/** ListGroups silently omits the groups in a partition of `__consumer_offsets` that has no leader. */
+export async function groupsOffline(client: Client): Promise<string[]> {
+  // Requests the metadata of all topics instead of naming `__consumer_offsets`. Older releases of Kafka would create
+  // that topic if the request named it.
+  const offsetsTopic = (await client.topics(null)).filter(({ name }) => name === '__consumer_offsets')
+  const offline = ledPartitions(offsetsTopic).filter(({ leaderId }) => leaderId === NO_LEADER)
+  return offline.length === 0 ? [] : [`groups may be missing from the dump: ${partitionKey(offline[0]!)} has no leader`]
+}
+
+/** For a dump without a registry: warns unless the cluster is known to store no schemas. */
+export async function schemasLeftOut(client: Client): Promise<string[]> {
+  const ranges = await unlessRefused(schemasRanges(client))
+  if (ranges?.every(({ end }) => end === 0)) return []
+  return [`the schemas in the topic ${SCHEMAS_TOPIC} are left out: add --schema-registry URL to dump them`]
+}
+
+export async function accessRulesLeftOut(client: Client): Promise<string[]> {
+  const found = {
+    ACLs: await unlessRefused(describeAcls(client)),
+    'SCRAM users': await unlessRefused(credentialsOf(client)),
+    quotas: await unlessRefused(describeQuotas(client)),
+  }
+  const kinds = Object.entries(found).flatMap(([kind, all]) => (all?.length ? kind : []))
+  return kinds.length === 0
+    ? []
+    : [`the ${new Intl.ListFormat('en-GB').format(kinds)} of the cluster are left out, as in every dump`]
+}
+
+/** Returns the warnings about a topic whose partitions have been copied. */
+export function* recordsLeftOut(topic: PlannedTopic, copies: readonly PartitionCopy[], hasUntil: boolean) {
+  const { name, ranges, isCompacted, deleteRetentionMs } = topic
+  if (isCompacted && ranges.some(({ offset, logStart }) => offset > logStart))
+    yield `topic ${name} is compacted: --since leaves out the keys that were last written before that time`
+  if (isCompacted && hasUntil && copies.some(({ mayLackKeys }) => mayLackKeys))
+    yield `topic ${name} is compacted: --until leaves out the keys whose earlier values compaction has removed`
+  if (isCompacted && copies.some(({ lastGapAfterMs }) => lastGapAfterMs > deleteRetentionMs))
+    yield `topic ${name} was read for longer than its delete.retention.ms, so the dump may have keys that were deleted`
+  for (const [at, copy] of copies.entries()) {
+    const { lastStable, highWatermark } = ranges[at]!
+    for (const [from, to] of copy.deleted)
+      yield `the offsets ${from} to ${to - 1} of ${partitionKey(copy)} were deleted before they were read`
+    if (copy.end >= lastStable && copy.end < highWatermark)
+      yield `${partitionKey(copy)} ends at offset ${copy.end}, where an open transaction begins`
+  }
+}

@@ -1,0 +1,275 @@
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { frame } from '../../../src/registry/records/framing.ts'
+import { RegistryClient, RegistryClientError } from '../../../src/registry/records/registry-client.ts'
+import { Client, Connection } from '../../../src/tools/client/client.ts'
+import { Dump } from '../../../src/tools/dump/reader.ts'
+import { runCommand } from '../../entry/cli/command.ts'
+import { until } from '../../until.ts'
+import { start } from '../instruments/setup.ts'
+import { batchAt, makeDump, offsetsIn, positionsOf, schemaAt } from './setup.ts'
+
+const HOUR_MS = 3_600_000
+const KEYS = Array.from({ length: 100 }, (_, i) => `key-${i}`)
+const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': '60000', 'min.cleanable.dirty.ratio': '0' }
+
+const root = mkdtempSync(join(tmpdir(), 'odradek-backup-'))
+t.teardown(() => rmSync(root, { recursive: true }))
+const path = (...names: string[]) => join(root, ...names)
+let dumps = 0
+const newDir = () => path(`dump-${dumps++}`)
+
+/** Starts a broker, and returns it with functions that run commands against it. */
+async function source(...args: Parameters<typeof start>) {
+  const { broker, kafka } = await start(...args)
+  const command = (...words: string[]) => runCommand([...words, '-b', broker.bootstrapServers])
+  const dump = async (...flags: string[]) => {
+    const dir = newDir()
+    return { dir, ...(await command('dump', '-o', dir, ...flags)) }
+  }
+  return { broker, kafka, command, dump }
+}
+
+const restored = async (t: Test, load: string) => (await start(t, {}, { load, schemaRegistry: true })).broker
+
+/** Runs `change` whenever the dump looks up the leader of a named topic, which it does before each stretch it reads. */
+function beforeLookups(t: Test, times: number, change: () => Promise<unknown>): void {
+  const { topics } = Client.prototype
+  let [left, isChanging] = [times, false]
+  t.capture(Client.prototype, 'topics', async function (this: Client, ...args: Parameters<typeof topics>) {
+    if (args[0]?.length && !isChanging && left-- > 0) {
+      isChanging = true
+      await change()
+      isChanging = false
+    }
+    return topics.apply(this, args)
+  })
+}
+
+async function compactedSource(t: Test, config = {}) {
+  const made = await source(t, { a: { config: { ...COMPACTED, ...config } } })
+  const { broker } = made
+  let round = 0
+  const write = async () =>
+    (
+      await broker.produce(
+        'a',
+        KEYS.map((key) => ({ key, value: String(round) })),
+      )
+    )[0]!.offset
+  const rewrite = async () => {
+    round++
+    const first = await write()
+    await until(async () => {
+      await broker.clock.advance(120_000)
+      await broker.produce('a', [{ key: KEYS[0]!, value: String(round) }])
+      return (await offsetsIn(broker, 'a'))[0]! >= first
+    })
+  }
+  await write()
+  return { ...made, write, rewrite }
+}
+
+const valuesIn = async (broker: Awaited<ReturnType<typeof restored>>) =>
+  Object.fromEntries((await broker.messages('a')).map(({ key, value }) => [key, value]))
+
+t.test('every key is restored although compaction overtakes the dump several times', async (t) => {
+  const { broker, dump, rewrite } = await compactedSource(t)
+  beforeLookups(t, 5, rewrite)
+  const result = await dump()
+  t.match(result, { code: 0, stderr: /^$/ })
+  t.same(await valuesIn(await restored(t, result.dir)), await valuesIn(broker))
+})
+
+t.test('every key is restored although the old values of a compacted topic are deleted during the dump', async (t) => {
+  const { command, dump, write } = await compactedSource(t, { 'cleanup.policy': 'compact,delete' })
+  beforeLookups(t, 1, async () => command('topics', 'truncate', 'a', '--to-offset', String(await write())))
+  const { dir, stderr } = await dump()
+  t.match(stderr, 'the offsets 0 to 99 of a-0 were deleted')
+  t.same(Object.keys(await valuesIn(await restored(t, dir))), KEYS)
+})
+
+t.test('a dump that never catches up with compaction fails', async (t) => {
+  const { dump, rewrite } = await compactedSource(t)
+  beforeLookups(t, Number.POSITIVE_INFINITY, rewrite)
+  const result = await dump()
+  t.match(result, { code: 1, stderr: /a-0 is compacted faster than it is read/ })
+  t.notOk(existsSync(result.dir))
+})
+
+t.test('a dump warns if it may have missed a tombstone', async (t) => {
+  const { dump, rewrite } = await compactedSource(t, { 'delete.retention.ms': '0' })
+  beforeLookups(t, 3, rewrite)
+  t.match(await dump(), { code: 0, stderr: /longer than its delete\.retention\.ms/ })
+})
+
+t.test('a dump fails if its topic is replaced meanwhile', async (t) => {
+  const { broker, command, dump } = await source(t, { a: { seed: ['old'] } })
+  beforeLookups(t, 1, async () => {
+    await command('topics', 'delete', 'a')
+    await broker.produce('a', ['new'])
+  })
+  t.match(await dump(), { code: 1, stderr: /Topic a was deleted and created again/ })
+})
+
+t.test('a group that has read into an open transaction continues at the end of the dump', async (t) => {
+  const { command, dump, kafka } = await source(t, { a: { seed: ['x', 'y'] } })
+  const producer = kafka.producer({ transactionalId: 'tx' })
+  await producer.connect()
+  await (await producer.transaction()).send({ topic: 'a', messages: [{ value: 'open' }] })
+  await producer.disconnect()
+  await command('consume', 'a', '-e', '-G', 'billing')
+  const { dir, stderr } = await dump()
+  t.match(stderr, /group billing is at offset 3 .* continue at that end/)
+  t.same(await positionsOf((await restored(t, dir)).bootstrapServers, 'billing'), ['a-0@2'])
+})
+
+t.test('--since and --until', async (t) => {
+  const nowMs = Date.now()
+  const timeOf = (offset: number) => (offset === 3 ? nowMs : nowMs - 5 * HOUR_MS + (offset * HOUR_MS) / 20)
+  const batches = Array.from({ length: 100 }, (_, at) => batchAt([at], { timestamp: timeOf(at) }))
+  const load = makeDump(newDir(), [
+    { name: 'clock', partitions: [batches] },
+    { name: 'keys', configs: { 'cleanup.policy': 'compact' }, partitions: [batches.filter((_, at) => at % 2 === 0)] },
+    { name: 'long', partitions: [Array.from({ length: 16 }, (_, at) => batchAt([at], { padding: 900_000 }))] },
+  ])
+  const { dump } = await source(t, {}, { load })
+  const period = ['--since', String(nowMs - 2 * HOUR_MS), '--until', String(nowMs - HOUR_MS)]
+
+  t.test('a record from a wrong clock does not end the dump before the records of the period', async (t) => {
+    const { dir, stderr } = await dump('--topic', 'clock', ...period)
+    t.equal(stderr, '')
+    t.match((await Dump.open(dir)).manifest.topics[0]!.partitions, [{ startOffset: 3, endOffset: 80 }])
+  })
+
+  t.test('the dump warns that a compacted topic loses keys, and keeps the warnings', async (t) => {
+    const { dir, stderr } = await dump('--topic', 'keys', ...period)
+    t.match(stderr, /--since leaves out the keys.*--until leaves out the keys/s)
+    t.match((await Dump.open(dir)).manifest.warnings, [/--since/, /--until/])
+  })
+
+  t.test('the dump says where it has stopped searching a long partition', async (t) => {
+    t.match(await dump('--topic', 'long', ...period), { code: 0, stderr: /did not read on from long-0@1\d/ })
+  })
+})
+
+t.test('a dump fails, and names the quota, if a quota lets no record through', async (t) => {
+  const { command, dump } = await source(t, { a: { seed: ['x'] } })
+  t.match(await command('quotas', 'set', '--client-id', 'odradek-dump', 'consumer_byte_rate=51200'), { code: 0 })
+  // Apache Kafka answers like this if a batch exceeds the quota's window. Odradek would deliver the batch.
+  const throttleTimes = [10, 10, 29_990]
+  const { send } = Connection.prototype
+  t.capture(Connection.prototype, 'send', async function (this: Connection, ...args: Parameters<typeof send>) {
+    if (args[0] !== API_KEY.FETCH) return send.apply(this, args)
+    return { errorCode: 0, responses: [], throttleTimeMs: throttleTimes.shift() }
+  })
+  const { code, stderr } = await dump()
+  t.equal(code, 1)
+  t.match(stderr, /a quota allows no progress within 30 s\. Raise the consumer_byte_rate/)
+  t.match(stderr, 'the quotas of the cluster are left out')
+})
+
+async function rest(url: string | undefined, request: string, body?: object) {
+  const [method, route] = request.split(' ') as [string, string]
+  const headers = { 'content-type': 'application/json' }
+  return (await fetch(url + route, { method, headers, body: body ? JSON.stringify(body) : null })).json()
+}
+
+t.test('an id is taken from every context, with the references in that context', async (t) => {
+  const references = [{ name: 'part', subject: 'part', version: 3 }]
+  const used = [
+    schemaAt(1, 'payments-value', '"long"'),
+    { ...schemaAt(1, ':.team:orders-value'), references },
+    schemaAt(2, ':.team:part', '"int"'),
+  ]
+  const load = makeDump(newDir(), [], { schemas: [...used, schemaAt(2, 'unused', '"float"')] })
+  const { broker, dump } = await source(t, {}, { load, schemaRegistry: true })
+  await broker.produce('orders', [{ value: frame(1, Buffer.of(0)) }])
+  const { dir } = await dump('--topic', 'orders', '--schema-registry', broker.schemaRegistryUrl!)
+  const { schemas } = (await Dump.open(dir)).manifest
+  t.same(
+    schemas.map(({ guid: _, ...version }) => version),
+    used,
+  )
+  const url = (await restored(t, dir)).schemaRegistryUrl
+  t.same(await rest(url, 'GET /schemas/ids/1?subject=:.team:'), { schema: '"string"', references })
+})
+
+t.test('the backup of a registry', async (t) => {
+  const schemas = { a: { schema: '"int"' }, b: { schema: '"long"' }, gone: { schema: '"float"' } }
+  const { broker, dump } = await source(t, {}, { schemaRegistry: { schemas } })
+  const url = broker.schemaRegistryUrl!
+  const settings = {
+    '/config': { compatibility: 'FULL', normalize: true },
+    '/config/a': { normalize: true, compatibilityGroup: 'major', defaultMetadata: { properties: { major: '1' } } },
+    '/mode/a': { mode: 'READONLY' },
+    '/config/alias': { alias: 'a' },
+    '/config/planned': { compatibility: 'NONE' },
+    '/mode/imported': { mode: 'IMPORT' },
+  }
+  for (const [route, body] of Object.entries(settings)) await rest(url, `PUT ${route}`, body)
+  for (const query of ['', '?permanent=true']) await rest(url, `DELETE /subjects/gone${query}`)
+
+  t.test('configs, modes, aliases and the highest id come back', async (t) => {
+    const { dir, stderr } = await dump('--schema-registry', url)
+    t.equal(stderr, '')
+    const { schemaRegistryUrl: loaded } = await restored(t, dir)
+    for (const route of [...Object.keys(settings), '/subjects/alias/versions/1', '/schemas']) {
+      const answer = await rest(loaded, `GET ${route}`)
+      t.notMatch(answer, { error_code: Number })
+      t.same(answer, await rest(url, `GET ${route}`), route)
+    }
+    t.match(await rest(loaded, 'POST /subjects/next/versions', { schema: '"double"' }), { id: 4 })
+  })
+
+  t.test('a dump without --schema-registry warns, and names the flag', async (t) => {
+    t.match(await dump(), { code: 0, stderr: /_schemas are left out: add --schema-registry URL/ })
+  })
+
+  t.test('a dump that cannot read the topic of the registry says what may be missing', async (t) => {
+    const warned = { code: 0, stdout: /2 schemas/, stderr: /aliases, .* the ids of deleted schemas may be left out/ }
+    t.match(await (await source(t)).dump('--schema-registry', url), warned)
+    broker.faults.error('Fetch', 'TOPIC_AUTHORIZATION_FAILED', { topic: '_schemas', times: 1 })
+    t.match(await dump('--schema-registry', url), warned)
+  })
+
+  t.test('a dump outlasts an outage of the registry, and names the settings that it is denied', async (t) => {
+    const { request } = RegistryClient.prototype
+    let outages = 2
+    t.capture(
+      RegistryClient.prototype,
+      'request',
+      async function (this: RegistryClient, method: string, route: string) {
+        if (route.includes('/versions/1') && outages-- > 0) throw new RegistryClientError('no leader', 50004)
+        if (route === '/mode/a') throw new RegistryClientError('denied', 40301)
+        return request.call(this, method, route)
+      },
+    )
+    t.match(await dump('--schema-registry', url), { code: 0, stdout: /2 schemas/, stderr: /left out: \/mode\/a\n$/ })
+  })
+
+  t.test('a dump warns of versions that an alias hides, and does not put others in their place', async (t) => {
+    await rest(url, 'PUT /config/b', { alias: 'a' })
+    t.match(await dump('--schema-registry', url), {
+      stdout: /1 schema\n/,
+      stderr: /an alias hides, are left out of: b/,
+    })
+  })
+})
+
+const withoutGit = spawnSync('git', ['--version']).status !== 0 && 'Git is not installed'
+
+t.test('a dump survives a repository that ignores *.log and converts line ends', { skip: withoutGit }, async (t) => {
+  makeDump(path('repository', 'dump'), [{ name: 'a', partitions: [[batchAt([10])]] }])
+  writeFileSync(path('repository', '.gitignore'), '*.log\n')
+  writeFileSync(path('repository', '.gitattributes'), '* text eol=crlf\n')
+  // In a Git hook, variables such as GIT_DIR would point to this project's repository.
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('GIT_')))
+  for (const args of ['init', 'add .', 'checkout-index --all --prefix=checkout/'])
+    spawnSync('git', args.split(' '), { cwd: path('repository'), env })
+  t.equal((await Dump.open(path('repository', 'checkout', 'dump'))).facts.get('a')!.records, 1)
+})
