@@ -7,7 +7,7 @@ import { setUp } from '../../node/config/options.ts'
 import { awaitDataDirs } from '../../node/storage/data-dirs.ts'
 import { maybeOpenConsole, type OpenConsole } from '../../tools/console/open.ts'
 import { instrumentedNode } from '../../tools/instruments/instrumented-node.ts'
-import { refuseUnfinishedLoad } from '../../tools/instruments/load/start-load.ts'
+import { refuseUnfinishedLoad } from '../../tools/instruments/load-dump/start-load.ts'
 import { COMMON_OPTIONS, type CommonOptions, type Running } from './common.ts'
 import { checkOptions, commonSetup, controlsUrlOf, securityOf, topicsToCreate, warnOnce } from './library-options.ts'
 

@@ -27,7 +27,7 @@ export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'dum
  */
 export async function writeInitialData(view: ClusterView, system: System, data: InitialData, logger: Logger) {
   const { topics, schemas, dump, dataDir } = data
-  if (dump !== undefined) await (await import('./load/load.ts')).loadDump(view, { system, dump, dataDir, logger })
+  if (dump !== undefined) await (await import('./load-dump/load.ts')).loadDump(view, { system, dump, dataDir, logger })
   if (schemas !== undefined) await prepareRegistry(view, schemas)
   await writeSeeds(view, topics, system.clock.wallMs(), logger)
 }

@@ -71,7 +71,7 @@ async function dump(args: DumpArguments): Promise<void> {
     onProgress: progress,
     onWarning: warn,
   }
-  const { takeDump } = await import('./take-dump.ts')
+  const { takeDump } = await import('../../../tools/dump/take/take-dump.ts')
   // A pool lets Fetch responses reuse buffers, which saves time on allocation and garbage collection.
   const source = { ...args.bootstrapServer, slabs: new SlabPool() }
   const dumping = withClient(source, (client) => takeDump(client, output, options), CLIENT_ID)

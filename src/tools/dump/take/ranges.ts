@@ -2,9 +2,9 @@
 import { ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { readRecords } from '../../../../protocol/records/record.ts'
-import type { Client } from '../../../tools/client/client.ts'
-import { ISOLATION, OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
-import { type LedPartition, partitionKey, type TopicPartition } from '../../../tools/client/topic-partitions.ts'
+import type { Client } from '../../client/client.ts'
+import { ISOLATION, OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
+import { type LedPartition, partitionKey, type TopicPartition } from '../../client/topic-partitions.ts'
 import type { PartitionRead } from './copy.ts'
 
 /** The search for records before `--until` gives up after this many bytes in a row without one. */

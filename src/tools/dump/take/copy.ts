@@ -3,10 +3,10 @@ import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { hold, release } from '../../../base/slabs.ts'
-import { type Client, check } from '../../../tools/client/client.ts'
-import { OFFSET_OF, offsetsAt } from '../../../tools/client/offsets.ts'
-import { type CommittedBatches, fetchCommitted } from '../../../tools/client/read-batches.ts'
-import { retrying } from '../../../tools/client/retry.ts'
+import { type Client, check } from '../../client/client.ts'
+import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
+import { type CommittedBatches, fetchCommitted } from '../../client/read-batches.ts'
+import { retrying } from '../../client/retry.ts'
 import {
   findLeaders,
   leaderOf,
@@ -14,8 +14,8 @@ import {
   partitionText,
   positionText,
   type TopicPartition,
-} from '../../../tools/client/topic-partitions.ts'
-import { DumpError } from '../../../tools/dump/manifest.ts'
+} from '../../client/topic-partitions.ts'
+import { DumpError } from '../manifest.ts'
 
 // The next three constants limit the size and the number of concurrent Fetch requests, so that the memory use of
 // `odradek dump` does not grow with the size of the cluster that it copies.

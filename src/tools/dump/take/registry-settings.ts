@@ -1,6 +1,6 @@
 import type { ImportedSettings } from '../../../registry/import.ts'
 import type { RegistryClient } from '../../../registry/records/registry-client.ts'
-import { isSettings } from '../../../tools/dump/manifest.ts'
+import { isSettings } from '../manifest.ts'
 import { someOf } from './omissions.ts'
 import { fewAtOnce, isRefusal } from './schemas.ts'
 

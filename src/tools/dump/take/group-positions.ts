@@ -1,5 +1,5 @@
-import { partitionKey } from '../../../tools/client/topic-partitions.ts'
-import type { DumpedGroup } from '../../../tools/dump/manifest.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
+import type { DumpedGroup } from '../manifest.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 
 /**
