@@ -2,9 +2,6 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { type ClientConnection, type Dispatch, type IncomingRequest, isFromNode, type Reply } from '../base/request.ts'
 import { FOLLOWER } from './metrics/requests.ts'
 
-/** From this version on, ApiVersions names the client's software (KIP-511). */
-const NAMES_SOFTWARE = 3
-
 /**
  * Makes clients wait while a new cluster gets its initial data. A single broker simply reads no request until then, but
  * the brokers of a cluster must already serve each other, often on the clients' listener.
@@ -28,12 +25,13 @@ export class ClientHold {
 
   async #held(request: IncomingRequest, dispatch: Dispatch): Promise<Reply> {
     const { header, connection } = request
-    if (header.apiKey !== API_KEY.API_VERSIONS || header.apiVersion < NAMES_SOFTWARE) {
+    if (header.apiKey !== API_KEY.API_VERSIONS) {
       await this.#releasedOrClosed(connection)
       return connection.isOpen ? dispatch(request) : { kind: 'none' }
     }
     // Only this request reveals whether the peer is a node. A client does not get the response yet, so that it sends no
-    // records, which would use up queued.max.request.bytes.
+    // records, which would use up queued.max.request.bytes. Clients that name no software (KIP-511) do get it: kafkajs
+    // is one, and does not recover if this request times out.
     const reply = await dispatch(request)
     if (connection.softwareName !== undefined && !isFromNode(connection)) await this.#releasedOrClosed(connection)
     return reply
