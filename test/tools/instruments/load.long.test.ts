@@ -156,9 +156,14 @@ t.test('kafkajs reaches the end of a loaded partition whose last offsets have no
   const { broker, kafka } = await start(t, {}, { load })
   const consumer = kafka.consumer({ groupId: 'idle', ...QUICK })
   const values: string[] = []
+  let next = 0
+  consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload }) => {
+    next = Number(payload.lastOffset) + 1
+  })
+  await consumer.connect()
   await consumer.subscribe({ topic: 'a', fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) })
-  await until(async () => (await positionsOf(broker.bootstrapServers, 'idle')).includes('a-0@6'))
+  await until(() => next === 6)
   await consumer.disconnect()
   t.same(values, ['v0'])
   t.same(await rangesOf(broker.bootstrapServers, 'a'), ['0..6'])
