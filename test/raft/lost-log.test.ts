@@ -1,6 +1,7 @@
 import t from 'tap'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { MemoryLog, staticVoter, type TestNode } from './cluster.ts'
-import { partitionOf, request, type Vote, vote } from './request-helpers.ts'
+import { inTopic, partitionOf, request, type Vote, vote } from './request-helpers.ts'
 import { Simulation } from './simulation.ts'
 
 /**
@@ -12,7 +13,7 @@ function emptyVoter() {
   const staticVoters = [1, 2, 3].map(staticVoter)
   const node = sim.add({ id: 1, log: new MemoryLog(), staticVoters, standing: { kind: 'new' } })
   const grants = (asked: Vote) => partitionOf(request(sim, node, 52, vote(asked))).voteGranted
-  return { node, grants }
+  return { sim, node, grants }
 }
 
 t.test(
@@ -34,6 +35,28 @@ t.test(
     t.equal(grants({ id: 2, epoch: 2, last: { epoch: 1, offset: 3 } }), true)
   },
 )
+
+t.test('an empty voter that has a majority founds a cluster only if the last voter agrees or is away', async (t) => {
+  const answer = (voteGranted: boolean, errorCode: number = ErrorCode.NONE) => ({
+    ...inTopic({ errorCode, leaderId: -1, leaderEpoch: 0, voteGranted }),
+    errorCode,
+    nodeEndpoints: [],
+  })
+  for (const [last, role, standing] of [
+    [answer(true), 'candidate', 'new'],
+    [ErrorCode.REQUEST_TIMED_OUT, 'candidate', 'new'],
+    [answer(false), 'unattached', 'forgetful'],
+    [answer(false, ErrorCode.INCONSISTENT_CLUSTER_ID), 'prospective', 'new'],
+  ] as const) {
+    const { sim, node } = emptyVoter()
+    sim.until('a pre-vote', () => node.raft.leadership.role === 'prospective')
+    node.answer(52, answer(true))
+    t.equal(node.raft.leadership.role, 'prospective')
+    if (typeof last === 'number') node.refuse(52, last)
+    else node.answer(52, last)
+    t.same([node.raft.leadership.role, node.standing.kind], [role, standing])
+  }
+})
 
 for (const count of [2, 4]) {
   t.test(`${count} voters elect a leader with all records after one of them has lost its log`, async (t) => {
