@@ -403,7 +403,8 @@ export class Controller {
       const ends = await askLogEnds?.(broker, asked).catch((error: Error) =>
         logger.debug(`cannot ask broker ${broker.id} for its logs`, { reason: error.message }),
       )
-      if (ends) this.#takeLogEnds(broker, ends)
+      // The broker may have lost a disk since it answered.
+      if (ends && this.image.cluster.brokers.get(broker.id) === broker) this.#takeLogEnds(broker, ends)
     }
     await Promise.all([...this.#recovery.unreported(this.image, system.clock.monotonicMs())].map(ask))
     return false

@@ -2,6 +2,7 @@ import type { BrokerHeartbeatRequest } from '../../protocol/api/63-broker-heartb
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import { assert } from '../base/assert.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../metadata/image.ts'
+import { withoutLostDirectories } from './assign-replicas.ts'
 import { isAcceptable, topicChange } from './leadership.ts'
 import { changePartition, lacksCleanReplica } from './partition-change.ts'
 import type { DecisionConfig } from './ports.ts'
@@ -47,7 +48,7 @@ export function byCompleteness(partition: PartitionImage, ends: ReadonlyMap<numb
   return partition.replicas.filter((id) => ends.has(id)).sort(compare)
 }
 
-/** Chooses the leader of a partition that has none. `ends` has the known logs of the replicas that can lead. */
+/** Chooses the leader of a partition that has none. `ends` has the known logs of the live replicas. */
 export function choose(
   image: MetadataImage,
   { topic, partition }: Leaderless,
@@ -57,10 +58,11 @@ export function choose(
   const { replicas, isr, elr } = partition
   if (!lacksCleanReplica(partition)) return { leader: undefined, absent: [...isr, ...elr], waitMs: Infinity }
   const { minIsr, election } = topicChange(image, topic, config)
-  const absent = replicas.filter((id) => !ends.has(id))
+  // A log outside of its assigned directory may win, but the missing directory may hold a newer one.
+  const absent = replicas.filter((id) => !ends.has(id) || !isAcceptable(image, partition, id))
   const last = lastLeaderOf(partition)
   // Each committed record was written by the last leader, and by min.insync.replicas replicas in all.
-  const isCovered = absent.length < minIsr || (last !== undefined && ends.has(last))
+  const isCovered = absent.length < minIsr || replicas.some((id) => id === last && !absent.includes(id))
   const unanswered = absent.filter((id) => isAcceptable(image, partition, id))
   // If the controller cannot ask the last leader, it falls back on the rule of Apache Kafka and trusts it.
   const trusted = isCovered ? undefined : unanswered.find((id) => id === last)
@@ -82,7 +84,11 @@ export function electMostComplete(
   config: DecisionConfig,
 ): MetadataRecord {
   assert(lacksCleanReplica(partition), `${topic.name}-${partition.index} has a replica with all committed records`)
-  assert(isAcceptable(image, partition, leader), `broker ${leader} cannot lead ${topic.name}-${partition.index}`)
+  const place = partition.replicas.indexOf(leader)
+  const online = withoutLostDirectories(image, partition) ?? partition.directories
+  const directories = partition.directories.map((id, at) => (at === place ? online[at]! : id))
+  const canLead = (id: number) => isAcceptable(image, { ...partition, directories }, id)
+  assert(canLead(leader), `broker ${leader} cannot lead ${topic.name}-${partition.index}`)
   const isPrefix = (id: number) => ends.has(id) && ends.get(id)!.lastEpoch === ends.get(leader)?.lastEpoch
   return changePartition({
     ...topicChange(image, topic, config),
@@ -90,6 +96,7 @@ export function electMostComplete(
     election: 'UNCLEAN',
     favored: [leader],
     mayHaveMore: partition.replicas.filter((id) => !isPrefix(id)),
-    isAcceptable: (id) => isAcceptable(image, partition, id),
+    directories,
+    isAcceptable: canLead,
   })!
 }

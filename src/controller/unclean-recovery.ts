@@ -1,6 +1,6 @@
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import type { Logger } from '../base/logger.ts'
-import { type BrokerImage, type MetadataImage, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
+import { type BrokerImage, isActive, type MetadataImage, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
 import { isAcceptable } from './leadership.ts'
 import {
   byCompleteness,
@@ -27,7 +27,7 @@ export interface WaitingPartition {
 
 /** What the controller knows of a partition during one leader epoch without a leader. */
 interface Wait extends Leaderless {
-  readonly reports: Map<number, { readonly brokerEpoch: number; readonly end: LogEnd }>
+  readonly reports: Map<number, { readonly broker: BrokerImage; readonly end: LogEnd }>
   /** Since when a replica has been available, on the monotonic clock. */
   sinceMs?: number | undefined
   choice?: Choice
@@ -49,12 +49,13 @@ export class UncleanRecovery {
     this.#logger = logger
   }
 
-  /** Stores what a broker has reported under the registration `broker`. */
+  /** Stores what a broker has reported in the given broker epoch. */
   report(image: MetadataImage, { id, epoch }: Pick<BrokerImage, 'id' | 'epoch'>, ends: readonly LogEnd[]): void {
-    if (image.cluster.brokers.get(id)?.epoch !== epoch) return
+    const broker = image.cluster.brokers.get(id)
+    if (broker?.epoch !== epoch) return
     this.#follow(image)
     for (const end of ends)
-      this.#waits.get(keyOf(end.topicId, end.partition, end.leaderEpoch))?.reports.set(id, { brokerEpoch: epoch, end })
+      this.#waits.get(keyOf(end.topicId, end.partition, end.leaderEpoch))?.reports.set(id, { broker, end })
   }
 
   /** Returns the replicas whose logs are known, the most complete first. */
@@ -73,7 +74,7 @@ export class UncleanRecovery {
       const ends = endsOf(image, wait)
       const choice = choose(image, wait, ends, this.#config)
       const { leader, waitMs } = choice
-      const isAvailable = partition.replicas.some((id) => isAcceptable(image, partition, id))
+      const isAvailable = ends.size > 0 || partition.replicas.some((id) => isAcceptable(image, partition, id))
       // The time spent waiting for a clean replica does not count if that replica turns out to be unclean.
       if (!isAvailable || (wait.choice?.waitMs === Infinity && waitMs < Infinity)) wait.sinceMs = undefined
       wait.choice = choice
@@ -138,11 +139,14 @@ const keyOf = (topicId: string, index: number, leaderEpoch: number): string => `
 
 const isLate = ({ sinceMs = Infinity }: Wait, nowMs: number): boolean => nowMs - sinceMs >= PATIENCE_MS
 
-/** Returns the reports of the replicas that can lead. A broker that has restarted since may have lost records. */
+/** Returns the reports of the live replicas. A broker that has restarted or lost a disk since may have lost records. */
 function endsOf(image: MetadataImage, { partition, reports }: Wait): Map<number, LogEnd> {
   const ends = new Map<number, LogEnd>()
-  for (const [id, { brokerEpoch, end }] of reports)
-    if (image.cluster.brokers.get(id)?.epoch === brokerEpoch && isAcceptable(image, partition, id)) ends.set(id, end)
+  for (const [id, { broker, end }] of reports) {
+    const now = image.cluster.brokers.get(id)
+    const isSame = now?.epoch === broker.epoch && now.logDirs.length === broker.logDirs.length
+    if (isSame && isActive(image, id) && partition.replicas.includes(id)) ends.set(id, end)
+  }
   return ends
 }
 
@@ -156,8 +160,9 @@ const brokers = (ids: readonly number[]): string => `${ids.length === 1 ? 'broke
 
 function electionLine({ leader, absent }: Choice): string {
   const elected = `no replica is known to be clean; elected broker ${leader}`
-  if (absent.length === 0) return `${elected}, which has the most complete log`
-  return `${elected} without seeing the log of ${brokers(absent)}, which may have more committed records`
+  const unseen = absent.filter((id) => id !== leader)
+  if (unseen.length === 0) return `${elected}, which has the most complete log`
+  return `${elected} without seeing the log of ${brokers(unseen)}, which may have more committed records`
 }
 
 function waitLine({ absent, waitMs }: Choice): string {

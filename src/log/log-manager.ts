@@ -55,6 +55,8 @@ export interface LogManagerOptions {
 /** Error codes with which a file system refuses a name. */
 const NAME_PROBLEMS = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])
 const TOPIC_ID_CHECKPOINT_MS = 5000
+/** The ids of the logs that are created within this time are saved together. */
+const NEW_TOPIC_IDS_MS = 100
 const SET_ASIDE_CHECK_MS = 5000
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
 /**
@@ -103,6 +105,7 @@ export class LogManager {
   #hasLostRecords = false
   /** Until then topic-id-checkpoint is not rewritten, because it may have the only intact copy of an id. */
   #areIdsRepaired = false
+  #isIdSavePlanned = false
   readonly #removals: RemovalCheckpoints
 
   /**
@@ -316,6 +319,7 @@ export class LogManager {
     const log = this.#make(fileIn(dir.path, name), { topic, partition, topicId, config })
     this.#logs.set(name, log)
     counts.set(dir.path, (counts.get(dir.path) ?? 0) + 1)
+    this.#saveTopicIdsSoon()
     this.#requestedDirs.delete(name)
     return log
   }
@@ -480,6 +484,7 @@ export class LogManager {
   repairTopicIds(assignedOf: (log: Log) => AssignedReplica | undefined): void {
     for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => this.#repairTopicIdsIn(dir, assignedOf))
     this.#areIdsRepaired = true
+    this.#saveTopicIdsSoon()
   }
 
   #repairTopicIdsIn(dir: LogDir, assignedOf: (log: Log) => AssignedReplica | undefined): void {
@@ -496,6 +501,15 @@ export class LogManager {
         this.#hasLostRecords = true
       }
     }
+  }
+
+  #saveTopicIdsSoon(): void {
+    if (this.#isIdSavePlanned) return
+    this.#isIdSavePlanned = true
+    this.#tasks.after(NEW_TOPIC_IDS_MS, () => {
+      this.#isIdSavePlanned = false
+      void this.#saveTopicIds()
+    })
   }
 
   async #saveTopicIds(): Promise<void> {

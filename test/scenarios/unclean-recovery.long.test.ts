@@ -187,3 +187,15 @@ t.test('a cleanly stopped last leader with a wrong topic id and log start keeps 
   await bootAndRead(c)
   for (const id of BROKERS) t.strictSame(valuesOf((await c.fetch(id, 1)).records), ['b', 'c'])
 })
+
+t.test('the only complete replica leads although its directory has a new id, and its log has none', async (t) => {
+  const c = await filled(t)
+  await c.run(200)
+  await kill(c)
+  for (const id of [2, 3]) cutTo(c, id, 1)
+  const { disk } = c.node(1)
+  disk.remove('/data/t-0/partition.metadata')
+  const meta = `${disk.readFile('/data/meta.properties')}`
+  disk.replaceFile('/data/meta.properties', meta.replace(/directory\.id=.../, 'directory.id=new'))
+  t.strictSame(await bootAndRead(c), VALUES)
+})

@@ -95,6 +95,7 @@ export class BrokerLifecycle {
   #epoch = -1n
   #fenced = true
   #timer: Timer | undefined
+  #answerCheck: Timer | undefined
   #reporting = false
   #shutdownIntervalMs = FIRST_SHUTDOWN_INTERVAL_MS
   /** Error of the last heartbeat. */
@@ -193,8 +194,7 @@ export class BrokerLifecycle {
    */
   #endUnlessAnswered(): void {
     this.#isAnswered = false
-    this.#options.system.timers.after(NO_CONTROLLER_MS, () => {
-      if (this.#state === BROKER_STATE.SHUTTING_DOWN) return
+    this.#answerCheck = this.#options.system.timers.after(NO_CONTROLLER_MS, () => {
       if (!this.#isAnswered) {
         this.#onMayStop?.()
         return
@@ -208,6 +208,7 @@ export class BrokerLifecycle {
   stop(): void {
     this.#state = BROKER_STATE.SHUTTING_DOWN
     this.#timer?.cancel()
+    this.#answerCheck?.cancel()
     this.#options.channel.close()
   }
 
