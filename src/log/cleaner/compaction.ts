@@ -99,8 +99,13 @@ export class Compaction {
     const keys = new KeyOffsets({ records: to - from, maxBytes, loadFactor }, this.#log.environment.random.bytes(16))
     await keys.usePages(resources.slices)
     reader.ensureUnchanged()
-    const keysEnd = await this.#readKeys(reader, keys, from, to)
-    await this.#copy(reader, { keys, keysEnd, end: to })
+    const rethrow = (error: unknown): never => {
+      // A read or a sync fails if its file was truncated or moved meanwhile. That is no failure of the disk.
+      if (this.#log.failure === undefined) reader.ensureUnchanged()
+      throw error
+    }
+    const keysEnd = await this.#readKeys(reader, keys, from, to).catch(rethrow)
+    await this.#copy(reader, { keys, keysEnd, end: to }).catch(rethrow)
     // Make the segment swap durable before advancing `compactedTo`. Otherwise a power failure could restore the
     // uncompacted segments, while the log still treats them as compacted. The next compaction could then remove a key's
     // tombstone but keep its old value.
@@ -170,6 +175,7 @@ export class Compaction {
       target = segmentOf(environment, this.#log.dir, group[0]!.baseOffset, config, true, CLEANED_SUFFIX)
       try {
         await this.#copyGroup(reader, group, target, filter)
+        reader.ensureUnchanged()
       } catch (error) {
         if (!this.#log.isClosed) {
           target.movedTo(this.#log.dir)
