@@ -8,19 +8,26 @@ const TIMEOUT_SECONDS = Number(process.env.TAP_TIMEOUT ?? 900)
 /** The result of a test at the top level. The lines of its assertions come before it. */
 const RESULT = /^(not )?ok \d+ /
 const TOTALS = /^# \{ total: \d+.*\}$/
+const SKIPPED = /^ *ok \d+ - (.*?) # SKIP(?! filter)(.*)/
+/**
+ * Quick tests run much code for a short time, on cores that are all busy. V8's defaults would spend a third of the CPU
+ * time in background threads, on optimizations that never pay off and on parallel garbage collection.
+ */
+const QUICK_FLAGS = ['--no-turbo-inlining', '--single-threaded-gc', '--min-semi-space-size=16', '--no-flush-bytecode']
 
 /**
- * Prints failed tests without their passed assertions, and returns the numbers of assertions.
+ * Prints failed tests without their passed assertions, and skipped tests. Returns the numbers of assertions.
  *
  * @param main the module that imports the test files
  * @param options `verbose` prints all output, and `printsTitles` the titles of passed tests
  */
-export async function runTestProcess(main, files, { grep, bail, verbose, printsTitles }) {
+export async function runTestProcess(main, files, { grep, bail, verbose, printsTitles, long }) {
+  const flags = long ? [] : QUICK_FLAGS
   const env = { ...process.env, TAP_TIMEOUT: String(TIMEOUT_SECONDS) }
   if (grep !== undefined) env.TAP_GREP = grep
   if (bail) env.TAP_BAIL = '1'
   const limit = { timeout: (TIMEOUT_SECONDS + 10) * 1000, killSignal: 'SIGKILL' }
-  const child = spawn(process.execPath, ['--enable-source-maps', main], {
+  const child = spawn(process.execPath, ['--enable-source-maps', ...flags, main], {
     env,
     stdio: ['ignore', 'pipe', 'inherit'],
     ...limit,
@@ -59,6 +66,8 @@ class Report {
       return line
     }
     this.#isInDiagnosis = false
+    const [, title, reason] = SKIPPED.exec(line) ?? []
+    if (title !== undefined) return `skipped - ${title}${reason && `:${reason}`}`
     if (RESULT.test(line)) return this.#endTest(line)
     if (TOTALS.test(line)) this.counts = countsIn(line)
     else if (!/^ +ok \d+/.test(line)) this.pending.push(line)

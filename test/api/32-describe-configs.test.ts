@@ -10,6 +10,8 @@ const BROKER = 4
 
 t.test('DescribeConfigs', async (t) => {
   const broker = await TestBroker.start(t, {
+    // The broker would warn that num.io.threads has no effect.
+    logLevel: 'error',
     config: {
       'log.retention.hours': '24',
       'log.segment.bytes': '2097152',

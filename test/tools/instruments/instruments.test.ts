@@ -124,7 +124,7 @@ t.test(
 )
 
 t.test('the controls option lets another process reset the broker over HTTP', async (t) => {
-  const { broker } = await start(t, ['orders'], { controls: 0 })
+  const { broker } = await start(t, ['orders'], { controls: 0, logLevel: 'error' })
   broker.faults.delay('Produce', 1)
   const response = await fetch(`${broker.controlsUrl}/reset`, { method: 'POST' })
   t.equal(response.status, 200)
@@ -180,7 +180,7 @@ t.test(
 t.test(
   'broker.reset() removes all records, groups and injected faults, but keeps the topics that the broker was started with',
   async (t) => {
-    const { broker, kafka } = await start(t, { orders: 2 })
+    const { broker, kafka } = await start(t, { orders: 2 }, { logLevel: 'error' })
     const [producer, consumer, admin] = [
       kafka.producer(),
       kafka.consumer({ groupId: 'readers', ...QUICK }),
