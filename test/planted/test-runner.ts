@@ -41,7 +41,7 @@ export class TestRunner {
   /** Runs all tests of a file without a bug, and returns those that pass. Call it once, before `firstFailure`. */
   survey(file: string): Promise<PassedTest[]> {
     const path = this.#copy.compiled(file)
-    writeFileSync(path, readFileSync(path, 'utf8').replace(/^import t\b.* from "tap"/m, 'const t = plantedRoot'))
+    writeFileSync(path, readFileSync(path, 'utf8').replace(/^import (\w+).* from "tap"/m, 'const $1 = plantedRoot'))
     return this.#run({ path, tests: undefined, bug: undefined })
   }
 

@@ -27,7 +27,10 @@ function allow(cost: Cost): void {
 async function load(path: string, parent: Test): Promise<Parameters<Test['test']>[]> {
   const declared: Parameters<Test['test']>[] = []
   const test = (...args: Parameters<Test['test']>) => declared.push(args)
-  const plantedRoot = new Proxy({}, { get: (_, key) => (key === 'test' ? test : Reflect.get(parent, key)) })
+  const plantedRoot = new Proxy(
+    {},
+    { get: (_, key) => (key === 'test' ? test : Reflect.get(parent, key).bind(parent)) },
+  )
   Object.assign(globalThis, { plantedRoot })
   await import(`${pathToFileURL(path)}?${imports++}`)
   return declared
