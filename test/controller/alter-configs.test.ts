@@ -35,6 +35,7 @@ t.test('the SET operation changes a config override, and the DELETE operation re
 
 t.test('APPEND and SUBTRACT work only on configs whose value is a list', async (t) => {
   t.equal(alter([['retention.ms', APPEND, '1']]).code, ErrorCode.INVALID_CONFIG)
+  t.equal(alter([['retention.ms', SUBTRACT, '1']]).code, ErrorCode.INVALID_CONFIG, 'the result would be a valid number')
   const both = alter([['cleanup.policy', APPEND, 'compact']])
   t.equal(both.set['cleanup.policy'], 'delete,compact', 'starts from the built-in default')
   t.match(alter([['cleanup.policy', APPEND, 'compact']], { on: both.after }), { types: [] })

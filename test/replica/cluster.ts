@@ -60,6 +60,8 @@ export class Node {
   /** The broker epoch that this broker got when it last registered. */
   epoch = -1
   image: MetadataImage = EMPTY_IMAGE
+  /** The open connections to leaders. */
+  readonly links = new Set<LeaderLink>()
   readonly #cluster: Cluster
   #parts: { system: KillableSystem; logs: LogManager; replicas: ReplicaManager; api: Map<number, Handler> } | undefined
   #applied = 0
@@ -217,15 +219,20 @@ export class Node {
       await this.#untilResumed(closed)
       return answer
     }
-    return {
+    const link: LeaderLink = {
       fetch: (request, version) => {
         this.#cluster.fetches += 1
         return send(FetchRequest as never, FetchResponse as never, version, request as never)
       },
       listOffsets: (request, version) =>
         send(ListOffsetsRequest as never, ListOffsetsResponse as never, version, request as never),
-      close: () => close(),
+      close: () => {
+        this.links.delete(link)
+        close()
+      },
     }
+    this.links.add(link)
+    return link
   }
 }
 

@@ -33,16 +33,18 @@ t.test(
   async (t) => {
     const { asked, allocate } = controller()
     const ids = new ProducerIdManager(allocate)
+    const askedAt: number[] = []
     const seen = new Set<number>()
     for (let i = 0; i < 2500; i++) {
       const id = ids.next()
       await Promise.resolve()
+      if (asked.length > 0) askedAt.push(i)
       asked.splice(0).forEach((give) => {
         give()
       })
       seen.add(await id)
-      if (i === 899) t.ok(seen.size === 900)
     }
+    t.same(askedAt, [0, 899, 1899])
     t.equal(seen.size, 2500)
     t.equal(Math.max(...seen), 2499)
   },

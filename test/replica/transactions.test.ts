@@ -296,3 +296,17 @@ t.test('a malformed batch is refused before its partition is added to the transa
   t.match(await both, [{ errorCode: ErrorCode.CORRUPT_MESSAGE }, { errorCode: ErrorCode.CORRUPT_MESSAGE }])
   t.equal(w.coordinators.questions.length, 0)
 })
+
+t.test(
+  'a batch without a producer id is appended beside the batches of a transaction, and does not join it',
+  async (t) => {
+    const w = await TransactionWorld.start()
+    const records = batch(['v'], { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true })
+    const sent = w.append([{ records: batch(['plain']) }, { partition: 1, records }], {
+      transactionalId: 'mine',
+      apiVersion: ADDS,
+    })
+    t.match((await w.answer(ErrorCode.NONE)).partitions, { length: 1, 0: { partition: 1 } })
+    t.match(await sent, [{ errorCode: ErrorCode.NONE }, { errorCode: ErrorCode.NONE }])
+  },
+)

@@ -50,3 +50,12 @@ t.test('a fenced producer cannot abort the transaction of its successor', async 
   t.equal((await h.init(second)).errorCode, ErrorCode.CONCURRENT_TRANSACTIONS)
   t.equal(h.state(), 'CompleteAbort 1000:2')
 })
+
+t.test('adding a partition again writes no record', async (t) => {
+  const h = await Harness.start()
+  const producer = await h.init()
+  await h.add(producer, ['orders-0', 'orders-1'])
+  const { length } = h.allRecords()
+  t.equal(await h.add(producer, ['orders-1']), NONE)
+  t.equal(h.allRecords().length, length)
+})

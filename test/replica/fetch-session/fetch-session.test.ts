@@ -353,3 +353,14 @@ t.test(
     t.equal(cache.begin(request(id, 2, { partitions: [named(4000)] })).errorCode, ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
   },
 )
+
+t.test('a partition that has only a new high watermark keeps its place in the session', async (t) => {
+  const { cache } = cacheOf()
+  const partitions = [partition('a', 0), partition('a', 1)]
+  const id = open(cache, partitions)
+  cache.begin(request(id, 1)).build([result(partitions[0]!, { highWatermark: 11 }), result(partitions[1]!)])
+  t.strictSame(
+    cache.begin(request(id, 2)).partitions.map((each) => each.partition),
+    [0, 1],
+  )
+})

@@ -29,7 +29,16 @@ t.test(
         if (kind === 'begin write') writing.push(...runs)
         if (kind === 'end write') for (const run of writing.splice(0)) records.setState(run, run.pending!)
         if (kind === 'advance') records.advance()
+        const { startOffset } = records
         if (kind === 'drop') records.dropBefore(offsets[0]!)
+        const isDone = [2, 4].includes(records.runs[0]?.deliveryState ?? 0)
+        assert(records.startOffset === startOffset || !isDone, 'the start moves past finished records')
+        const count = records.endOffset - records.startOffset
+        const available = records.runs.find(({ deliveryState }) => deliveryState === 0)?.firstOffset
+        assert.deepEqual(
+          [records.nextOffset(count), records.nextOffset(count + 1)],
+          [available, available ?? records.endOffset],
+        )
         if (kind === 'join') records.joinDoneRuns()
         assert.deepEqual(
           [records.startOffset, ...records.runs.map(({ lastOffset }) => lastOffset + 1)],

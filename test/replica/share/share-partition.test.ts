@@ -12,7 +12,7 @@ const STORED = { ...NO_STATE, stateEpoch: 1, startOffset: 0 }
  * Returns a share partition whose log has ten records. The share partition has already loaded the state `stored` from
  * its share coordinator.
  */
-async function load(stored: StateResult) {
+async function load(stored: StateResult | Promise<StateResult>) {
   const seen = { warnings: [] as string[], wakes: 0, answerSummary: (_summary: StateResult) => {} }
   const context = {
     states: {
@@ -34,6 +34,11 @@ async function load(stored: StateResult) {
   await setImmediate()
   return { share, seen }
 }
+
+t.test('a share partition that is still loading has metrics of zero, and delivers nothing', async (t) => {
+  const { share } = await load(new Promise(() => {}))
+  t.strictSame([share.inFlightCount, share.runCount, share.nextRead(5, SETTINGS)], [0, 0, undefined])
+})
 
 t.test('without a share coordinator, fetches get an error that the Java client retries', async (t) => {
   const { share, seen } = await load(stateResult(ErrorCode.COORDINATOR_NOT_AVAILABLE))

@@ -32,3 +32,13 @@ t.test(
     t.same(await fetch([MAX_SHARE_PARTITIONS]), [])
   },
 )
+
+t.test('a share fetch from a partition that the broker lacks gets the error of that partition', async (t) => {
+  const replicas = { find: () => ErrorCode.UNKNOWN_TOPIC_ID, config: {}, clock: { monotonicMs: () => 0 } }
+  const shares = new SharePartitions({ replicas, settingsOf: () => ({}) } as never, 1)
+  const session = shares.sessions.open('workers', 'a', {} as never) as ShareSession
+  const results = await shares.fetch(session, [{ topicId: 't', partition: 0, isUnreported: true }], {
+    maxWaitMs: 0,
+  } as never)
+  t.match(results, [{ failure: { errorCode: ErrorCode.UNKNOWN_TOPIC_ID } }])
+})

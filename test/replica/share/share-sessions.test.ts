@@ -51,3 +51,18 @@ t.test('a small heap lowers the limit of partitions in all share sessions', asyn
   t.ok(sessions.update(open('a'), partitionsOf(12_500), [], () => true))
   t.notOk(sessions.update(open('b'), partitionsOf(1), [], () => true))
 })
+
+t.test('closing a session that was replaced does not touch its successor', async (t) => {
+  let releases = 0
+  const sessions = new ShareSessions(
+    1,
+    async () => void releases++,
+    () => 1,
+  )
+  const open = (memberId: string) => sessions.open('workers', memberId, {} as never) as ShareSession
+  const first = open('a')
+  await sessions.close(first)
+  open('a')
+  await sessions.close(first)
+  t.strictSame([releases, sessions.size], [1, 1])
+})
