@@ -43,6 +43,8 @@ export class LogBatches {
     const asked = { topic, topicId, partition, fetchOffset: this.nextOffset, partitionMaxBytes: maxBytes, ...unchecked }
     const { errorCode, records, abortedTransactions } = (await readAll(this.#replicas, request, [asked], false))
       .results[0]!
+    // The batches before damage are delivered. The fetch that begins at the damage gets the error.
+    if (errorCode === ErrorCode.CORRUPT_MESSAGE && this.batches.length > 0) return false
     if (errorCode !== ErrorCode.NONE) throw new ProtocolError(errorCode)
     const aborted = abortedTransactions?.length ? new AbortedTransactions(abortedTransactions) : undefined
     const before = this.batches.length
