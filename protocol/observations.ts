@@ -265,6 +265,47 @@ export interface NodeEvidence {
   readonly outOfSync: readonly { topic: string; partition: number; replica: number; forMs: number }[]
 }
 
+interface OfPartition {
+  readonly topic: string
+  readonly partition: number
+}
+
+/** The offsets from `start` up to, but not including, `end`. */
+interface Offsets {
+  readonly start: number
+  readonly end: number
+}
+
+/** What a broker or controller knows about damage on its disks, and about the consequences. */
+export interface DamageEvidence {
+  readonly nodeId: number
+  /** The logs in which the node has `found` damage since its start. `ranges` are not repaired yet. */
+  readonly logs: readonly (OfPartition & {
+    readonly found: number
+    readonly ranges: readonly (Offsets & { readonly file: string; readonly reason: string })[]
+  })[]
+  /** The followers that cannot copy the batch at `offset`. */
+  readonly refusals: readonly (OfPartition & {
+    readonly leaderId: number
+    readonly offset: number
+    readonly reason: string
+  })[]
+  /** Records that may have been committed, and were moved from their log to `dir`. */
+  readonly setAside: readonly (OfPartition & Offsets & { readonly dir: string; readonly reason: string })[]
+  /** The damage that the node has found in the metadata log since its start. */
+  readonly metadata: readonly (Partial<Offsets> & { readonly file: string; readonly reason: string })[]
+  /** Why this voter does not vote until it has copied the metadata log. */
+  readonly abstention: string | undefined
+  /** The leaderless partitions for whose replicas the active controller waits. `leftMs` is null without a limit. */
+  readonly waiting: readonly (OfPartition & { readonly absent: readonly number[]; readonly leftMs: number | null })[]
+}
+
+/** A voter that has not reported its damage. `failure` is null if it runs a program that keeps no such report. */
+export interface SilentVoter {
+  readonly nodeId: number
+  readonly failure: string | null
+}
+
 /**
  * The interval at which a broker samples high watermarks and committed offsets. All brokers sample when the wall-clock
  * time is a multiple of this interval.
@@ -306,6 +347,11 @@ export interface Observations {
   readonly evidence: Evidence
   readonly node: NodeEvidence
   /**
+   * The damage of the node itself. If the argument lists voters, such as `4,5`, the node asks these instead: clients
+   * cannot reach a node that is only a controller, or that waits for its quorum.
+   */
+  readonly damage: readonly (DamageEvidence | SilentVoter)[]
+  /**
    * The recent history of high watermarks and committed offsets. A client can ask for the history of one topic or of
    * all topics.
    */
@@ -321,7 +367,7 @@ export const observationKey = (question: keyof Observations, about = ''): string
  */
 export function parseObservationKey(key: string): { question: keyof Observations; about: string } | undefined {
   const [, question, about = ''] =
-    /^odradek\.observations\.(clients|requests|events|evidence|node|trends):(.*)$/s.exec(key) ?? []
+    /^odradek\.observations\.(clients|requests|events|evidence|node|damage|trends):(.*)$/s.exec(key) ?? []
   return question === undefined ? undefined : { question: question as keyof Observations, about }
 }
 
@@ -341,4 +387,14 @@ export function observationValues(answer: unknown): string[] {
   return Array.from({ length: Math.ceil(json.length / VALUE_LENGTH) }, (_, index) =>
     json.slice(index * VALUE_LENGTH, (index + 1) * VALUE_LENGTH),
   )
+}
+
+/** Parses the answer to `key` from the entries of a DescribeConfigs response. Returns undefined if there is none. */
+export function observationIn<Question extends keyof Observations>(
+  configs: readonly { readonly name: string; readonly value: string | null }[],
+  key: string,
+): Observations[Question] | undefined {
+  // Some brokers ignore the keys in the request, and return all configs.
+  const json = configs.flatMap(({ name, value }) => (name === key ? value : [])).join('')
+  return json === '' ? undefined : JSON.parse(json)
 }

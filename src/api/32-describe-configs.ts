@@ -21,7 +21,7 @@ import { RESOURCE } from '../metadata/image.ts'
 import { refusalOfConfigs } from './authorize.ts'
 import { BROKER_LOGGER, describeLoggers } from './broker-loggers.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
-import { describeObservations } from './observer/describe.ts'
+import { describeDamage, describeObservations } from './observer/describe.ts'
 import type { Services } from './services.ts'
 import { isLegalTopicName } from './topics.ts'
 
@@ -33,19 +33,30 @@ export const describeConfigs = (services: Services) =>
     requiredClusterAccess: 'per resource',
     listeners: ['broker', 'controller'],
 
-    handle: (request, context) => ({
-      throttleTimeMs: 0,
-      results: request.resources.map((resource) => {
-        const refusal = refusalOfConfigs(services, context, 'DESCRIBE_CONFIGS')(resource)
-        const { errorCode, entries, message } =
-          refusal === ErrorCode.NONE ? find(services, resource, context) : refused(refusal)
-        const { resourceType, resourceName, configurationKeys } = resource
-        const wanted = configurationKeys?.length ? new Set(configurationKeys) : undefined
-        const chosen = entries.filter(({ name }) => wanted?.has(name) ?? true)
-        const configs = chosen.map((entry) => show(entry, request, context.apiVersion))
-        return { errorCode, errorMessage: message, resourceType, resourceName, configs }
-      }),
-    }),
+    handle(request, context) {
+      const respond = (lookUp: (resource: Resource) => Found) => ({
+        throttleTimeMs: 0,
+        results: request.resources.map((resource) => {
+          const { resourceType, resourceName, configurationKeys } = resource
+          const { errorCode, entries, message } = lookUp(resource)
+          const wanted = configurationKeys?.length ? new Set(configurationKeys) : undefined
+          const chosen = entries.filter(({ name }) => wanted?.has(name) ?? true)
+          const configs = chosen.map((entry) => show(entry, request, context.apiVersion))
+          return { errorCode, errorMessage: message, resourceType, resourceName, configs }
+        }),
+      })
+      const refusalOf = refusalOfConfigs(services, context, 'DESCRIBE_CONFIGS')
+      const [first, second] = request.resources
+      const isAboutNode = first?.resourceType === RESOURCE.BROKER && first.resourceName === String(services.nodeId)
+      // Only a request with a single resource gets the damage, since that may take requests to other nodes.
+      const isAllowed = isAboutNode && second === undefined && refusalOf(first) === ErrorCode.NONE
+      const damage = isAllowed ? describeDamage(services, first.configurationKeys, context) : undefined
+      if (damage !== undefined) return damage.then((entries) => respond(() => found(entries)))
+      return respond((resource) => {
+        const refusal = refusalOf(resource)
+        return refusal === ErrorCode.NONE ? find(services, resource, context) : refused(refusal)
+      })
+    },
 
     refuse: (request, errorCode) => ({
       throttleTimeMs: 0,
@@ -65,6 +76,8 @@ interface Found {
   entries: ConfigEntry[]
 }
 
+const found = (entries: ConfigEntry[]): Found => ({ errorCode: ErrorCode.NONE, message: '', entries })
+
 const refused = (errorCode: ErrorCode, message = errorMessage(errorCode)): Found => ({
   errorCode,
   message,
@@ -77,7 +90,6 @@ const anotherBroker = (nodeId: number, name: string): Found =>
 function find(services: Services, resource: Resource, context: RequestContext): Found {
   const { configs, image, logger, nodeId } = services
   const { resourceType, resourceName, configurationKeys } = resource
-  const found = (entries: ConfigEntry[]): Found => ({ errorCode: ErrorCode.NONE, message: '', entries })
   switch (resourceType) {
     case RESOURCE.TOPIC:
       if (!isLegalTopicName(resourceName)) {

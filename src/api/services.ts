@@ -1,5 +1,6 @@
 import type { ApiKey } from '../../protocol/api/index.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
+import type { DamageEvidence, Observations } from '../../protocol/observations.ts'
 import type { ConfigOf } from '../base/config.ts'
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
@@ -84,6 +85,10 @@ export interface Services {
   readonly requests?: RequestLog | undefined
   /** Records the history of clients and groups for diagnostics; undefined on a node that is only a controller. */
   readonly observer?: Observer | undefined
+  /** Returns what this node knows about damage on its disks. */
+  damage(): DamageEvidence
+  /** Asks voters for their damage. Ids of other nodes are ignored. */
+  damageOfVoters(ids: ReadonlySet<number>): Promise<Observations['damage']>
   readonly timers: System['timers']
   /** The authorizer, which is undefined if every client may do everything. */
   readonly authorizer?: Authorizer | undefined

@@ -1,8 +1,10 @@
-import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
+import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { addressBytes } from '../base/ip-address.ts'
 import type { ClientConnection } from '../base/request.ts'
 import type { TopicOnDemand } from '../controller/controller.ts'
+import { PeerPool } from '../net/peer-pool.ts'
+import type { Voter } from '../raft/types.ts'
 import type { ReplicationPorts } from '../replica/ports.ts'
 import { encodePrincipal } from '../security/principal.ts'
 import { ControllerChannel } from './controller-channel.ts'
@@ -32,6 +34,7 @@ export class ControllerClient {
   readonly #watch: ImageWatch
   readonly #callLocal: (key: ApiKey, body: unknown) => Promise<unknown>
   readonly #channels = new Map<string, ControllerChannel>()
+  readonly #toVoters: PeerPool
 
   /** Creates the client. `callLocal` sends a request to the controller in this process, without the network. */
   constructor(
@@ -42,6 +45,8 @@ export class ControllerClient {
     this.#resources = resources
     this.#watch = watch
     this.#callLocal = callLocal
+    const clientId = `broker-${resources.setup.config.values['node.id']}-to-voters`
+    this.#toVoters = new PeerPool(resources.connectors.toControllers, { clientId })
     resources.quorum.onLeaderChange(() => {
       for (const channel of this.#channels.values()) channel.leaderChanged()
     })
@@ -125,7 +130,21 @@ export class ControllerClient {
     }
   }
 
+  /** Sends a request to a voter, whether or not it is the active controller. The request is not repeated. */
+  async askVoter<Key extends ApiKey>(
+    { id, endpoints }: Voter,
+    key: Key,
+    body: ApiOf<Key>['request']['Input'],
+    timeoutMs: number,
+  ): Promise<ApiOf<Key>['response']['T']> {
+    const listener = this.#resources.setup.config.values['controller.listener.names']?.split(',')[0]?.trim()
+    const endpoint = endpoints.find(({ name }) => name === listener?.toUpperCase()) ?? endpoints[0]
+    if (endpoint === undefined) throw new Error(`voter ${id} has no address`)
+    return this.#toVoters.send(endpoint, key, body, timeoutMs)
+  }
+
   close(): void {
+    this.#toVoters.close()
     for (const channel of this.#channels.values()) channel.close()
   }
 }

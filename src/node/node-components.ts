@@ -14,6 +14,7 @@ import { ClusterEvents } from './cluster-events.ts'
 import { isBroker, isController } from './config/listeners.ts'
 import { ControllerPart } from './controller/controller-part.ts'
 import { ControllerClient } from './controller-client.ts'
+import { damageOf, damageOfVoters } from './damage-evidence.ts'
 import { ImageWatch } from './image-watch.ts'
 import { Measurements } from './metrics/measurements.ts'
 import type { NodeResources } from './node-resources.ts'
@@ -172,6 +173,12 @@ function servicesOf(
     controllerId: () => nodeId,
     kraftVersion: () => quorum.kraftVersion,
     supportedFeatures: [...features].map(([name, { min, max }]) => ({ name, minVersion: min, maxVersion: max })),
+    damage: () => damageOf(nodeId, { logs, quorum, broker: parts.broker(), controller: parts.controller() }),
+    damageOfVoters: (ids) =>
+      damageOfVoters(
+        client,
+        quorum.voters.filter(({ id }) => ids.has(id)),
+      ),
     logDirs: () => logs.usage(),
     isActiveController: () => parts.controller()?.role.isActive ?? false,
     get controller() {

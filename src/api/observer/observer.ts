@@ -34,6 +34,8 @@ export interface ObserverOptions {
   isListeningOn(port: number): boolean
   isCleanerOn(): boolean
   budgets(): readonly BudgetUse[]
+  /** Returns the directories with records that were set aside. */
+  setAsideDirs(): readonly string[]
   readonly trends: TrendOptions
   /** Returns whether a fault that a test has injected may be the cause of this error code. */
   isInjected(code: number): boolean
@@ -70,6 +72,7 @@ export class Observer {
    * arrives.
    */
   #sampler: Timer | undefined
+  #clearedDirs: ReadonlySet<string> = new Set()
   #isClosed = false
 
   constructor(options: ObserverOptions) {
@@ -159,7 +162,11 @@ export class Observer {
     this.#groups.addEvent(event, this.#options.clock.wallMs())
   }
 
-  answer(question: keyof Observations, about: string, may: Rights): Observations[keyof Observations] {
+  answer(
+    question: Exclude<keyof Observations, 'damage'>,
+    about: string,
+    may: Rights,
+  ): Observations[keyof Observations] {
     if (question === 'events') return may.group(about) ? this.#groups.events(about) : []
     if (question === 'trends')
       return this.#trends.answer(
@@ -185,7 +192,13 @@ export class Observer {
     )
   }
 
+  /** Returns whether records were set aside in `dir` before the last `clear`, so that they belong to an earlier test. */
+  wasCleared(dir: string): boolean {
+    return this.#clearedDirs.has(dir)
+  }
+
   clear(): void {
+    this.#clearedDirs = new Set(this.#options.setAsideDirs())
     this.#trends.clear()
     this.#autoCreated.clear()
     this.#clients = new ClientHistories()

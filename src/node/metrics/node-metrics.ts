@@ -1,6 +1,7 @@
 import { gauge, type Metric } from '../../base/metrics.ts'
 import type { NodeComponents } from '../node-components.ts'
 import { controllerMetrics } from './controller.ts'
+import { damageMetrics } from './damage.ts'
 import { groupMetrics } from './groups.ts'
 import { partitionMetrics } from './partitions.ts'
 import { quorumMetrics } from './quorum.ts'
@@ -25,6 +26,7 @@ export function nodeMetrics(components: NodeComponents, options: NodeMetricsOpti
   const metrics = [
     ...quorumMetrics(quorum, measurements, nowMs),
     ...diskMetrics(logs, nowMs),
+    ...damageMetrics(options.nodeId, components),
     ...clientQuotaMetrics(components.quotas, nowMs),
   ]
   if (controller) {

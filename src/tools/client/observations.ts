@@ -1,6 +1,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ExpectedError } from '../../../protocol/expected-error.ts'
-import { type Observations, observationKey } from '../../../protocol/observations.ts'
+import { type Observations, observationIn, observationKey } from '../../../protocol/observations.ts'
 import { type Client, check } from './client.ts'
 import { ClientError, NotOffered } from './client-error.ts'
 
@@ -24,10 +24,9 @@ export async function observationsOf<Question extends keyof Observations>(
   })
   const { errorCode = 0, errorMessage, configs = [] } = results[0] ?? {}
   check(errorCode, 'The history of clients and groups', errorMessage)
-  // Keep only the requested config key, because some brokers ignore the keys in the request and return all configs.
-  const json = configs.flatMap(({ name, value }) => (name === configurationKeys[0] ? value : [])).join('')
-  if (json === '') throw new NotOffered('Only Odradek brokers keep a history of clients and groups.')
-  return JSON.parse(json) as Observations[Question]
+  const answer = observationIn<Question>(configs, configurationKeys[0]!)
+  if (answer === undefined) throw new NotOffered('Only Odradek brokers keep a history of clients and groups.')
+  return answer
 }
 
 export interface Gathered<Item> {

@@ -2,6 +2,7 @@ import type { Client } from '../client/client.ts'
 import { strandedClients, unreachableBrokers } from './checks/addresses.ts'
 import { fillingBudgets } from './checks/budgets.ts'
 import { compactionBehind } from './checks/compaction.ts'
+import { damagedDisks } from './checks/damage.ts'
 import { deletedRecords } from './checks/deleted-records.ts'
 import { hotPartitions } from './checks/hot-partitions.ts'
 import { lostRecords } from './checks/lost-records.ts'
@@ -56,6 +57,7 @@ export async function examine(
     Producers: () => [...singleUseProducers(survey), ...timestampsInSeconds(survey)],
     'Deleted records': deletedRecords,
     Assignments: unreadPartitions,
+    'Damaged disks': damagedDisks,
     'Lost records': lostRecords,
     'Missing topics': missingTopics,
     'Topics with similar names': twinTopics,

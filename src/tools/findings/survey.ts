@@ -105,6 +105,11 @@ export class Survey {
     return this.#clocks.size > 0 ? Math.min(...this.#clocks.values()) : this.client.system.clock.wallMs()
   }
 
+  /** The ids of the brokers that have reported their history. */
+  get reporting(): number[] {
+    return [...this.#clocks.keys()]
+  }
+
   get hasAllHistory(): boolean {
     return this.#clocks.size === this.client.brokers.size
   }

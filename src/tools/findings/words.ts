@@ -4,6 +4,10 @@ export const withCommas = (number: number): string => String(number).replace(/\B
 /** Formats a number with its noun in the singular or plural, such as `1 member` or `1,200 members`. */
 export const count = (number: number, noun: string): string => `${withCommas(number)} ${noun}${number === 1 ? '' : 's'}`
 
+/** Formats the offsets from `start` up to, but not including, `end`. */
+export const offsetRange = (start: number, end: number): string =>
+  end - start <= 1 ? `offset ${start}` : `offsets ${start} to ${end - 1}`
+
 const UNITS = [
   ['day', 86_400_000],
   ['hour', 3_600_000],

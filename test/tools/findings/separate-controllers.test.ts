@@ -3,6 +3,7 @@ import { silentLogger } from '../../../src/base/logger.ts'
 import { setUp } from '../../../src/node/config/options.ts'
 import { createMemorySystem } from '../../../src/testing/memory-system.ts'
 import { instrumentedNode } from '../../../src/tools/instruments/instrumented-node.ts'
+import { until } from '../../until.ts'
 
 t.test(
   'a broker whose controller runs on a separate node reports no problems while the controller runs, and reports a lost quorum once the controller stops',
@@ -21,11 +22,18 @@ t.test(
     }
     const controller = nodeOf(1, 'controller', 'CONTROLLER://localhost:9093')
     const broker = nodeOf(2, 'broker', 'PLAINTEXT://localhost:9092')
+    // The checks are loaded from the real disk, and then ask the controller over the simulated network.
+    const findings = async () => {
+      let isDone = false
+      const found = broker.controls.findings().finally(() => (isDone = true))
+      await until(() => system.time.run(10).then(() => isDone))
+      return found
+    }
     await within(Promise.all([controller.node.start(), broker.node.start()]))
-    t.same(await broker.controls.findings(), [])
+    t.same(await findings(), [])
 
     await within(controller.stop())
     t.equal(broker.node.components!.quorum.leader.id, 1, 'the broker still names the former leader')
-    t.match(await broker.controls.findings(), [{ kind: 'no-quorum', summary: 'The cluster has no active controller.' }])
+    t.match(await findings(), [{ kind: 'no-quorum', summary: 'The cluster has no active controller.' }])
   },
 )

@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration } from '../words.ts'
+import { count, duration, offsetRange } from '../words.ts'
 
 type Truncation = Survey['truncations'][number]
 
@@ -58,11 +58,10 @@ function describe(
   nowMs: number,
   acksOneClient?: string,
 ): string {
-  const offsets = to - from === 1 ? `offset ${from}` : `offsets ${from} to ${to - 1}`
   const reasons: Record<TruncationEvidence['reason'], string> = {
     'acks=1': `Client ${clientId} had written there with acks=1, and was told that it had succeeded.`,
     replicated: 'The high watermark had passed these offsets, so consumers may have read the records.',
     unknown: `The broker had restarted and cannot know what it had acknowledged, but client ${acksOneClient} writes to the partition with acks=1.`,
   }
-  return `Broker ${nodeId} removed ${offsets} ${duration(nowMs - atMs)} ago, since the new leader did not have these records. ${reasons[reason]}`
+  return `Broker ${nodeId} removed ${offsetRange(from, to)} ${duration(nowMs - atMs)} ago, since the new leader did not have these records. ${reasons[reason]}`
 }

@@ -76,6 +76,8 @@ export function refusedClients({ clients, nowMs }: Survey): Finding[] {
   const refused = clients
     .flatMap((client) => client.refusals.map((refusal): Refused => ({ ...refusal, client })))
     .filter((one) => Object.hasOwn(REMEDIES, one.error) && !isOver(one))
+    // A reader gets CORRUPT_MESSAGE from a damaged log, which is not its fault, and has a finding of its own.
+    .filter(({ api, error }) => error !== 'CORRUPT_MESSAGE' || api === 'Produce')
   const keyOf = ({ client, error, topic, transactionalId }: Refused) =>
     REMEDIES[error] === FENCED
       ? `${client.clientId} fenced ${transactionalId}`

@@ -1,0 +1,48 @@
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode, errorName } from '../../protocol/errors.ts'
+import { type DamageEvidence, type Observations, observationIn, observationKey } from '../../protocol/observations.ts'
+import { RESOURCE } from '../metadata/image.ts'
+import type { Voter } from '../raft/types.ts'
+import type { ControllerClient } from './controller-client.ts'
+import type { NodeComponents } from './node-components.ts'
+
+/** Below the time for which `findings()` waits for a broker. */
+const VOTER_TIMEOUT_MS = 1500
+
+/** Collects what the parts of a node know about damage, for metrics and findings. */
+export function damageOf(
+  nodeId: number,
+  { logs, quorum, controller }: Pick<NodeComponents, 'logs' | 'quorum' | 'broker' | 'controller'>,
+): DamageEvidence {
+  return {
+    nodeId,
+    logs: [...logs.all()]
+      .filter(({ holes }) => holes.length > 0)
+      .map(({ topic, partition, dir, holes }) => {
+        const ranges = holes.map(({ from, to }) => ({ start: from, end: to, file: dir, reason: 'records are missing' }))
+        return { topic, partition, found: ranges.length, ranges }
+      }),
+    refusals: [],
+    setAside: logs.environment.setAside.list().filter(({ isLoss }) => isLoss),
+    metadata: quorum.damage,
+    abstention: quorum.mayHaveForgotten,
+    waiting: (controller?.role.waitingPartitions ?? []).map(({ leftMs, ...partition }) => {
+      return { ...partition, leftMs: Number.isFinite(leftMs) ? leftMs : null }
+    }),
+  }
+}
+
+/** Asks voters for their damage, at their controller listeners. */
+export function damageOfVoters(client: ControllerClient, voters: readonly Voter[]): Promise<Observations['damage']> {
+  const key = observationKey('damage')
+  const ask = async (voter: Voter) => {
+    const resources = [{ resourceType: RESOURCE.BROKER, resourceName: String(voter.id), configurationKeys: [key] }]
+    const { results } = await client.askVoter(voter, API_KEY.DESCRIBE_CONFIGS, { resources }, VOTER_TIMEOUT_MS)
+    const { errorCode, configs } = results[0]!
+    if (errorCode !== ErrorCode.NONE) throw new Error(`it answered with ${errorName(errorCode)}`)
+    return observationIn<'damage'>(configs, key)?.[0] ?? { nodeId: voter.id, failure: null }
+  }
+  return Promise.all(
+    voters.map((voter) => ask(voter).catch(({ message }: Error) => ({ nodeId: voter.id, failure: message }))),
+  )
+}

@@ -1,0 +1,29 @@
+import { counter, gauge, type Metric } from '../../base/metrics.ts'
+import { damageOf } from '../damage-evidence.ts'
+import type { NodeComponents } from '../node-components.ts'
+
+const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0)
+
+/** Returns the metrics of damaged disks. Apache Kafka has none of them. */
+export function damageMetrics(nodeId: number, components: NodeComponents): Metric[] {
+  const { logs, refusals, setAside, metadata, abstention, waiting } = damageOf(nodeId, components)
+  const unrepaired = sum(logs.map(({ ranges }) => ranges.length))
+  const found = sum(logs.map(({ found }) => found))
+  const refused = refusals.length
+  const bytes = sum(components.logs.environment.setAside.list().map(({ bytes }) => bytes))
+  return [
+    gauge('odradek_log_damaged_ranges', 'Ranges of offsets that are damaged, and not repaired yet.', unrepaired),
+    gauge('odradek_log_damage_found', 'Damaged ranges found in the present logs since the start.', found),
+    gauge(
+      'odradek_replication_stuck_partitions',
+      'Followers that are stuck at a damaged batch or a gap.',
+      refusals.length,
+    ),
+    counter('odradek_replication_refusals_total', 'Damaged batches and gaps that followers have refused.', refused),
+    gauge('odradek_set_aside_ranges', 'Ranges of possibly committed records that are set aside.', setAside.length),
+    gauge('odradek_set_aside_bytes', 'Bytes that are set aside, also as a precaution.', bytes),
+    gauge('odradek_metadata_damage_found', 'Damage found in the metadata log since the start.', metadata.length),
+    gauge('odradek_quorum_abstaining', '1 while this voter may have lost metadata.', abstention === undefined ? 0 : 1),
+    gauge('odradek_controller_waiting_partitions', 'Leaderless partitions that wait for replicas.', waiting.length),
+  ]
+}

@@ -1,0 +1,180 @@
+import type { DamageEvidence } from '../../../../protocol/observations.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { ClientError, NotOffered } from '../../client/client-error.ts'
+import { observationsOf } from '../../client/observations.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
+import type { Finding } from '../finding.ts'
+import type { Survey } from '../survey.ts'
+import { count, duration, listed, offsetRange, sentence, shellWord } from '../words.ts'
+
+const MAX_EVIDENCE = 5
+const MANUAL = 'See docs/recovery.md.'
+const NO_REPORT = 'It runs another Kafka, or an older release of Odradek.'
+const checkDisk = (nodeId: number): string =>
+  `Check the disk of node ${nodeId}: "odradek dump-log --verify" reads all its files. The finding ends when the node restarts.`
+
+/** Finds damaged logs, and what follows from damaged or lost disks. */
+export async function damagedDisks(survey: Survey): Promise<Finding[]> {
+  return (await gather(survey)).flatMap((node) => [
+    ...damagedLogs(node, survey),
+    ...repairedLogs(node),
+    ...stuckReplicas(node),
+    ...setAsideRecords(node),
+    ...damagedMetadata(node),
+    ...abstainingVoter(node),
+    ...waitingPartitions(node, survey),
+  ])
+}
+
+/** Asks each broker, and through one of them the voters that serve no clients. */
+async function gather(survey: Survey): Promise<DamageEvidence[]> {
+  const { client, reporting, state, unchecked } = survey
+  const ask = async (via: number, voters?: readonly number[]) => {
+    const answer = () =>
+      observationsOf(client, via, 'damage', voters?.join()).catch((error: Error) => {
+        throw error instanceof NotOffered ? new NotOffered(NO_REPORT) : error
+      })
+    return (await survey.attempt(`Damage on node ${listed(voters ?? [via])}`, answer)) ?? []
+  }
+  const answers = (await Promise.all(reporting.map((id) => ask(id)))).flat()
+  // A voter that seems down may be running, and waiting for a quorum.
+  const mayRun = (id: number) => state.controllerId === null || !state.down.includes(id)
+  const voters = state.voters.filter((id) => !state.answering.includes(id) && mayRun(id))
+  if (voters.length > 0 && answers.length > 0) answers.push(...(await ask(answers[0]!.nodeId, voters)))
+  return answers.flatMap((one) => {
+    if (!('failure' in one)) return one
+    const why = one.failure === null ? new NotOffered(NO_REPORT) : new ClientError(one.failure)
+    // Without a quorum, silent voters are expected, and `no-quorum` reports them.
+    if (state.controllerId !== null) unchecked.add(`Damage on node ${one.nodeId}`, why)
+    return []
+  })
+}
+
+const firstOf = (lines: readonly string[]): string[] => [
+  ...lines.slice(0, MAX_EVIDENCE),
+  ...(lines.length > MAX_EVIDENCE ? [`Not shown: ${lines.length - MAX_EVIDENCE} more.`] : []),
+]
+
+const offsetsIn = (ranges: readonly { start: number; end: number }[]): string =>
+  count(
+    ranges.reduce((sum, { start, end }) => sum + end - start, 0),
+    'offset',
+  )
+
+const metadataOf = ({ topics }: Survey, topic: string, partition: number) =>
+  topics.get(topic)?.partitions.find(({ partitionIndex }) => partitionIndex === partition)
+
+const damagedLogs = ({ nodeId, logs }: DamageEvidence, survey: Survey): Finding[] =>
+  logs.flatMap(({ topic, partition, ranges }) => {
+    if (ranges.length === 0) return []
+    const state = metadataOf(survey, topic, partition)
+    const others = state?.replicaNodes.filter((id) => id !== nodeId) ?? []
+    const repair =
+      others.length > 0
+        ? `The broker copies these offsets from broker ${listed(others)}: start those that are down. If no replica has them,`
+        : 'There is no other replica. Unless you have a backup,'
+    return {
+      kind: 'log-damaged',
+      severity: state?.leaderId === nodeId ? 'error' : 'warning',
+      summary: `Broker ${nodeId} cannot read ${offsetsIn(ranges)} of partition ${topic}-${partition}: its log is damaged.`,
+      evidence: firstOf(
+        ranges.map(({ start, end, file, reason }) => sentence(`${offsetRange(start, end)} in ${file}: ${reason}`)),
+      ),
+      advice: `${repair} stop the broker and run "odradek storage accept-loss --topic ${shellWord(topic)} --partition ${partition}". ${MANUAL}`,
+      nodeId,
+      topic,
+      partition,
+    }
+  })
+
+function repairedLogs({ nodeId, logs }: DamageEvidence): Finding[] {
+  const repaired = logs.filter(({ ranges }) => ranges.length === 0)
+  if (repaired.length === 0) return []
+  return [
+    {
+      kind: 'log-damaged',
+      severity: 'warning',
+      summary: `Broker ${nodeId} has had damage in ${count(repaired.length, 'partition')}.`,
+      evidence: [`The damaged records of ${listed(repaired.map(partitionKey))} were repaired, or have left the log.`],
+      advice: checkDisk(nodeId),
+      nodeId,
+    },
+  ]
+}
+
+const stuckReplicas = ({ nodeId, refusals }: DamageEvidence): Finding[] =>
+  refusals.map(({ topic, partition, leaderId, offset, reason }) => ({
+    kind: 'replica-stuck',
+    severity: 'warning',
+    summary: `Broker ${nodeId} cannot copy partition ${topic}-${partition} from broker ${leaderId} at offset ${offset}.`,
+    evidence: [sentence(reason)],
+    advice: `The log of broker ${leaderId} may be damaged. Start the replicas that are down, and let another one lead. ${MANUAL}`,
+    nodeId,
+    topic,
+    partition,
+  }))
+
+const setAsideRecords = ({ nodeId, setAside }: DamageEvidence): Finding[] =>
+  Array.from(groupBy(setAside, partitionKey), ([name, entries]) => ({
+    kind: 'records-set-aside',
+    severity: 'warning',
+    summary: `Node ${nodeId} has set aside records of ${name} that may have been committed.`,
+    evidence: firstOf(
+      entries.map(({ start, end, reason, dir }) => `${dir} has ${offsetRange(start, end)} (${reason}).`),
+    ),
+    advice: `Read them with "odradek dump-log --records", and save what you need before they expire. Then remove the directory. ${MANUAL}`,
+    nodeId,
+    topic: entries[0]!.topic,
+    partition: entries[0]!.partition,
+  }))
+
+function damagedMetadata({ nodeId, metadata }: DamageEvidence): Finding[] {
+  if (metadata.length === 0) return []
+  const lines = metadata.map(({ file, reason, start, end }) =>
+    sentence(`${file}${start === undefined || end === undefined ? '' : `, ${offsetRange(start, end)}`}: ${reason}`),
+  )
+  const summary = `Node ${nodeId} has found damage in the metadata log.`
+  const advice = `A node replaces damaged metadata by itself. ${checkDisk(nodeId)}`
+  return [{ kind: 'metadata-damaged', severity: 'warning', summary, evidence: firstOf(lines), advice, nodeId }]
+}
+
+function abstainingVoter({ nodeId, abstention }: DamageEvidence): Finding[] {
+  if (abstention === undefined) return []
+  return [
+    {
+      kind: 'voter-abstains',
+      severity: 'warning',
+      summary: `Controller ${nodeId} may have lost metadata, and abstains from elections until it has copied the log.`,
+      evidence: [sentence(abstention)],
+      advice:
+        'Check that its volume is mounted, and start the other controllers. If most of them have lost their disks, ' +
+        `rebuild the quorum with "odradek storage recover". ${MANUAL}`,
+      nodeId,
+    },
+  ]
+}
+
+function waitingPartitions({ waiting }: DamageEvidence, survey: Survey): Finding[] {
+  // If all replicas are down, there is nothing to decide, and `partition-offline` says it all.
+  const undecided = waiting.filter(
+    ({ topic, partition, absent }) =>
+      absent.length > 0 &&
+      metadataOf(survey, topic, partition)?.replicaNodes.some((id) => !survey.state.down.includes(id)),
+  )
+  return Array.from(
+    groupBy(undecided, ({ topic }) => topic),
+    ([topic, partitions]) => ({
+      kind: 'partition-waiting',
+      severity: 'error',
+      summary: `Topic ${topic} has ${count(partitions.length, 'partition')} whose most complete replica may be on a broker that is down.`,
+      evidence: firstOf(
+        partitions.map(({ partition, absent, leftMs }) => {
+          const limit = leftMs === null ? 'without a time limit' : `for another ${duration(leftMs)}`
+          return `Partition ${partition} waits for broker ${listed(absent)}, ${limit}.`
+        }),
+      ),
+      advice: `Start those brokers. If they are gone for good, end the wait and risk their records: odradek elect --unclean --topic ${shellWord(topic)}`,
+      topic,
+    }),
+  )
+}
