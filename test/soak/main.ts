@@ -8,11 +8,14 @@
 // - `--keep` keeps the data directories even if the test passes.
 //
 // The test `mixed` runs some nodes on Apache Kafka, and so needs Java and Maven.
+// `damage [CASE...]` also has the layout `dynamic`. With `--short` it runs a few cases in one layout.
+// `upgrade COMMIT` builds that commit, and upgrades a cluster from it.
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { clusterSoak } from './cluster.ts'
 import { controllerSoak } from './controller.ts'
+import { damageSoak } from './damage/damage.ts'
 import { failoverSoak } from './failover.ts'
 import { fetchesSoak } from './fetches.ts'
 import { fourthSoak } from './fourth.ts'
@@ -26,6 +29,7 @@ import type { Outcome, SoakRun } from './outcome.ts'
 import { registrySoak } from './registry.ts'
 import { rollingSoak } from './rolling.ts'
 import { uncleanSoak } from './unclean.ts'
+import { upgradeSoak } from './upgrade.ts'
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -35,9 +39,12 @@ const { values, positionals } = parseArgs({
     seed: { type: 'string' },
     layout: { type: 'string' },
     keep: { type: 'boolean', default: false },
+    short: { type: 'boolean', default: false },
   },
 })
 
+const [name = '', ...rest] = positionals
+const layouts = [...Object.keys(LAYOUTS), ...(name === 'damage' ? ['dynamic'] : [])]
 const seed = values.seed === undefined ? randomInt(2 ** 31) : Number(values.seed)
 const count = Number(values.count ?? 20)
 const run = (minutes: number): SoakRun => ({
@@ -45,13 +52,14 @@ const run = (minutes: number): SoakRun => ({
   random: new SeededRandom(seed),
   minutes: Number(values.minutes ?? minutes),
   keep: values.keep,
-  layouts: values.layout === undefined ? Object.keys(LAYOUTS) : [values.layout],
+  layouts: values.layout === undefined ? layouts : [values.layout],
 })
 const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   kill: () => killSoak({ count, seed, keep: values.keep }),
   cluster: () => clusterSoak(run(10)),
   rolling: () => rollingSoak(run(2)),
   controller: () => controllerSoak(run(1), Number(values.count ?? 10)),
+  damage: () => damageSoak(run(1), rest, values.short),
   failover: () => failoverSoak(run(1), count),
   fetches: () => fetchesSoak(run(5)),
   fourth: () => fourthSoak(run(1)),
@@ -61,14 +69,14 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   months: () => monthsSoak(run(1)),
   registry: () => registrySoak(run(1), count),
   unclean: () => uncleanSoak(run(1)),
+  upgrade: () => upgradeSoak(run(1), rest[0]),
 }
-const name = positionals[0] ?? ''
 const soak = soaks[name]
-const isLayout = values.layout === undefined || values.layout in LAYOUTS
+const isLayout = values.layout === undefined || layouts.includes(values.layout)
 if (!soak || !isLayout || !Number.isInteger(count) || count < 1 || !(Number(values.minutes ?? 1) > 0)) {
   const names = Object.keys(soaks).join('|')
   process.stderr.write(
-    `usage: npm run soak -- ${names} [--count N | --minutes M] [--layout combined|separate] [--seed S] [--keep]\n`,
+    `usage: npm run soak -- ${names} [--count N | --minutes M] [--layout ${layouts.join('|')}] [--seed S] [--keep]\n`,
   )
   process.exit(2)
 }

@@ -1,9 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { HostPort } from '../../src/base/network.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
-import { Program, ready } from '../node/broker-process.ts'
+import { Program, ready, run } from '../node/broker-process.ts'
 import { isFree } from '../ports.ts'
 import { expect, Violation } from './content.ts'
 import { sleep, within } from './waiting.ts'
@@ -55,6 +56,10 @@ export interface NodesOptions {
   readonly prefix?: (id: number) => readonly string[]
   /** Returns the broker program that a node runs. The default is Odradek. */
   readonly program?: (id: number) => NodeProgram
+  /** If true, the quorum keeps its voters in the metadata log (KIP-853), and the nodes are formatted for that. */
+  readonly hasDynamicVoters?: boolean
+  /** Config keys that get a free port on each node, such as `odradek.admin.listener`. */
+  readonly portKeys?: readonly string[]
 }
 
 export const COMBINED: readonly (readonly Role[])[] = Array.from({ length: 3 }, () => ['broker', 'controller'])
@@ -82,11 +87,13 @@ export class SoakNode {
   readonly id: number
   readonly roles: readonly Role[]
   readonly address: HostPort
-  readonly #file: string
+  /** The path of the node's server.properties. */
+  readonly file: string
   readonly #prefix: readonly string[]
   readonly #runner: NodeProgram
   #isFormatted = false
   #program: Program | undefined
+  #earlierLog = ''
   /** The last lines that each earlier process of this node logged before it exited. */
   readonly logs: string[] = []
 
@@ -101,7 +108,7 @@ export class SoakNode {
     this.id = id
     this.roles = roles
     this.address = address
-    this.#file = file
+    this.file = file
     this.#prefix = prefix
     this.#runner = runner
   }
@@ -119,12 +126,24 @@ export class SoakNode {
     return this.#program !== undefined && this.#program.exit === undefined
   }
 
+  /** Everything that the processes of this node have logged. */
+  get log(): string {
+    return this.#earlierLog + (this.#program?.stderr ?? '')
+  }
+
+  /** Returns a value of the node's server.properties. */
+  property(key: string): string {
+    const lines = readFileSync(this.file, 'utf8').split('\n')
+    return lines.find((line) => line.startsWith(`${key}=`))!.slice(key.length + 1)
+  }
+
   /** Resolves when the node is ready. */
-  async start(): Promise<void> {
-    if (!this.#isFormatted) await this.#runner.format?.(this.#file)
+  async start(runner: NodeProgram = this.#runner): Promise<void> {
+    if (!this.#isFormatted) await runner.format?.(this.file)
     this.#isFormatted = true
-    this.#program = this.#runner.start(this.#file, this.#prefix)
-    await within(START_WITHIN_MS, `node ${this.id} was not ready`, this.#runner.ready(this.#program))
+    this.#earlierLog = this.log
+    this.#program = runner.start(this.file, this.#prefix)
+    await within(START_WITHIN_MS, `node ${this.id} was not ready`, runner.ready(this.#program))
   }
 
   async kill(): Promise<void> {
@@ -171,7 +190,7 @@ export class Nodes {
   readonly dir = mkdtempSync(join(tmpdir(), 'odradek-soak-'))
   readonly all: SoakNode[] = []
   readonly #options: NodesOptions
-  #voters = ''
+  #voters: { readonly id: number; readonly address: string; readonly directoryId: string }[] = []
 
   private constructor(options: NodesOptions) {
     this.#options = options
@@ -179,11 +198,18 @@ export class Nodes {
 
   static async start(options: NodesOptions): Promise<Nodes> {
     const nodes = new Nodes(options)
-    const ports = await freePorts(options.random, 2 * options.roles.length)
+    const each = nodes.#portsPerNode
+    const ports = await freePorts(options.random, each * options.roles.length)
     const controllers = options.roles.flatMap((roles, i) => (roles.includes('controller') ? [i] : []))
-    nodes.#voters = controllers.map((i) => `${i + 1}@${nodes.#host(i + 1)}:${ports[2 * i + 1]}`).join(',')
-    for (const [i, roles] of options.roles.entries()) nodes.#make(i + 1, roles, ports.slice(2 * i, 2 * i + 2))
+    nodes.#voters = controllers.map((i) => ({
+      id: i + 1,
+      address: `${nodes.#host(i + 1)}:${ports[each * i + 1]}`,
+      directoryId: randomId(),
+    }))
+    for (const [i, roles] of options.roles.entries()) nodes.#make(i + 1, roles, ports.slice(each * i, each * (i + 1)))
     try {
+      const clusterId = randomId()
+      if (options.hasDynamicVoters) await Promise.all(nodes.all.map((node) => nodes.format(node, clusterId)))
       await Promise.all(nodes.all.map((node) => node.start()))
     } catch (error) {
       process.stdout.write(`${nodes.describe()}\n`)
@@ -209,7 +235,19 @@ export class Nodes {
 
   /** Adds a broker to the cluster, without starting it. */
   async add(): Promise<SoakNode> {
-    return this.#make(this.all.length + 1, ['broker'], await freePorts(this.#options.random, 2))
+    return this.#make(this.all.length + 1, ['broker'], await freePorts(this.#options.random, this.#portsPerNode))
+  }
+
+  get hasDynamicVoters(): boolean {
+    return this.#options.hasDynamicVoters ?? false
+  }
+
+  /** Formats the directory of a node as for a new cluster. */
+  async format({ file, roles }: SoakNode, clusterId: string): Promise<void> {
+    const list = this.#voters.map(({ id, address, directoryId }) => `${id}@${address}:${directoryId}`).join(',')
+    const voters = this.hasDynamicVoters && roles.includes('controller') ? ['--initial-controllers', list] : []
+    const { code, stderr } = await run(['storage', 'format', `--cluster-id=${clusterId}`, '-c', file, ...voters])
+    expect(code === 0, () => `storage format: ${stderr}`)
   }
 
   describe(): string {
@@ -226,11 +264,15 @@ export class Nodes {
     rmSync(this.dir, { recursive: true, force: true })
   }
 
+  get #portsPerNode(): number {
+    return 2 + (this.#options.portKeys?.length ?? 0)
+  }
+
   #host(id: number): string {
     return this.#options.host?.(id) ?? '127.0.0.1'
   }
 
-  #make(id: number, roles: readonly Role[], [client, controller]: readonly number[]): SoakNode {
+  #make(id: number, roles: readonly Role[], [client, controller, ...others]: readonly number[]): SoakNode {
     const host = this.#host(id)
     const listeners = [
       ...(roles.includes('broker') ? [`PLAINTEXT://${host}:${client}`] : []),
@@ -240,7 +282,10 @@ export class Nodes {
     const properties = {
       'process.roles': roles.join(','),
       'node.id': String(id),
-      'controller.quorum.voters': this.#voters,
+      ...(this.hasDynamicVoters
+        ? { 'controller.quorum.bootstrap.servers': this.#voters.map(({ address }) => address).join(',') }
+        : { 'controller.quorum.voters': this.#voters.map((voter) => `${voter.id}@${voter.address}`).join(',') }),
+      ...Object.fromEntries(this.#options.portKeys?.map((key, i) => [key, others[i]]) ?? []),
       listeners: listeners.join(','),
       'controller.listener.names': 'CONTROLLER',
       'log.dirs': join(this.dir, `node-${id}`),
@@ -258,6 +303,9 @@ export class Nodes {
     return node
   }
 }
+
+/** Returns a cluster id or directory id. It does not begin with a dash, which would look like a flag. */
+const randomId = (): string => randomBytes(16).fill(1, 0, 1).toString('base64url')
 
 export async function freePorts(random: SeededRandom, count: number): Promise<number[]> {
   const found = new Set<number>()

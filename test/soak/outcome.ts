@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { Violation } from './content.ts'
 import type { Nodes } from './nodes.ts'
@@ -64,7 +66,8 @@ export async function withNodes(
   } catch (error) {
     checks.check(name, false, () => (error instanceof Violation ? error.message : String((error as Error).stack)))
   }
-  if (checks.failed > 0 && nodes) say(`${nodes.describe()}\ndata: ${nodes.dir}`)
+  if (checks.failed > 0 && nodes) say(`${nodes.describe()}\ndata and logs: ${nodes.dir}`)
+  for (const { id, log } of nodes?.all ?? []) writeFileSync(join(nodes!.dir, `node-${id}.log`), log)
   nodes?.end()
   if (nodes && checks.failed === 0 && !keep) nodes.remove()
   return checks

@@ -13,10 +13,35 @@ export function rollingSoak(run: SoakRun): Promise<Outcome> {
   // The cluster keeps the default timeouts. Shorter timeouts only help to detect a killed broker sooner, and this test
   // stops every broker cleanly.
   const start = () => Nodes.start({ random: run.random, roles: COMBINED, config: REPLICATED })
-  return withNodes(run, 'rolling restarts', start, (nodes, checks) => roll(run, nodes, checks))
+  return withNodes(run, 'rolling restarts', start, (nodes, checks) =>
+    underLoad(run, nodes, checks, (client) => roll(run, nodes, client)),
+  )
 }
 
-async function roll(run: SoakRun, nodes: Nodes, checks: Checks): Promise<void> {
+async function roll(run: SoakRun, nodes: Nodes, client: ClusterClient): Promise<void> {
+  const stopMs: number[] = []
+  const endMs = performance.now() + run.minutes * 60_000
+  let rounds = 0
+  do {
+    for (const node of nodes.all) {
+      const askedMs = performance.now()
+      await node.stop()
+      stopMs.push(performance.now() - askedMs)
+      await node.start()
+      await client.waitForIsr(null)
+    }
+    rounds++
+  } while (performance.now() < endMs)
+  say(`restarted all three nodes ${rounds} times; time to stop a node: ${spread(stopMs)}`)
+}
+
+/** Runs `restart` while kafkajs writes and reads, and checks that it has seen no error and lost no record. */
+export async function underLoad(
+  run: SoakRun,
+  nodes: Nodes,
+  checks: Checks,
+  restart: (client: ClusterClient) => Promise<void>,
+): Promise<void> {
   const client = new ClusterClient(nodes)
   const ledgers = [new Ledger('plain', PARTITIONS, false), new Ledger('idempotent', PARTITIONS, true)]
   const loads = ledgers.map((ledger) => new KafkaJsLoad(nodes.bootstrap, ledger, run.random.fork()))
@@ -33,22 +58,9 @@ async function roll(run: SoakRun, nodes: Nodes, checks: Checks): Promise<void> {
   )
   await client.waitForIsr(null)
 
-  const stopMs: number[] = []
-  const endMs = performance.now() + run.minutes * 60_000
-  let rounds = 0
-  do {
-    for (const node of nodes.all) {
-      const askedMs = performance.now()
-      await node.stop()
-      stopMs.push(performance.now() - askedMs)
-      await node.start()
-      await client.waitForIsr(null)
-    }
-    rounds++
-  } while (performance.now() < endMs)
+  await restart(client)
 
   for (const load of loads) await load.stop()
-  say(`restarted all three nodes ${rounds} times; time to stop a node: ${spread(stopMs)}`)
   for (const { ledger, errors } of loads) {
     say(`${ledger.topic}: ${ledger.acknowledged} records acknowledged`)
     checks.check(`${ledger.topic}: producers saw no error`, errors.length === 0, () => errors.slice(0, 5).join('; '))

@@ -23,6 +23,7 @@ export async function until<T>(
   what: string,
   ask: () => Promise<T>,
   isWanted: (answer: T) => boolean,
+  everyMs = 50,
 ): Promise<T> {
   const deadline = performance.now() + limitMs
   let last = 'no response'
@@ -35,7 +36,7 @@ export async function until<T>(
       if (error instanceof Violation) throw error
       last = (error as Error).message
     }
-    await sleep(50)
+    await sleep(everyMs)
   }
   throw new Violation(`${what} within ${limitMs / 1000} s; last result: ${last.slice(0, 2000)}`)
 }

@@ -1,0 +1,57 @@
+// Checks what an operator is told: log lines, metrics, and the findings of `odradek doctor`.
+
+import { basename } from 'node:path'
+import type { Finding, FindingKind } from '../../../src/tools/findings/finding.ts'
+import { run } from '../../node/broker-process.ts'
+import { expect } from '../content.ts'
+import type { SoakNode } from '../nodes.ts'
+import { sleep, until } from '../waiting.ts'
+import { type DamagedCluster, WITHIN_MS } from './damaged-cluster.ts'
+
+export const ADMIN_LISTENER = 'odradek.admin.listener'
+const REPORT_WITHIN_MS = 30_000
+/** Voters that may elect a leader do so well within this time. */
+const ELECTION_MS = 5000
+
+const get = (node: SoakNode, path: string) => fetch(`http://127.0.0.1:${node.property(ADMIN_LISTENER)}${path}`)
+
+export function checkLogged({ checks }: DamagedCluster, node: SoakNode, file: string): Promise<void> {
+  const look = async () => node.log.split('\n').some((line) => /damage/.test(line) && line.includes(basename(file)))
+  return checks.run(`node ${node.id} logs the damaged file`, async () => {
+    await until(REPORT_WITHIN_MS, `no line named ${file}`, look, Boolean)
+  })
+}
+
+export function checkMetric({ checks }: DamagedCluster, node: SoakNode, name: string): Promise<void> {
+  const look = async () => new RegExp(`^${name} (.*)$`, 'm').exec(await (await get(node, '/metrics')).text())?.[1] ?? ''
+  return checks.run(`${name} of node ${node.id} is above 0`, async () => {
+    await until(REPORT_WITHIN_MS, 'it did not rise', look, (value) => Number(value) > 0, 500)
+  })
+}
+
+export function checkFinding({ checks, nodes }: DamagedCluster, kind: FindingKind): Promise<void> {
+  const look = async () => {
+    const { stdout, stderr } = await run(['doctor', '--json', '-b', nodes.bootstrap.join(',')])
+    if (stdout === '') throw new Error(stderr)
+    return JSON.parse(stdout) as { findings: Finding[] }
+  }
+  return checks.run(`doctor reports ${kind}`, async () => {
+    await until(REPORT_WITHIN_MS, 'it did not', look, ({ findings }) => findings.some((one) => one.kind === kind), 2000)
+  })
+}
+
+/** Checks that none of these voters becomes the leader of the quorum, although together they are a majority. */
+export function checkNoElection({ checks }: DamagedCluster, voters: readonly SoakNode[]): Promise<void> {
+  const ids = voters.map(({ id }) => id)
+  const leaderOf = async (node: SoakNode) => {
+    expect(node.isRunning, () => `node ${node.id} has ended`)
+    return ((await (await get(node, '/health')).json()) as { controllerId: number }).controllerId
+  }
+  const leaders = () => Promise.all(voters.map(leaderOf))
+  return checks.run(`nodes ${ids.join(' and ')} elect no leader`, async () => {
+    await until(WITHIN_MS, 'they did not answer', leaders, () => true)
+    await sleep(ELECTION_MS)
+    const elected = (await leaders()).find((id, index) => id === ids[index])
+    expect(elected === undefined, () => `node ${elected} leads`)
+  })
+}

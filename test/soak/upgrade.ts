@@ -1,0 +1,52 @@
+import { buildCommit } from '../../bench/commit.ts'
+import { Program } from '../node/broker-process.ts'
+import { REPLICATED } from './cluster.ts'
+import type { ClusterClient } from './cluster-client.ts'
+import { LAYOUTS, type NodeProgram, Nodes, ODRADEK } from './nodes.ts'
+import { type Checks, type Outcome, type SoakRun, say, total, withNodes } from './outcome.ts'
+import { underLoad } from './rolling.ts'
+
+const CONFIG = { ...REPLICATED, 'log.segment.bytes': String(1 << 20), 'offsets.topic.num.partitions': '6' }
+
+/**
+ * Starts a cluster on the program of an earlier commit. Under load, it upgrades the nodes one by one, takes them back
+ * to that commit, and upgrades them again. The second upgrade finds files that the earlier program did not keep current.
+ */
+export async function upgradeSoak(run: SoakRun, commit: string | undefined): Promise<Outcome> {
+  if (commit === undefined) {
+    say('Name the commit to upgrade from: npm run soak -- upgrade COMMIT')
+    return { passed: 0, failed: 1 }
+  }
+  const { binary, remove } = buildCommit(commit)
+  const earlier: NodeProgram = {
+    ...ODRADEK,
+    start: (file) => new Program({ command: [process.execPath, binary], args: ['start', '--config', file] }),
+  }
+  const upgrade = async (nodes: Nodes, checks: Checks) => {
+    await underLoad(run, nodes, checks, async (client) => {
+      for (const program of [ODRADEK, earlier, ODRADEK]) await restartOn(program, nodes, client)
+    })
+    const alarms = nodes.all.flatMap(({ log }) => log.match(/^.*damaged.*$/gm) ?? [])
+    checks.check('no node took the files of the other program for damaged', alarms.length === 0, () =>
+      alarms.join('\n'),
+    )
+  }
+  try {
+    const outcomes: Outcome[] = []
+    for (const layout of run.layouts) {
+      const options = { random: run.random, roles: LAYOUTS[layout]!, config: CONFIG, program: () => earlier }
+      outcomes.push(await withNodes(run, `upgrade from ${commit}, ${layout}`, () => Nodes.start(options), upgrade))
+    }
+    return total(outcomes)
+  } finally {
+    remove()
+  }
+}
+
+async function restartOn(program: NodeProgram, nodes: Nodes, client: ClusterClient): Promise<void> {
+  for (const node of nodes.all) {
+    await node.stop()
+    await node.start(program)
+    await client.waitForIsr(null)
+  }
+}
