@@ -109,6 +109,7 @@ function change(
   return changePartition({
     ...topicChange(image, topic, config),
     ...how,
+    mayHaveMore: how.election === 'UNCLEAN' ? partition.replicas : [],
     partition,
     directories,
     isAcceptable: (id) => isAcceptable(image, { ...partition, directories }, id),

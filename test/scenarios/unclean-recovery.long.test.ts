@@ -161,6 +161,7 @@ t.test('a clean replica is awaited until the operator elects, who gets the most 
   t.match(waiting(c), [{ absent: [1], leftMs: Infinity }])
   await c.ask(2, API_KEY.ELECT_LEADERS, { electionType: ELECTION_TYPE.UNCLEAN, topicPartitions: null })
   t.equal(c.partition().leader, 3)
+  t.ok(c.partition().lastKnownElr.includes(1), 'broker 1 will report what it cuts')
 })
 
 t.test('a replica that is reassigned away keeps its records for a while, and a deleted one does not', async (t) => {
