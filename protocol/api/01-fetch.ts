@@ -82,3 +82,6 @@ export const FetchResponse = message(
   },
 )
 export type FetchResponse = typeof FetchResponse.T
+
+/** The replica id with which Fetch and ListOffsets may ask a follower too. Apache Kafka calls it the debugging id. */
+export const ANY_REPLICA_ID = -2

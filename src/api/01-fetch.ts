@@ -4,6 +4,7 @@
  * Behavior:
  * - Returns whole batches as stored, without copying them. Waits up to max_wait_ms for min_bytes.
  * - Requires READ on each topic, or CLUSTER_ACTION if the request is from a follower.
+ * - A broker that repairs its log sends replica id -2 with its epoch, and may read any replica to its end (ADR 23).
  * - A consumer above its quota gets a throttle time instead of records (KIP-13). Followers have no such quota.
  * - v7 added fetch sessions: the client sends only the partitions that changed (KIP-227).
  *
@@ -14,7 +15,7 @@
  *   the replica state (KIP-903). v16 returns the endpoints of new leaders (KIP-951). v17 adds directory ids (KIP-853).
  *   v18 adds the replica's high watermark (KIP-1166).
  */
-import { FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
+import { ANY_REPLICA_ID, FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { giveBack } from '../base/slabs.ts'
 import type { RequestUsage } from '../quota/request-usage.ts'
@@ -38,18 +39,21 @@ export const fetch = (services: Services) =>
 
     async handle(request, context) {
       const replicaId = context.apiVersion >= 15 ? request.replicaState.replicaId : request.replicaId
+      const isRepair = replicaId === ANY_REPLICA_ID && request.replicaState.replicaEpoch >= 0
+      const isBroker = replicaId >= 0 || isRepair
       const byTopicId = context.apiVersion >= TOPIC_IDS_SINCE
       const session = services.fetchSessions.begin(sessionRequest(services, request, replicaId, byTopicId))
       if (session.errorCode !== ErrorCode.NONE) return { ...session.build([]), responses: [] }
-      const [partitions, refused] = split(session.partitions, rightToRead(services, replicaId, context), ({ topic }) =>
-        topic === '' && replicaId < 0 ? undefined : topic,
+      const [partitions, refused] = split(session.partitions, rightToRead(services, isBroker, context), ({ topic }) =>
+        topic === '' && !isBroker ? undefined : topic,
       )
       const { usage } = context
-      if (replicaId >= 0 && refused.length === 0) usage?.exempt()
+      if (isBroker && refused.length === 0) usage?.exempt()
       const quotaBytes = usage?.maxFetchBytes ?? Number.POSITIVE_INFINITY
       const fetched = await services.replicas.fetch(
         {
           replicaId,
+          isRepair,
           replicaEpoch: Number(request.replicaState.replicaEpoch),
           maxWaitMs: request.maxWaitMs,
           minBytes: Math.min(request.minBytes, quotaBytes),
@@ -57,7 +61,7 @@ export const fetch = (services: Services) =>
           isolationLevel: request.isolationLevel,
           apiVersion: context.apiVersion,
           rackId: request.rackId,
-          acceptsRange: rangesFor(services, context),
+          acceptsRange: isRepair ? undefined : rangesFor(services, context),
         },
         partitions,
       )
@@ -103,8 +107,8 @@ function admit(usage: RequestUsage, results: readonly FetchPartitionResult[]): b
   return false
 }
 
-function rightToRead(services: Services, replicaId: number, context: RequestContext): Right {
-  if (replicaId < 0) return rightTo(services, context, 'READ', 'TOPIC')
+function rightToRead(services: Services, isBroker: boolean, context: RequestContext): Right {
+  if (!isBroker) return rightTo(services, context, 'READ', 'TOPIC')
   return mayOnCluster(services, context, 'CLUSTER_ACTION') ? EVERYTHING : () => false
 }
 
@@ -140,7 +144,8 @@ function response(
         highWatermark: result.highWatermark,
         lastStableOffset: result.lastStableOffset,
         logStartOffset: result.logStartOffset,
-        abortedTransactions: aborted(result.abortedTransactions),
+        abortedTransactions:
+          result.abortedTransactions?.map((one) => ({ ...one, producerId: BigInt(one.producerId) })) ?? null,
         preferredReadReplica: result.preferredReadReplica,
         records: result.records,
         divergingEpoch: result.divergingEpoch,
@@ -148,13 +153,6 @@ function response(
       }
     }),
   }))
-  return {
-    errorCode: answer.errorCode,
-    sessionId: answer.sessionId,
-    responses,
-    nodeEndpoints: nodeEndpoints(services.image(), leaders, connection),
-  }
+  const { errorCode, sessionId } = answer
+  return { errorCode, sessionId, responses, nodeEndpoints: nodeEndpoints(services.image(), leaders, connection) }
 }
-
-const aborted = (transactions: FetchPartitionResult['abortedTransactions']) =>
-  transactions?.map(({ producerId, firstOffset }) => ({ producerId: BigInt(producerId), firstOffset })) ?? null

@@ -1,7 +1,5 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
-import { findBatch } from './read/disk-reader.ts'
-import type { Segment } from './segment.ts'
 import type { Segments } from './segments.ts'
 
 /**
@@ -16,7 +14,7 @@ export function lacksEpochs(
   const known = Math.min(epochs.entries[0]?.startOffset ?? Number.POSITIVE_INFINITY, trusted.to)
   if (known <= trusted.from) return false
   let first: BatchView | undefined
-  for (const segment of segments.all) if (first === undefined) first = firstBatch(segment)
+  for (const segment of segments.all) if (first === undefined) first = segment.firstBatch()
   return first !== undefined && first.magic >= 2 && first.partitionLeaderEpoch >= 0 && first.baseOffset < known
 }
 
@@ -31,22 +29,17 @@ export function rebuildEpochs(epochs: LeaderEpochs, segments: Segments): void {
       epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset)
   }
   const filled = segments.all.flatMap((segment) => {
-    const first = firstBatch(segment)
+    const first = segment.firstBatch()
     return first === undefined ? [] : { segment, first }
   })
   for (const [index, { segment, first }] of filled.entries()) {
     note(first)
     if (filled[index + 1]?.first.partitionLeaderEpoch === first.partitionLeaderEpoch) continue
     segment.readSync(
-      findBatch(0, segment.writtenBytes, (batch) => {
+      segment.find(0, (batch) => {
         note(batch)
         return false
       }),
     )
   }
-}
-
-function firstBatch(segment: Segment): BatchView | undefined {
-  if (segment.writtenBytes === 0) return undefined
-  return segment.readSync(findBatch(0, segment.writtenBytes, () => true))?.batch
 }

@@ -11,11 +11,10 @@ export const CLEANED_SUFFIX = '.cleaned'
 export const SWAP_SUFFIX = '.swap'
 export const LEADER_EPOCH_FILE = 'leader-epoch-checkpoint'
 export const PARTITION_METADATA_FILE = 'partition.metadata'
-/**
- * The name of the file that lists the offset gaps left by compaction (see `SegmentGaps`). It is the only file in a
- * partition's directory that Apache Kafka does not have.
- */
+/** Lists the offset gaps left by compaction (see `SegmentGaps`). Apache Kafka ignores this file and the next one. */
 export const SEGMENT_GAP_FILE = 'segment-gap-checkpoint'
+/** Lists the damaged offsets until they are repaired (see `LogDamage`), in the format of the gaps. */
+export const DAMAGE_FILE = 'damage-checkpoint'
 
 /** The suffixes of the files that make up a segment. The suffix of the log file comes first. */
 export const SEGMENT_SUFFIXES = [LOG_SUFFIX, OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX] as const

@@ -86,6 +86,20 @@ export class LeaderEpochs {
     this.#changed = true
   }
 
+  /** Returns false if the cache gives another epoch than that of the stored batch at `offset`. */
+  agrees(epoch: number, offset: number): boolean {
+    return epoch === NO_EPOCH || (this.epochAt(offset) ?? epoch) === epoch
+  }
+
+  /** Makes `epoch` the epoch of the offsets [from, to), and removes the entries that contradict it. */
+  correct(epoch: number, from: number, to: number): void {
+    const before = this.#entries.filter((entry) => entry.startOffset < from && entry.epoch <= epoch)
+    const after = this.#entries.filter((entry) => entry.startOffset >= to && entry.epoch > epoch)
+    const own = before.at(-1)?.epoch === epoch ? [] : [{ epoch, startOffset: from }]
+    this.#entries = [...before, ...own, ...after]
+    this.#changed = true
+  }
+
   /** Removes the epochs that begin at or above `endOffset`. */
   truncateEnd(endOffset: number): void {
     if ((this.#entries.at(-1)?.startOffset ?? -1) < endOffset) return

@@ -1,11 +1,16 @@
 import path from 'node:path'
+import type { SegmentGap } from '../../protocol/checkpoint/segment-gaps.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
-import { DiskError, isDiskFull } from '../base/disk.ts'
+import { DiskError } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
+import type { LogParts } from './damage/check-segment.ts'
+import { LogDamage } from './damage/log-damage.ts'
+import { scanSegment } from './damage/scan-segment.ts'
 import type { LogEnvironment } from './environment.ts'
 import { lacksEpochs, rebuildEpochs } from './epoch-recovery.ts'
 import {
   CLEANED_SUFFIX,
+  DAMAGE_FILE,
   DELETED_SUFFIX,
   LEADER_EPOCH_FILE,
   LOG_SUFFIX,
@@ -21,7 +26,9 @@ import {
 import { LeaderEpochs } from './leader-epochs.ts'
 import { SnapshotFiles } from './producers/producer-snapshots.ts'
 import { ProducerState } from './producers/producer-state.ts'
-import { eachBatch, type FilesReading, findBatch, inFile, runSync } from './read/disk-reader.ts'
+import { type FilesReading, inFile, runSync } from './read/disk-reader.ts'
+import { Recovery, snapshotIfRoom } from './recovery.ts'
+import { replayProducers } from './replay.ts'
 import { segmentOf } from './roll.ts'
 import type { Segment } from './segment.ts'
 import { SegmentGaps } from './segment-gaps.ts'
@@ -38,6 +45,8 @@ export interface LoadOptions {
   recoveryPoint: number
   logStartOffset: number
   compactedTo: number
+  highWatermark: number
+  hasSnapshots: boolean
   producerIdExpirationMs: number
 }
 
@@ -51,10 +60,8 @@ export interface LoadedLog {
   /** True if the directory did not exist. */
   isNew: boolean
   gaps: SegmentGaps
-  /**
-   * True if the log has lost records: there is an unexpected gap between two segments, or the log ends before its
-   * recovery point.
-   */
+  damage: LogDamage
+  /** True if the log has known damage, or has lost records at its end. */
   isIncomplete: boolean
   /** Segments whose indexes were rebuilt. */
   recovered: readonly Segment[]
@@ -69,6 +76,8 @@ export function loadLog(options: LoadOptions): FilesReading<LoadedLog> {
   return new Loader(options).load()
 }
 
+const NONE = Number.POSITIVE_INFINITY
+
 class Loader {
   readonly #options: LoadOptions
   readonly #environment: LogEnvironment
@@ -77,6 +86,9 @@ class Loader {
   readonly #epochs: LeaderEpochs
   readonly #snapshots: SnapshotFiles
   readonly #producers: ProducerState
+  readonly #gaps: SegmentGaps
+  readonly #damage: LogDamage
+  readonly #parts: LogParts
   #names = new Set<string>()
   #isNew = false
 
@@ -87,6 +99,9 @@ class Loader {
     this.#environment = environment
     this.#dir = dir
     this.#epochs = new LeaderEpochs(disk, fileIn(dir, LEADER_EPOCH_FILE))
+    this.#gaps = new SegmentGaps(disk, dir)
+    this.#damage = new LogDamage(environment, dir, this.#segments)
+    this.#parts = { environment, segments: this.#segments, gaps: this.#gaps, epochs: this.#epochs }
     this.#snapshots = new SnapshotFiles(disk, dir)
     this.#producers = new ProducerState({
       snapshots: this.#snapshots,
@@ -100,14 +115,21 @@ class Loader {
     const { logStartOffset: checkpointedStart, recoveryPoint } = this.#options
     this.#list()
     if (this.#names.size === 0) this.#environment.disk.makeDir(this.#dir)
+    const retired = [...this.#names].filter((name) => name.endsWith(DELETED_SUFFIX) || name.endsWith(SWAP_SUFFIX))
     this.#finishReplacements()
-    this.#removeOrphans()
     const epochsProblem = this.#names.has(LEADER_EPOCH_FILE) ? this.#epochs.load() : undefined
+    if (!this.#options.hasSnapshots && (this.#isClean || retired.length === 0)) this.#markLostStart()
+    this.#removeOrphans()
+    const listed = this.#loadLists()
     this.#snapshots.load([...this.#names])
     const damaged = this.#openSegments()
     this.#restoreEpochs(epochsProblem)
     this.#snapshots.removeStrays(this.#segments.all.map((segment) => segment.baseOffset))
-    const recovered = yield* this.#recover(damaged)
+    const unflushed = this.#isClean ? [] : this.#segments.from(recoveryPoint)
+    const holes = yield* this.#findHoles(unflushed[0])
+    for (const range of [...listed, ...holes]) for (const segment of this.#affectedBy(range)) damaged.add(segment)
+    const recovery = new Recovery(this.#parts, this.#producers, { ...this.#options, clean: this.#isClean }, listed)
+    const recovered = yield* recovery.run(damaged, unflushed)
     if (this.#segments.count > 0 && this.#endOffset() < checkpointedStart) this.#dropAll(checkpointedStart)
     if (this.#segments.count === 0) this.#createFirst(checkpointedStart)
     const endOffset = this.#endOffset()
@@ -115,7 +137,11 @@ class Loader {
     this.#epochs.truncateEnd(endOffset)
     if (logStartOffset > 0) this.#epochs.truncateStart(logStartOffset)
     yield* this.#loadProducers(logStartOffset, endOffset, recovered, damaged.size > 0)
-    const gaps = yield* this.#findGaps(logStartOffset, endOffset)
+    this.#gaps.trustedTo = 0
+    this.#gaps.truncateEnd(endOffset)
+    this.#damage.update(logStartOffset)
+    this.#damage.save()
+    this.#producers.isPartial &&= this.#damage.ranges.length > 0
     this.#checkEnd(endOffset)
     return {
       segments: this.#segments,
@@ -125,8 +151,9 @@ class Loader {
       endOffset,
       recoveryPoint: this.#isClean ? endOffset : Math.min(recoveryPoint, endOffset),
       isNew: this.#isNew,
-      gaps,
-      isIncomplete: gaps.holeOffset !== undefined || endOffset < recoveryPoint,
+      gaps: this.#gaps,
+      damage: this.#damage,
+      isIncomplete: this.#damage.ranges.length > 0 || recovery.hasCutRecords || endOffset < recoveryPoint,
       recovered: this.#segments.all.filter(({ isRecovered }) => isRecovered),
       hasTopicId: this.#names.has(PARTITION_METADATA_FILE),
     }
@@ -224,24 +251,16 @@ class Loader {
   }
 
   /**
-   * Returns the end offset of the last complete batch in a segment file. `isWhole` is true if the file has no bytes
-   * after that batch.
+   * Returns the end offset of the last complete batch in a segment file. `isWhole` is true if the file has
+   * nothing but valid batches.
    */
   #contentOf(name: string, base: number): { endOffset: number; isWhole: boolean } {
     const { disk } = this.#environment
     const file = disk.open(fileIn(this.#dir, name))
-    let [endOffset, end] = [base, 0]
     try {
-      const size = file.size()
-      runSync(
-        file,
-        findBatch(0, size, (batch, position) => {
-          endOffset = batch.nextOffset
-          end = position + batch.sizeInBytes
-          return false
-        }),
-      )
-      return { endOffset, isWhole: end === size }
+      const sizeBytes = file.size()
+      const { endOffset, endPosition, stretches } = runSync(file, scanSegment({ sizeBytes, baseOffset: base }))
+      return { endOffset, isWhole: endPosition === sizeBytes && stretches.length === 0 }
     } finally {
       file.close()
     }
@@ -270,38 +289,59 @@ class Loader {
     this.#names.delete(name)
   }
 
-  /** Compares the end of each closed segment with the base offset of the next segment, and reports lost records. */
-  *#findGaps(logStartOffset: number, endOffset: number): FilesReading<SegmentGaps> {
-    const { disk, logger } = this.#environment
-    const gaps = new SegmentGaps(disk, this.#dir)
+  /** Reads the lists of legal gaps and of damage, and returns the latter. */
+  #loadLists(): readonly SegmentGap[] {
+    const { clean, compactedTo } = this.#options
+    const listed = this.#names.has(DAMAGE_FILE) ? this.#damage.load() : []
     const hasList = this.#names.has(SEGMENT_GAP_FILE)
-    if (hasList) gaps.load()
-    // An offset gap between segments means either compaction or lost records. Compaction lists its own gaps in the file
-    // segment-gap-checkpoint, so that the two cases can be told apart. Logs from Apache Kafka and early Odradek
-    // releases lack that file. If such a log was closed cleanly, assume that all gaps in its compacted range are
-    // harmless.
-    const trustedTo = this.#options.clean && !hasList ? this.#options.compactedTo : 0
-    gaps.truncateEnd(endOffset)
-    for (const segment of this.#segments.from(logStartOffset).slice(0, -1)) {
+    if (hasList && this.#gaps.load()) return listed
+    // Logs from Apache Kafka and early releases do not list the gaps of compaction. If such a log was closed cleanly,
+    // all gaps in its compacted range are trusted.
+    if (clean && !hasList && listed.length === 0) this.#gaps.trustedTo = compactedTo
+    else this.#damage.unlistedTo = compactedTo
+    return listed
+  }
+
+  /**
+   * Puts an empty segment in the place of lost oldest segments, which makes them a hole. The loss would otherwise pass
+   * for retention, and the followers would remove their copies. Indexes that are left show the loss, and after a clean
+   * shutdown so does the first leader epoch.
+   */
+  #markLostStart(): void {
+    const lowest = (suffix: string) =>
+      [...this.#names].reduce(
+        (low, name) => (name.endsWith(suffix) ? Math.min(low, offsetOfFile(name) ?? low) : low),
+        NONE,
+      )
+    const first = lowest(LOG_SUFFIX)
+    const firstEpoch = this.#isClean ? this.#epochs.entries[0]?.startOffset : undefined
+    const start = Math.min(lowest(OFFSET_INDEX_SUFFIX), firstEpoch ?? NONE)
+    if (first === NONE || Math.max(start, this.#options.logStartOffset) >= first) return
+    const file = segmentFile(this.#dir, start, LOG_SUFFIX)
+    this.#environment.disk.open(file, { create: true }).close()
+    this.#names.add(path.basename(file))
+  }
+
+  /** Compares the end of each closed segment before `unflushed` with the base offset of the next segment. */
+  *#findHoles(unflushed: Segment | undefined): FilesReading<SegmentGap[]> {
+    const holes: SegmentGap[] = []
+    for (const segment of this.#segments.from(this.#options.logStartOffset).slice(0, -1)) {
+      if (segment.baseOffset >= (unflushed?.baseOffset ?? NONE)) break
+      // A segment without its index is scanned anyway.
+      if (!this.#names.has(path.basename(segment.offsetIndex.path))) continue
       const from = yield* inFile(segment.path, segment.findEndOffset())
       const to = this.#segments.next(segment)!.baseOffset
       segment.closeFile()
-      if (from >= to) continue
-      if (to <= trustedTo) gaps.allow({ from, to })
-      else gaps.found({ from, to })
+      if (from > to || (from < to && !this.#gaps.explains({ from, to }, false)))
+        holes.push({ from: segment.baseOffset, to })
     }
-    const [first] = gaps.holes
-    if (first === undefined) return gaps
-    const fields = { dir: this.#dir, ...first, gaps: gaps.holes.length }
-    // A log from Apache Kafka or an older Odradek release has no segment-gap-checkpoint file to say which offset gaps
-    // are expected. If all its gaps are in the compacted part, assume that compaction caused them, and do not warn.
-    if (!hasList && gaps.holes.every(({ to }) => to <= this.#options.compactedTo))
-      logger.info(
-        'a compacted log has an unlisted gap between two segments; a follower fetches from there again',
-        fields,
-      )
-    else logger.warn('records are missing between two segments; a follower fetches from there again', fields)
-    return gaps
+    return holes
+  }
+
+  /** Returns the segments of a damaged range, and those whose transaction indexes may have been built without it. */
+  #affectedBy({ from, to }: SegmentGap): Segment[] {
+    const trusted = this.#snapshots.offsets.find((offset) => offset >= to) ?? NONE
+    return this.#segments.from(from).filter(({ baseOffset }) => baseOffset < trusted)
   }
 
   /**
@@ -339,130 +379,21 @@ class Loader {
       if (!hasIndex || (hasTxnIndex && !segment.txnIndex.isSane(base))) damaged.add(segment)
     }
     const active = this.#segments.all.at(-1)
-    if (this.#isClean && active !== undefined && !active.indexesFit) damaged.add(active)
+    if (this.#isClean && active !== undefined && !(active.indexesFit && this.#endsAsClosed(active))) damaged.add(active)
     return damaged
+  }
+
+  /** Returns whether the offset and the leader epoch of the last batch are those that the clean shutdown has noted. */
+  #endsAsClosed(active: Segment): boolean {
+    if (active.sizeBytes === 0) return true
+    const isLast = (batch: BatchView, position: number) => position + batch.sizeInBytes === active.sizeBytes
+    const last = active.readSync(active.find(active.offsetIndex.last().position, isLast))?.batch
+    if (last === undefined || !this.#epochs.agrees(last.partitionLeaderEpoch, last.baseOffset)) return false
+    return last.nextOffset === (this.#snapshots.latest() ?? last.nextOffset)
   }
 
   #segment(baseOffset: number, fresh: boolean): Segment {
     return segmentOf(this.#environment, this.#dir, baseOffset, this.#options.config, fresh)
-  }
-
-  /**
-   * Recovers the damaged segments. After an unclean shutdown, it also recovers the unflushed segments, which are those
-   * from the recovery point on. If an unflushed segment has to be truncated, all later segments are removed.
-   *
-   * @returns true if the producer state now covers the log to its end
-   */
-  *#recover(damaged: Set<Segment>): FilesReading<boolean> {
-    const unflushed = this.#isClean ? [] : this.#segments.from(this.#options.recoveryPoint)
-    for (const segment of damaged) if (!unflushed.includes(segment)) yield* this.#recoverAlone(segment)
-    const first = unflushed[0]
-    if (first === undefined) return false
-    yield* this.#replayInto(this.#producers, this.#options.logStartOffset, first.baseOffset)
-    // Recovery may truncate the unflushed segments, so forget their leader epochs. The epochs are then rebuilt from the
-    // batches that survive.
-    this.#epochs.truncateEnd(first.baseOffset)
-    for (const [index, segment] of unflushed.entries()) {
-      this.#producers.advanceTo(segment.baseOffset)
-      if (index > 0) yield* this.#meetSnapshot(segment.baseOffset)
-      const cut = yield* this.#recoverSegment(segment, this.#producers)
-      if (cut === 0) continue
-      this.#dropUnreachable(unflushed.slice(index + 1))
-      break
-    }
-    this.#snapshots.removeWhere((offset) => offset > this.#producers.endOffset)
-    this.#takeSnapshot()
-    return true
-  }
-
-  /**
-   * Called at the start of each segment while the log is replayed to rebuild the producer state. Loads the producer
-   * snapshot for this offset, or writes one if there is none. A snapshot is more reliable than the replay, because
-   * compaction may have removed transaction markers from the log.
-   */
-  *#meetSnapshot(baseOffset: number): FilesReading<void> {
-    if (this.#snapshots.latest(baseOffset) === baseOffset)
-      yield* this.#replayInto(this.#producers, this.#options.logStartOffset, baseOffset)
-    this.#takeSnapshot()
-  }
-
-  /**
-   * Writes a producer snapshot. On a full disk the snapshot is skipped, so the broker has to read more of the log when
-   * it next starts.
-   */
-  #takeSnapshot(): void {
-    try {
-      this.#producers.takeSnapshot()
-    } catch (error) {
-      if (!isDiskFull(error)) throw error
-      this.#environment.disk.remove(this.#snapshots.path(this.#producers.endOffset))
-    }
-  }
-
-  /**
-   * Rebuilds the indexes of a single segment below the recovery point. The rebuild needs the producer state at the
-   * start of the segment. This method restores that state from snapshots into a temporary object, so the log's own
-   * producer state does not change.
-   */
-  *#recoverAlone(segment: Segment): FilesReading<void> {
-    const { logger } = this.#environment
-    logger.warn('rebuilding the indexes of a segment', { file: segment.path })
-    // Delete the offset index file first. If the process dies before all indexes are written, the restarted broker
-    // notices the missing file and repeats the rebuild.
-    segment.offsetIndex.discard()
-    const producers = new ProducerState({
-      snapshots: this.#snapshots,
-      logger,
-      expirationMs: Number.POSITIVE_INFINITY,
-      memory: this.#environment.producerMemory,
-    })
-    yield* this.#replayInto(producers, this.#options.logStartOffset, segment.baseOffset)
-    yield* this.#recoverSegment(segment, producers)
-    producers.release()
-  }
-
-  *#recoverSegment(segment: Segment, producers: ProducerState): FilesReading<number> {
-    const interval = this.#options.config['index.interval.bytes']
-    let next = segment.baseOffset
-    segment.beginRecovery()
-    const end = yield* inFile(
-      segment.path,
-      eachBatch(0, segment.sizeBytes, (batch, position) => {
-        if (!isSound(batch) || batch.baseOffset < next || !segment.holdsOffset(batch.lastOffset)) return false
-        next = batch.nextOffset
-        segment.recoverBatch(batch, position, interval)
-        if (batch.partitionLeaderEpoch > this.#epochs.latest) {
-          this.#epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset)
-        }
-        if (batch.hasProducerId) {
-          const completed = producers.update(batch)
-          if (completed?.isAborted) segment.txnIndex.append(completed)
-        }
-        producers.advanceTo(next)
-        return true
-      }),
-    )
-    const cut = segment.endRecovery(end)
-    if (cut > 0) {
-      this.#environment.logger.warn('truncated a segment after its last valid batch', {
-        file: segment.path,
-        bytes: cut,
-      })
-    }
-    return cut
-  }
-
-  /** When recovery has truncated a segment, this method removes the segments that come after it. */
-  #dropUnreachable(segments: readonly Segment[]): void {
-    const first = segments[0]
-    if (first === undefined) return
-    this.#environment.logger.error('records are lost: removed the segments after a damaged one', {
-      dir: this.#dir,
-      segments: segments.length,
-      bytes: segments.reduce((bytes, { sizeBytes }) => bytes + sizeBytes, 0),
-      fromOffset: this.#producers.endOffset,
-    })
-    this.#drop(segments)
   }
 
   #drop(segments: readonly Segment[]): void {
@@ -482,6 +413,11 @@ class Loader {
       dir: this.#dir,
       logStartOffset,
     })
+    const cut = { start: this.#segments.first.baseOffset, end: this.#endOffset(), reason: 'outdated' } as const
+    const filled = this.#segments.all.filter(({ sizeBytes }) => sizeBytes > 0).toReversed()
+    for (const segment of filled) segment.closeFile()
+    const files = filled.map(({ path: file, baseOffset }) => ({ file, baseOffset }))
+    if (files.length > 0) this.#environment.setAside.keep(this.#dir, cut, files)
     this.#drop([...this.#segments.all])
     this.#snapshots.removeWhere(() => true)
     this.#epochs.clear()
@@ -511,8 +447,8 @@ class Loader {
       this.#assumeNoProducers(endOffset)
       return
     }
-    yield* this.#replayInto(this.#producers, logStartOffset, endOffset)
-    this.#takeSnapshot()
+    yield* replayProducers(this.#parts, this.#producers, logStartOffset, endOffset)
+    snapshotIfRoom(this.#parts, this.#producers)
   }
 
   /**
@@ -523,48 +459,9 @@ class Loader {
     const bases = this.#segments.all.slice(-2).map((segment) => segment.baseOffset)
     for (const offset of [...bases, endOffset]) {
       this.#producers.advanceTo(offset)
-      this.#takeSnapshot()
+      snapshotIfRoom(this.#parts, this.#producers)
     }
   }
-
-  #replayInto(producers: ProducerState, logStartOffset: number, end: number): FilesReading<void> {
-    return replayProducers(producers, this.#segments, logStartOffset, end, this.#environment.clock.wallMs())
-  }
-}
-
-/**
- * Restores the producer state as of the offset `end`. Loads the newest snapshot at or below `end`, and then applies the
- * batches between the snapshot's offset and `end`.
- */
-export function* replayProducers(
-  producers: ProducerState,
-  segments: Segments,
-  logStartOffset: number,
-  end: number,
-  nowMs: number,
-): FilesReading<void> {
-  const from = producers.loadSnapshot(Math.min(logStartOffset, end), end, nowMs)
-  for (const segment of from < end ? segments.from(from) : []) {
-    if (segment.baseOffset >= end) break
-    const position = segment.offsetIndex.lookup(from).position
-    yield* inFile(
-      segment.path,
-      eachBatch(position, segment.writtenBytes, (batch) => {
-        if (batch.baseOffset >= end) return false
-        if (batch.baseOffset >= from && batch.hasProducerId) producers.update(batch)
-        return true
-      }),
-    )
-  }
-  producers.advanceTo(end)
 }
 
 const isSwapLog = (name: string): boolean => name.endsWith(LOG_SUFFIX + SWAP_SUFFIX)
-
-/**
- * Returns whether a batch is intact. The size and the magic byte of the batch must already have been checked. The
- * caller must also check the base offset, because the checksum does not cover that field.
- */
-function isSound(batch: BatchView): boolean {
-  return batch.verifyCrc() && batch.lastOffset >= batch.baseOffset
-}

@@ -1,6 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { assert } from '../base/assert.ts'
 import { DiskError } from '../base/disk.ts'
+import type { LogDamage } from './damage/log-damage.ts'
 import type { LogEnvironment } from './environment.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LoadedLog } from './loader.ts'
@@ -33,6 +34,7 @@ export class LogState {
   readonly epochs: LeaderEpochs
   readonly producers: ProducerState
   readonly gaps: SegmentGaps
+  readonly damage: LogDamage
   readonly topicIdFile: TopicIdFile
   readonly tail: Tail
   readonly queue = new WriteQueue()
@@ -74,6 +76,7 @@ export class LogState {
     this.logEndOffset = loaded.endOffset
     this.writtenEndOffset = loaded.endOffset
     this.gaps = loaded.gaps
+    this.damage = loaded.damage
     this.purge = { to: loaded.endOffset }
     this.#highWatermark = this.#clamp(highWatermark)
     this.producers.onHighWatermark(this.#highWatermark)
@@ -110,9 +113,18 @@ export class LogState {
     assert(offset <= this.logEndOffset, `log start ${offset} is above the log end ${this.logEndOffset}`)
     this.guard(() => this.epochs.truncateStart(offset))
     this.logStartOffset = offset
-    this.gaps.truncateStart(offset)
+    if (this.damage.ranges.length > 0) this.damageChanged()
     this.#highWatermark = Math.max(this.#highWatermark, offset)
     return true
+  }
+
+  /** Updates the known damage from the segments. New damage cancels a running compaction or repair. */
+  damageChanged(): void {
+    this.guard(() => {
+      if (this.damage.update(this.logStartOffset)) this.layoutVersion++
+      this.damage.save()
+    })
+    if (this.damage.ranges.length === 0) this.producers.isPartial = false
   }
 
   /** Notes that compaction may have removed tombstones or transaction markers below `offset`. */

@@ -2,9 +2,9 @@ import { assert } from '../base/assert.ts'
 import { Slices } from '../base/slices.ts'
 import { SWAP_SUFFIX } from './file-names.ts'
 import type { Flusher } from './flusher.ts'
-import { replayProducers } from './loader.ts'
 import type { LogState } from './log-state.ts'
 import { runFilesSync } from './read/disk-reader.ts'
+import { replayProducers } from './replay.ts'
 import type { Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
 import type { CutFile, SetAsideReason } from './set-aside.ts'
@@ -103,6 +103,7 @@ export class LogTruncator {
     const log = this.#log
     const { producers } = log
     if (log.compactedTo !== undefined) log.compactedTo = Math.min(log.compactedTo, end)
+    log.epochs.truncateEnd(end)
     log.logEndOffset = end
     log.writtenEndOffset = end
     const { recoveryPoint } = this.#flusher
@@ -112,15 +113,14 @@ export class LogTruncator {
       this.#onRecoveryPointLowered()
     }
     log.logStartOffset = Math.min(log.logStartOffset, end)
-    log.gaps.truncateStart(log.logStartOffset)
     log.gaps.truncateEnd(end)
     producers.snapshots.removeWhere((offset) => offset > end)
     if (producers.endOffset !== end || !producers.isEmpty) {
-      const { files, clock } = log.environment
-      runFilesSync(files, replayProducers(producers, log.segments, log.logStartOffset, end, clock.wallMs()))
+      runFilesSync(log.environment.files, replayProducers(log, producers, log.logStartOffset, end))
       producers.takeSnapshot()
     }
     log.highWatermark = Math.min(log.highWatermark, end)
+    log.damageChanged()
   }
 
   /**

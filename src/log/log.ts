@@ -16,6 +16,9 @@ import {
   type ProducerChecks,
 } from './append.ts'
 import { Compaction } from './cleaner/compaction.ts'
+import { Examiner } from './damage/examiner.ts'
+import type { LogDamage } from './damage/log-damage.ts'
+import { Repair } from './damage/repair.ts'
 import type { LogEnvironment } from './environment.ts'
 import { isFutureDir, LEADER_EPOCH_FILE } from './file-names.ts'
 import { Flusher } from './flusher.ts'
@@ -60,6 +63,8 @@ export interface LogOptions {
   logStartOffset?: number
   highWatermark?: number
   compactedTo?: number
+  /** True for the metadata log, whose snapshots tell whether its oldest segments are missed. */
+  hasSnapshots?: boolean
   /** The value of `producer.id.expiration.ms`. The default is one day. */
   producerIdExpirationMs?: number
   /**
@@ -99,7 +104,7 @@ export class Log {
   readonly topic: string
   readonly partition: number
   /**
-   * True if loading the log revealed missing records: either there was a gap between two segments, or the log ended
+   * True if loading the log revealed missing records: either it has known damage, or it ended
    * before its recovery point.
    */
   readonly wasIncomplete: boolean
@@ -109,7 +114,9 @@ export class Log {
   readonly #roller: Roller
   readonly #truncator: LogTruncator
   readonly #retention: Retention
+  readonly #examiner: Examiner
   readonly compaction: Compaction
+  readonly repair: Repair
   readonly #onLogStart: (() => Promise<void>) | undefined
   #logStartSaved: Promise<void> | undefined
   #hasTopicConfig: boolean
@@ -135,6 +142,8 @@ export class Log {
       recoveryPoint: options.recoveryPoint ?? 0,
       logStartOffset: options.logStartOffset ?? 0,
       compactedTo: options.compactedTo ?? 0,
+      highWatermark: options.highWatermark ?? 0,
+      hasSnapshots: options.hasSnapshots ?? false,
       producerIdExpirationMs: options.producerIdExpirationMs ?? 86_400_000,
     })
   }
@@ -157,12 +166,22 @@ export class Log {
     if (options.compactedTo !== undefined)
       this.#state.compactedTo = Math.min(options.compactedTo, loaded.segments.active.baseOffset)
     if (loaded.hasTopicId) this.#state.topicIdFile.read(logger)
-    this.#reader = new LogReader(this.#state)
     this.#flusher = new Flusher(this.#state, loaded.recoveryPoint, loaded.isNew || loaded.endOffset === 0)
     this.#roller = new Roller(this.#state, this.#flusher, () => options.beforeRoll?.(this))
+    this.#examiner = new Examiner(this.#state, this.#roller)
+    this.#reader = new LogReader(this.#state, this.#examiner)
     this.#truncator = new LogTruncator(this.#state, this.#roller, this.#flusher, () => options.onTruncation?.(this))
     this.#retention = new Retention(this.#state, this.#roller, this.#truncator)
-    this.compaction = new Compaction(this.#state, this.#truncator, this.#flusher)
+    this.compaction = new Compaction(this.#state, this.#truncator, this.#flusher, this.#examiner)
+    this.repair = new Repair({
+      log: this.#state,
+      roller: this.#roller,
+      flusher: this.#flusher,
+      truncator: this.#truncator,
+      examiner: this.#examiner,
+      compaction: this.compaction,
+      onUncompacted: () => options.onTruncation?.(this),
+    })
     if (options.topicId !== ZERO_UUID) this.assignTopicId(options.topicId)
     this.#flusher.recovered(loaded.recovered)
     this.#saveGaps()
@@ -200,30 +219,18 @@ export class Log {
     return this.#hasTopicConfig
   }
 
-  /**
-   * The gaps between segments where records may have been lost, for example because a segment file was removed. Such
-   * gaps are detected only when the log is loaded.
-   */
+  get damage(): LogDamage {
+    return this.#state.damage
+  }
+
+  /** The offsets of the known damage. */
   get holes(): readonly SegmentGap[] {
-    return this.#state.gaps.holes
+    return this.damage.ranges.map(({ start, end }) => ({ from: start, to: end }))
   }
 
-  /**
-   * The offset at which the log's first hole begins, or undefined if there is none. A hole is a range of records that
-   * were lost because a segment file was removed or cut short. Gaps left by compaction are not holes.
-   */
+  /** The first offset that is known to be damaged or lost, if there is one. */
   get holeOffset(): number | undefined {
-    return this.#state.gaps.holeOffset
-  }
-
-  /**
-   * Gives up on records that are missing between segments. From now on, and across restarts, the holes are treated like
-   * gaps left by compaction. Only a leader calls this: a follower can fetch the records again.
-   */
-  acceptHoles(): void {
-    if (this.holeOffset === undefined) return
-    this.#state.gaps.acceptHoles()
-    this.#saveGaps()
+    return this.damage.ranges[0]?.start
   }
 
   #saveGaps(): void {
@@ -413,9 +420,26 @@ export class Log {
       // the batches end. If this replica becomes leader, it must know that a follower behind that offset may have
       // missed the tombstones (ADR 14).
       if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
+      this.#listFirstGap(batches)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
     })
+  }
+
+  /** Lists the first gap in the active segment. Before the last batch, a start takes an unlisted one for damage. */
+  #listFirstGap(batches: readonly BatchView[]): void {
+    const { gaps, segments, logEndOffset } = this.#state
+    const { baseOffset } = segments.active
+    let from = Math.max(logEndOffset, baseOffset)
+    for (const batch of batches) {
+      if (batch.baseOffset > from) {
+        if (gaps.hasFrom(baseOffset)) return
+        gaps.allow({ from, to: batch.baseOffset })
+        gaps.saveNow()
+        return
+      }
+      from = batch.nextOffset
+    }
   }
 
   /**
@@ -506,7 +530,7 @@ export class Log {
    * Reads stored batches, starting with the batch that contains `offset`, or with the next batch if none contains it.
    * Recent batches are read from memory and returned directly. A read from disk returns a promise.
    *
-   * @throws ProtocolError OFFSET_OUT_OF_RANGE if `offset` is outside the log
+   * @throws ProtocolError OFFSET_OUT_OF_RANGE if `offset` is outside the log, or CORRUPT_MESSAGE if it is damaged
    */
   read(options: ReadOptions): FetchSlice | Promise<FetchSlice> {
     return this.readToSend(options, undefined) as FetchSlice | Promise<FetchSlice>
@@ -584,7 +608,10 @@ export class Log {
    */
   truncateTo(offset: number, keepAs?: SetAsideReason): boolean {
     this.#state.ensureOnline()
-    return this.#state.guard(() => this.#truncator.truncateTo(offset, keepAs))
+    return this.#state.guard(() => {
+      this.#examiner.beforeCut(offset)
+      return this.#truncator.truncateTo(offset, keepAs)
+    })
   }
 
   /** Removes all records, and sets them aside if `keepAs` is given. The next appended record gets `offset`. */
@@ -653,6 +680,7 @@ export class Log {
     state.epochs.movedTo(path.join(dir, LEADER_EPOCH_FILE))
     state.producers.snapshots.movedTo(dir)
     state.gaps.movedTo(dir)
+    state.damage.movedTo(dir)
     state.topicIdFile.movedTo(dir)
     this.#flusher.renamed()
   }
@@ -700,7 +728,7 @@ export class Log {
     if (producers.snapshots.latest() !== newest) this.#flusher.namesChanged()
     // Make sure that a compacted log has its segment-gap-checkpoint file, which lists the gaps that compaction left
     // between segments. Without that file, the broker could not tell lost records from compacted ones after a restart.
-    if ((this.compactedTo ?? 0) > 0) this.#state.gaps.ensureFile()
+    if ((this.compactedTo ?? 0) > 0 && this.holeOffset === undefined) this.#state.gaps.ensureFile()
   }
 
   /** Closes the log without writing anything, as a crash would. */

@@ -1,4 +1,5 @@
 import { ageMs } from '../base/time.ts'
+import { newestTimestampMs } from './damage/segment-age.ts'
 import { isFutureDir } from './file-names.ts'
 import type { LogState } from './log-state.ts'
 import type { LogTruncator } from './log-truncator.ts'
@@ -65,7 +66,11 @@ export class Retention {
     const { environment, config } = this.#log
     const limit = config['retention.ms']
     if (limit < 0) return 0
-    const bytes = this.#remove(maxSegments, (segment) => ageMs(environment.clock, segment.largestTimestampMs) > limit)
+    const isExpired = (timestampMs: number) => ageMs(environment.clock, timestampMs) > limit
+    const bytes = this.#remove(
+      maxSegments,
+      (segment) => isExpired(segment.largestTimestampMs) && isExpired(newestTimestampMs(this.#log, segment)),
+    )
     this.#warnOfFutureTimestamp()
     return bytes
   }
@@ -87,11 +92,7 @@ export class Retention {
   }
 
   #remove(maxSegments: number, isOld: IsOld): number {
-    const { segments, highWatermark, logEndOffset, gaps } = this.#log
-    // If a segment file was removed or cut short, the log has a hole that begins at `holeOffset`. Another replica may
-    // still have the missing records, and they may not have expired yet. So retention must not move the log start
-    // offset past the hole.
-    const limit = Math.min(highWatermark, gaps.holeOffset ?? highWatermark)
+    const { segments, highWatermark: limit, logEndOffset } = this.#log
     const { all } = segments
     let count = 0
     for (const [index, segment] of all.entries()) {

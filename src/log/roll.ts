@@ -118,10 +118,13 @@ export class Roller {
     producers.advanceTo(baseOffset)
     if (producers.producers.size <= MAX_PRODUCERS_AT_ONCE) producers.takeSnapshot()
     else void this.#snapshotInSlices()
-    this.addSegment(baseOffset)
     // If the new segment starts past the log end, mark the skipped offsets as a legal gap. The records at those offsets
     // were not lost: compaction on the leader has removed them.
-    if (baseOffset > logEndOffset) gaps.allow({ from: logEndOffset, to: baseOffset })
+    if (baseOffset > logEndOffset) {
+      gaps.allow({ from: logEndOffset, to: baseOffset })
+      gaps.saveNow()
+    }
+    this.addSegment(baseOffset)
     this.#flusher.flush(baseOffset).catch(() => {
       // The error can be ignored here: the failed flush has taken the log offline, and later calls report that.
     })

@@ -15,7 +15,8 @@ export class SegmentGaps {
   readonly #disk: Disk
   #path: string
   #legal: readonly SegmentGap[] = []
-  #holes: readonly SegmentGap[] = []
+  /** Gaps below this offset are legal although they are not listed. It is set only while the log is loaded. */
+  trustedTo = 0
   #isUnsaved = false
   #hasFile = false
   /**
@@ -33,33 +34,27 @@ export class SegmentGaps {
     this.#path = fileIn(dir, SEGMENT_GAP_FILE)
   }
 
-  /**
-   * Reads `segment-gap-checkpoint`, which lists the harmless offset gaps left by compaction. The file must exist. If it
-   * is damaged, it is ignored. At worst, a follower then mistakes the gaps for lost records and fetches that part of
-   * the log again.
-   */
-  load(): void {
+  /** Reads the existing `segment-gap-checkpoint`. Returns false if it is damaged, and then lists no gaps. */
+  load(): boolean {
     this.#hasFile = true
     try {
       this.#legal = decodeSegmentGaps(this.#disk.readFile(this.#path).toString())
+      return true
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
+      return false
     }
   }
 
-  /** The offset ranges in which this log has lost records, in ascending order. They are detected at startup. */
-  get holes(): readonly SegmentGap[] {
-    return this.#holes
+  /** Returns whether a gap is legal, rather than a hole. A gap behind invalid bytes must be listed. */
+  explains(gap: SegmentGap, hasInvalidBytes: boolean): boolean {
+    if (!hasInvalidBytes && gap.to <= this.trustedTo) this.allow(gap)
+    return this.#legal.some((legal) => covers(legal, gap))
   }
 
-  /** Offset at which the first range of lost records begins; undefined if no records are lost. */
-  get holeOffset(): number | undefined {
-    return this.#holes[0]?.from
-  }
-
-  /** Records an offset gap between two segments that was found while the log was being loaded. */
-  found(gap: SegmentGap): void {
-    if (!this.#legal.some((legal) => covers(legal, gap))) this.#holes = [...this.#holes, gap]
+  /** Returns whether a listed gap begins at or above `offset`. */
+  hasFrom(offset: number): boolean {
+    return this.#legal.some(({ from }) => from >= offset)
   }
 
   /**
@@ -73,32 +68,20 @@ export class SegmentGaps {
   }
 
   /**
-   * Accepts that the missing records are lost. From now on, their offset ranges are treated like gaps left by
-   * compaction.
-   */
-  acceptHoles(): void {
-    for (const hole of this.#holes) this.allow(hole)
-    this.#holes = []
-  }
-
-  /**
-   * Called when the log start offset advances. Stops tracking the ranges of lost records that now lie before the start
-   * of the log.
-   */
-  truncateStart(startOffset: number): void {
-    this.#holes = this.#holes.filter(({ to }) => to > startOffset)
-  }
-
-  /**
    * After a truncation, forgets the offset gaps above the new log end. Gaps caused by compaction are also listed in the
    * file `segment-gap-checkpoint`, which is rewritten at once. New records will reuse the truncated offsets. If those
    * records were later lost, a stale entry in the file would make the loss look like compaction.
    */
   truncateEnd(endOffset: number): void {
     const isKept = ({ to }: SegmentGap) => to <= endOffset
-    this.#holes = this.#holes.filter(isKept)
     if (this.#legal.every(isKept)) return
     this.#legal = this.#legal.filter(isKept)
+    this.saveNow()
+  }
+
+  /** Writes and syncs the list at once, superseding any asynchronous write in progress. */
+  saveNow(): void {
+    this.#hasFile = true
     this.#writes++
     this.#disk.replaceFile(this.#path, encodeSegmentGaps(this.#legal), { sync: true })
   }
@@ -114,14 +97,16 @@ export class SegmentGaps {
 
   /**
    * Saves the list of offset gaps that compaction has left between segments. Gaps that no longer lie between two
-   * segments are left out. Does nothing if the list has not changed.
+   * segments or in the active one are left out. Does nothing if the list has not changed.
    * @returns true if the file was replaced, in which case the caller must sync the directory
    */
   async save(segments: Segments): Promise<boolean> {
     if (!this.#isUnsaved) return false
     this.#isUnsaved = false
     this.#hasFile = true
-    this.#legal = this.#legal.filter(({ from, to }) => (segments.holding(to)?.baseOffset ?? -1) > from)
+    this.#legal = this.#legal.filter(
+      ({ from, to }) => from >= segments.active.baseOffset || (segments.holding(to)?.baseOffset ?? -1) > from,
+    )
     const write = ++this.#writes
     await replaceFileAsync(
       this.#disk,

@@ -1,7 +1,8 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { FileRange } from '../base/chunks.ts'
-import { type Disk, isDiskFull } from '../base/disk.ts'
+import { type Disk, type DiskFile, isDiskFull } from '../base/disk.ts'
 import type { SlabPool } from '../base/slabs.ts'
+import type { Stretch } from './damage/scan-segment.ts'
 import {
   DELETED_SUFFIX,
   LOG_SUFFIX,
@@ -22,10 +23,11 @@ import {
   type ReadStep,
   runAsync,
   runLending,
-  runPreferringCache,
   runSync,
 } from './read/disk-reader.ts'
+import { locate } from './read/locate.ts'
 import type { ReadAhead } from './read/read-ahead.ts'
+import { ReadMarks } from './read/read-marks.ts'
 
 /**
  * The largest allowed difference between an offset and its segment's base offset. Index entries store that difference
@@ -46,12 +48,6 @@ export interface SegmentOptions {
   suffix?: string
 }
 
-/**
- * The maximum number of read marks that a segment keeps. A read mark holds the offset and file position at which a
- * recent read ended, so that a sequential reader can continue from there.
- */
-const MAX_READ_MARKS = 16
-
 /** The number of bytes that are copied at a time when a truncation replaces a segment file with a shorter copy. */
 const COPY_BYTES = 1024 * 1024
 
@@ -59,7 +55,7 @@ const COPY_BYTES = 1024 * 1024
  * Represents one segment of a log, which consists of a data file and its indexes. This class tracks sizes and
  * positions, and adds index entries. `Log` decides what may be appended, when to write and when to roll. Invariants:
  * `writtenBytes` never exceeds `sizeBytes`, all bytes below `writtenBytes` are in the file, and the segment holds only
- * complete batches.
+ * complete batches, except for its `damage`.
  */
 export class Segment {
   readonly baseOffset: number
@@ -88,7 +84,11 @@ export class Segment {
   #max: TimestampOffset | undefined
   #firstTimestamp: number | undefined
   #bytesSinceIndexEntry = 0
-  readonly #readMarks = new Map<number, number>()
+  readonly readMarks = new ReadMarks()
+  /** The known damage, in the order of the file. A hole before the next segment is a last stretch without bytes. */
+  damage: readonly Stretch[] = []
+  /** True if the segment has leader epochs that the log's cache cannot hold, because they do not ascend. */
+  hasUnlistedEpochs = false
   /**
    * Counts how often the segment has been truncated. If the count changes during a read, that read must be repeated.
    */
@@ -246,7 +246,7 @@ export class Segment {
     this.#max = { timestamp: -1, offset: this.baseOffset }
     this.#firstTimestamp = undefined
     this.#bytesSinceIndexEntry = 0
-    this.#readMarks.clear()
+    this.readMarks.clear()
   }
 
   recoverBatch(batch: BatchView, position: number, indexIntervalBytes: number): void {
@@ -260,6 +260,7 @@ export class Segment {
    */
   endRecovery(position: number): number {
     const cut = this.sizeBytes - position
+    if (cut > 0) this.damage = this.damage.filter(({ from }) => from < position)
     if (cut > 0) this.#files.use(this.path, (file) => file.truncate(position))
     this.sizeBytes = position
     this.writtenBytes = position
@@ -320,7 +321,7 @@ export class Segment {
    */
   firstTimestamp(): number {
     if (this.#firstTimestamp === undefined && this.writtenBytes > 0) {
-      this.#firstTimestamp = this.readSync(findBatch(0, this.writtenBytes, () => true))?.batch.maxTimestamp ?? -1
+      this.#firstTimestamp = this.firstBatch()?.maxTimestamp ?? -1
     }
     return this.#firstTimestamp ?? -1
   }
@@ -342,12 +343,9 @@ export class Segment {
     return this.#files.useAsync(this.path, (file) => runLending(file, reading, slabs, take))
   }
 
-  /**
-   * Runs a search that reads batch headers. Headers that are in the page cache are read without the thread pool (see
-   * `runPreferringCache`).
-   */
-  readHeaders<T>(reading: Reading<T>, slabs: SlabPool): Promise<T> {
-    return this.#files.useAsync(this.path, (file) => runPreferringCache(file, reading, slabs))
+  /** Runs `read` on the segment file if these bytes are in the page cache. Returns undefined otherwise. */
+  readIfCached<T>(position: number, length: number, read: (file: DiskFile) => T): T | undefined {
+    return this.#files.use(this.path, (file) => (file.underlying.isCached?.(position, length) ? read(file) : undefined))
   }
 
   /**
@@ -381,37 +379,39 @@ export class Segment {
     return this.#files.useAsync(this.path, (file) => file.readAsync(position, into))
   }
 
-  /** Finds the first batch that ends at or above `offset`. */
-  *locate(offset: number): Reading<LocatedBatch | undefined> {
-    const indexed = this.offsetIndex.lookup(offset)
-    const from = this.#readMarks.get(offset) ?? indexed.position
-    let isSound = from === 0 || from !== indexed.position
-    const located = yield* findBatch(from, this.writtenBytes, (batch) => {
-      isSound ||= batch.baseOffset >= this.baseOffset && batch.baseOffset <= indexed.offset
-      return !isSound || batch.lastOffset >= offset
-    })
-    // If the index pointed to the wrong place, search the whole segment. A damaged index can go unnoticed until now,
-    // because the indexes of closed segments are not checked at startup.
-    return isSound ? located : yield* findBatch(0, this.writtenBytes, (batch) => batch.lastOffset >= offset)
+  /** Finds the first batch that ends at or above `offset`. Throws SuspectedDamage if unknown damage is in the way. */
+  locate(offset: number): Reading<LocatedBatch | undefined> {
+    return locate(this, offset)
   }
 
-  /**
-   * Caches the file position of `offset`, where a read has just ended. A sequential reader will ask for this offset
-   * next.
-   */
-  markRead(offset: number, position: number): void {
-    this.#readMarks.delete(offset)
-    this.#readMarks.set(offset, position)
-    if (this.#readMarks.size > MAX_READ_MARKS) {
-      for (const oldest of this.#readMarks.keys()) {
-        this.#readMarks.delete(oldest)
-        break
-      }
+  /** Like `findBatch` from `position` to the end of the file, but continues behind known damage. */
+  *find(position: number, matches: (batch: BatchView, position: number) => boolean): Reading<LocatedBatch | undefined> {
+    const { writtenBytes } = this
+    for (let at = this.intactFrom(Math.max(0, position)); at < writtenBytes; ) {
+      const end = this.intactEnd(at)
+      const found = yield* findBatch(at, end, matches)
+      if (found !== undefined) return found
+      at = this.intactFrom(end)
     }
+    return undefined
   }
 
-  readMark(offset: number): number | undefined {
-    return this.#readMarks.get(offset)
+  firstBatch(): BatchView | undefined {
+    return this.writtenBytes === 0 ? undefined : this.readSync(this.find(0, () => true))?.batch
+  }
+
+  /** Returns the first position from `position` on that is not in known damage. */
+  intactFrom(position: number): number {
+    return this.damage.find(({ from, to }) => from <= position && position < to)?.to ?? position
+  }
+
+  /** Returns where the next known damage after `position` begins, or else where the file ends. */
+  intactEnd(position: number): number {
+    return this.damage.find(({ from, to }) => from < to && to > position)?.from ?? this.writtenBytes
+  }
+
+  get hasDamagedOffsets(): boolean {
+    return this.damage.some(({ start, end }) => start < end)
   }
 
   /**
@@ -422,14 +422,14 @@ export class Segment {
     if (this.writtenBytes === 0) return true
     const last = this.offsetIndex.last()
     if (this.offsetIndex.count > 0) {
-      const located = this.readSync(findBatch(last.position, this.writtenBytes, () => true))
+      const located = this.readSync(this.find(last.position, () => true))
       if (located?.batch.lastOffset !== last.offset) return false
     }
     // Check that the file ends with a complete batch. Otherwise new records would be appended after garbage, where no
     // reader could find them.
     let end = last.position
     this.readSync(
-      findBatch(last.position, this.writtenBytes, (batch, position) => {
+      this.find(last.position, (batch, position) => {
         end = position + batch.sizeInBytes
         return false
       }),
@@ -448,7 +448,7 @@ export class Segment {
     if (this.writtenBytes === 0) return this.baseOffset
     let end = this.baseOffset
     this.readSync(
-      findBatch(this.offsetIndex.last().position, this.writtenBytes, (batch) => {
+      this.find(this.offsetIndex.last().position, (batch) => {
         end = batch.nextOffset
         return false
       }),
@@ -466,31 +466,36 @@ export class Segment {
       end = batch.nextOffset
       return false
     }
-    if (indexed.position >= 0) yield* findBatch(indexed.position, this.writtenBytes, visit)
+    if (indexed.position >= 0) yield* this.find(indexed.position, visit)
     if (isSound) return end
     // The last entry of the offset index is wrong, so read all batch headers of the segment.
     end = this.baseOffset
-    yield* findBatch(0, this.writtenBytes, visit)
+    yield* this.find(0, visit)
     return end
   }
 
   /** Returns the file position at which `truncateTo` cuts. */
   cutPosition(offset: number): number {
-    return this.readSync(this.locate(offset))?.position ?? this.#endOfBatches()
+    return this.readSync(this.locate(offset))?.position ?? this.sizeBytes
   }
 
   /**
-   * Removes the batch that holds `offset` and everything after it, and reopens the segment for appends. The caller must
+   * Removes the batch that holds `wanted` and everything after it, and reopens the segment for appends. The caller must
    * first write any pending appends to the file. The truncation is synced to disk. Otherwise the removed records could
    * reappear after a power failure, and a newer checkpoint of the high watermark could make them look committed.
    */
-  truncateTo(offset: number, nowMs: number): void {
-    const position = this.cutPosition(offset)
+  truncateTo(wanted: number, nowMs: number): void {
+    const located = this.cutPosition(wanted)
+    // A log never ends in damage. Replication fetches those offsets again.
+    const last = this.damage.find(({ to }) => to === located)
+    const position = last?.from ?? located
+    const offset = Math.min(wanted, last?.start ?? wanted)
+    this.damage = this.damage.filter(({ from }) => from < position)
     this.truncations++
     this.offsetIndex.truncateTo(offset)
     this.timeIndex.truncateTo(offset)
     this.txnIndex.truncateTo(offset)
-    this.#readMarks.clear()
+    this.readMarks.clear()
     this.#bytesSinceIndexEntry = 0
     if (position < this.sizeBytes) {
       this.#truncateFile(position)
@@ -559,22 +564,6 @@ export class Segment {
   }
 
   /**
-   * Returns the file position after the last complete batch. This can differ from the file size if the file was damaged
-   * after the segment was closed.
-   */
-  #endOfBatches(): number {
-    if (this.indexesFit) return this.sizeBytes
-    let end = 0
-    this.readSync(
-      findBatch(0, this.writtenBytes, (batch, position) => {
-        end = position + batch.sizeInBytes
-        return false
-      }),
-    )
-    return end
-  }
-
-  /**
    * Finds the segment's largest timestamp by checking the last entry of the time index and the batches that follow that
    * entry.
    */
@@ -582,7 +571,7 @@ export class Segment {
     let max = this.timeIndex.last()
     const from = this.offsetIndex.lookup(max.offset).position
     this.readSync(
-      findBatch(from, this.writtenBytes, (batch) => {
+      this.find(from, (batch) => {
         if (batch.maxTimestamp > max.timestamp) max = { timestamp: batch.maxTimestamp, offset: batch.lastOffset }
         return false
       }),

@@ -81,12 +81,12 @@ export class Segments {
     this.#segments.splice(first, segments.length)
   }
 
-  /** Replaces several adjacent segments with one segment. */
-  replace(old: readonly Segment[], segment: Segment): void {
+  /** Replaces several adjacent segments with others. */
+  replace(old: readonly Segment[], ...segments: Segment[]): void {
     const first = this.#segments.indexOf(old[0]!)
     assert(first >= 0, 'the replaced segments are not in the log')
     this.#withAborts = undefined
-    this.#segments.splice(first, old.length, segment)
+    this.#segments.splice(first, old.length, ...segments)
   }
 
   #after(offset: number): number {

@@ -78,8 +78,10 @@ export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLog
   if (refusal !== undefined) throw refusal.error
 }
 
+type FindOptions = Pick<StoredLogsOptions, 'environment' | 'optionsOf' | 'onMissing' | 'onDeleted'>
+
 /** Finds the partition logs in a log directory. Returns, for each log, the options needed to open it. */
-function findLogs(dir: LogDir, options: StoredLogsOptions): LogOptions[] {
+export function findLogs(dir: LogDir, options: FindOptions): LogOptions[] {
   const { environment, optionsOf, onDeleted } = options
   environment.setAside.load(dir.path)
   const recoveryPoints = dir.readCheckpoint('recoveryPoint')
@@ -117,7 +119,7 @@ function findMissing(
   dir: LogDir,
   recoveryPoints: ReadonlyMap<string, number>,
   found: readonly LogOptions[],
-  { environment, onMissing }: StoredLogsOptions,
+  { environment, onMissing }: FindOptions,
 ): void {
   // Without the recovery points, a log that is missing or cut short would go unnoticed.
   if (!dir.wasIntact('recoveryPoint')) onMissing()

@@ -12,17 +12,16 @@ const VOTER_TIMEOUT_MS = 1500
 /** Collects what the parts of a node know about damage, for metrics and findings. */
 export function damageOf(
   nodeId: number,
-  { logs, quorum, controller }: Pick<NodeComponents, 'logs' | 'quorum' | 'broker' | 'controller'>,
+  { logs, quorum, broker, controller }: Pick<NodeComponents, 'logs' | 'quorum' | 'broker' | 'controller'>,
 ): DamageEvidence {
   return {
     nodeId,
     logs: [...logs.all()]
-      .filter(({ holes }) => holes.length > 0)
-      .map(({ topic, partition, dir, holes }) => {
-        const ranges = holes.map(({ from, to }) => ({ start: from, end: to, file: dir, reason: 'records are missing' }))
-        return { topic, partition, found: ranges.length, ranges }
+      .filter(({ damage }) => damage.found > 0)
+      .map(({ topic, partition, damage: { found, ranges } }) => {
+        return { topic, partition, found, ranges: ranges.filter(({ mayBeCompacted }) => !mayBeCompacted) }
       }),
-    refusals: [],
+    refusals: broker?.replicas.fetchers?.refusals ?? [],
     setAside: logs.environment.setAside.list().filter(({ isLoss }) => isLoss),
     metadata: quorum.damage,
     abstention: quorum.mayHaveForgotten,

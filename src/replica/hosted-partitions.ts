@@ -23,8 +23,7 @@ export class HostedPartitions {
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
-  /** The replicas whose logs lack a range of records. These losses were detected at start-up. */
-  readonly #withHole = new Set<Partition>()
+  readonly #damaged: (partition: Partition) => void
   /**
    * The replicas whose log could not be created because a file or directory of the same name exists. The keys consist
    * of topic id and partition index. Creating the log is retried after each change of the metadata.
@@ -41,7 +40,10 @@ export class HostedPartitions {
     context: PartitionContext
     topicConfig: (image: MetadataImage, topic: string) => TopicConfig
     changed: (partition: Partition) => void
+    /** Called when a replica is opened with damage, and whenever more is found. */
+    damaged: (partition: Partition) => void
   }) {
+    this.#damaged = options.damaged
     this.#logs = options.logs
     this.#absent = new AbsentReplicas(options)
     this.#context = options.context
@@ -69,22 +71,6 @@ export class HostedPartitions {
 
   close(): void {
     this.#absent.close()
-  }
-
-  /**
-   * Repairs logs that have a hole (a range of lost records). Once the partition has a leader and the affected follower
-   * is out of the ISR, the follower truncates its log at the hole to fetch the records again. If the hole is in the
-   * leader's log, there is nowhere to fetch from, so the leader accepts the loss.
-   * @param image a metadata image that already includes this broker's current registration
-   * @returns the replicas whose logs were truncated
-   */
-  removeHoles(image: MetadataImage): Partition[] {
-    return [...this.#withHole].filter((partition) => {
-      const known = image.topics.byId.get(partition.topicId)?.partitions.get(partition.index)
-      const isRemoved = known !== undefined && partition.removeHole(known)
-      if (partition.log.holeOffset === undefined || known === undefined) this.#withHole.delete(partition)
-      return isRemoved
-    })
   }
 
   /** Applies metadata changes. Returns the replicas that have a new leader epoch or were deleted. */
@@ -156,7 +142,8 @@ export class HostedPartitions {
     }
     const log = this.#logs.getOrCreate(topic, index, topicId, config, assignedDirectoryOf(registration, brokerId))
     const partition = new Partition(log, config, this.#context)
-    if (log.holeOffset !== undefined) this.#withHole.add(partition)
+    log.damage.onFound = () => this.#damaged(partition)
+    if (partition.awaitsRepair) this.#damaged(partition)
     this.#absent.delete(topic, index)
     const siblings = this.#byTopic.get(topic)
     if (siblings === undefined) this.#byTopic.set(topic, new Map([[index, partition]]))

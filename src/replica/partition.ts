@@ -86,6 +86,8 @@ export class Partition {
   loadedEnd: Offset
   /** True if the leader was elected uncleanly, and may lack committed records that this replica has (ADR 25). */
   mayExceedLeader = false
+  /** True while a replica that was opened with damage has not tried to repair it. It does not fetch until then. */
+  awaitsRepair: boolean
   #log: Log
   /**
    * The id of the log directory that the metadata names for this replica. It is undefined if the partition is not
@@ -122,6 +124,7 @@ export class Partition {
     this.config = config
     this.#writtenEnd = log.logEndOffset
     this.loadedEnd = log.logEndOffset
+    this.awaitsRepair = log.holeOffset !== undefined
     this.#context = context
     this.#guardPurges()
   }
@@ -148,6 +151,7 @@ export class Partition {
       `${log.dir} ends at ${log.logEndOffset}, ${this.#log.dir} at ${this.#log.logEndOffset}`,
     )
     log.config = this.config
+    log.damage.onFound = this.#log.damage.onFound
     this.#log = log
     this.#guardPurges()
   }
@@ -280,26 +284,6 @@ export class Partition {
   #becomeFollower(): void {
     this.#state = 'follower'
     this.#leaderState = undefined
-  }
-
-  /**
-   * Repairs a hole in the middle of a follower's log, such as a missing segment file. The follower truncates at the
-   * hole, and then fetches the records again. Returns whether the log was truncated.
-   * The metadata passed in must be newer than this broker's registration. Older metadata may wrongly list the broker as
-   * leader or in the ISR.
-   */
-  removeHole({ leader, isr }: PartitionImage): boolean {
-    const { holeOffset } = this.log
-    // If records are missing from the middle of the log, a leader cannot fetch them from another replica. It must
-    // accept the loss.
-    if (this.isLeader && leader === this.#context.brokerId) this.log.acceptHoles()
-    if (holeOffset === undefined || this.#state !== 'follower') return false
-    // A follower repairs a hole in its log by truncating the log at the hole and fetching the rest again. So there must
-    // be a leader to fetch from. The follower must also be out of the ISR, so that it cannot be elected with a
-    // truncated log.
-    if (leader === NO_LEADER || isr.includes(this.#context.brokerId)) return false
-    this.truncateTo(holeOffset as Offset)
-    return true
   }
 
   /**

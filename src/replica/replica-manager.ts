@@ -19,6 +19,8 @@ import { alterReplicaLogDir } from './move/alter-log-dir.ts'
 import { type DirectoryReports, ReplicaMoves } from './move/replica-moves.ts'
 import type { Partition } from './partition.ts'
 import type { ReplicationPorts, TransactionPartitions } from './ports.ts'
+import { PeerReader } from './repair/peer-reader.ts'
+import { Repairs } from './repair/repairs.ts'
 import { countReplicas, type ReplicaCounts } from './replica-metrics.ts'
 import { ReplicationTraffic } from './replication-traffic.ts'
 import { append } from './serve/append.ts'
@@ -125,11 +127,11 @@ export class ReplicaManager {
   readonly traffic: ReplicationTraffic
   readonly fetchers: FetcherManager | undefined
   readonly moves: ReplicaMoves
+  readonly repairs: Repairs
   readonly onAppend: AppendListener | undefined
   readonly #logs: LogManager
   readonly #brokerId: number
-  /** Returns this broker's current epoch, or undefined if replication is not set up. */
-  readonly #ownEpoch: () => number | undefined
+  readonly #peers: PeerReader | undefined
   readonly #hosted: HostedPartitions
   #image: MetadataImage = EMPTY_IMAGE
   #isLeaving = false
@@ -138,7 +140,6 @@ export class ReplicaManager {
     const { brokerId, config, system } = options
     const { clock, timers } = system
     this.#brokerId = brokerId
-    this.#ownEpoch = () => options.replication?.brokerEpoch()
     this.config = config
     this.onAppend = options.onAppend
     this.clock = clock
@@ -171,6 +172,7 @@ export class ReplicaManager {
       timers,
       topicConfig: options.topicConfig,
       changed: (partition) => this.changed(partition),
+      damaged: (partition) => this.repairs.add(partition),
       context: {
         brokerId,
         maxLagMs: config['replica.lag.time.max.ms'],
@@ -191,8 +193,18 @@ export class ReplicaManager {
       advanced: (partition) => this.deletions.check(partition),
       reports: () => (this.#tracksDirectories ? options.directoryReports?.() : undefined),
     })
-    if (options.replication === undefined) return
     const { replication: ports, logger } = options
+    this.#peers = ports && new PeerReader({ brokerId, ports, timers, image: () => this.#image })
+    this.repairs = new Repairs({
+      peers: this.#peers,
+      timers,
+      logger,
+      isRegistered: () =>
+        ports === undefined || this.#image.cluster.brokers.get(brokerId)?.epoch === ports.brokerEpoch(),
+      handOver: (partition, successors) => this.isr?.handOver(partition, successors),
+      attempted: (partition) => this.#afterRepair(partition),
+    })
+    if (ports === undefined) return
     this.isr = new IsrUpdates({
       brokerId,
       ports,
@@ -210,6 +222,7 @@ export class ReplicaManager {
       timers,
       writer: this.writer,
       traffic: this.traffic,
+      peers: this.#peers!,
       logger,
       metadataVersion: () => this.#image.features.metadataVersion,
       changed: (partition) => this.changed(partition),
@@ -231,12 +244,20 @@ export class ReplicaManager {
     // Resume any moves between log directories before the code below truncates logs. A paused move would miss the
     // truncation, so the copy in the target directory would keep the removed records.
     this.#resumeMoves(changes)
-    const epoch = image.cluster.brokers.get(this.#brokerId)?.epoch
-    if (epoch !== undefined && epoch === this.#ownEpoch()) restarted.push(...this.#hosted.removeHoles(image))
+    this.repairs.metadataChanged()
     for (const { topic, topicDeleted } of changes.deletes) if (topicDeleted) this.clientTraffic.topics.delete(topic)
     this.fetchers?.restart(restarted)
     if (this.#isLeaving) this.fetchers?.stop(this.#left(changes))
     this.fetchers?.resize(this.#hosted.all())
+  }
+
+  #afterRepair(partition: Partition): void {
+    // A follower whose damage no replica can repair still has to store new records.
+    if (partition.awaitsRepair) {
+      partition.awaitsRepair = false
+      if (!this.#isLeaving) this.fetchers?.restart([partition])
+    }
+    this.changed(partition)
   }
 
   /** Resumes moving replicas between log directories after a restart or a failure. */
@@ -404,6 +425,8 @@ export class ReplicaManager {
   shutdown(): void {
     this.#hosted.close()
     this.fetchers?.close()
+    this.repairs.close()
+    this.#peers?.close()
     this.moves.close()
     this.isr?.close()
     this.writer.flush()

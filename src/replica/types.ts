@@ -101,6 +101,8 @@ interface RecordError {
 
 /** Fields of a Fetch request that apply to all partitions. */
 export interface FetchRequest {
+  /** True if another broker asks for a copy of records that it cannot trust. */
+  isRepair?: boolean
   /** Broker id of a follower; -1 for consumers, -2 for debugging tools. */
   replicaId: number
   /** Broker epoch of a follower (KIP-903); -1 or absent if unknown. */

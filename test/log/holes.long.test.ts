@@ -118,9 +118,9 @@ t.test(
   'if the file that lists the offset gaps left by compaction is missing, the log reports the gaps as data loss but loads all records',
   async (t) => {
     const w = await compactedWithoutList()
-    t.equal(w.open({ clean: true }).holeOffset, 2)
+    t.equal(w.open({ clean: false, compactedTo: 9 }).holeOffset, 2)
+    w.log.repair.acceptCompactedGaps()
     t.same(offsetsOf(w), [0, 1, 3, 4, 6, 7, 8, 9])
-    w.log.acceptHoles()
     t.match(await w.reopenClean(), { holeOffset: undefined, wasIncomplete: false })
   },
 )
@@ -170,14 +170,18 @@ t.test(
   },
 )
 
-t.test('retention does not move the log start past the offsets of a segment file that is missing', async (t) => {
-  const w = await filled()
+t.test('retention passes a missing segment only when the record after it has expired', async (t) => {
+  const w = await filled('abcdefghi')
+  w.append(batchOf(300, { timestamp: NOW_MS + 1000 }))
   await w.log.close()
   w.disk.remove(name(6))
   const log = w.open({ clean: true, highWatermark: 10, config: { ...w.config, 'cleanup.policy': ['delete'] } })
   w.time.advance(log.config['retention.ms'] + 1)
   log.applyRetention()
   t.match(log, { logStartOffset: 3, holeOffset: 6 })
+  w.time.advance(1000)
+  log.applyRetention()
+  t.match(log, { logStartOffset: 10, holeOffset: undefined })
 })
 
 t.test(

@@ -372,7 +372,7 @@ t.test('Log.batches throws on damaged data instead of ending early', async (t) =
   t.throws(() => [...w.log.batches()], { code: 2 })
   w.forgetTail()
   const slice = await w.log.read({ ...all(w.log, 0), maxBytes: 900 })
-  t.equal(slice.bytes, 900, 'a fetch returns the damaged bytes')
+  t.equal(slice.bytes, 300, 'a fetch ends before the damage')
 })
 
 t.test('moving a log to a new path during a read or a flush is not reported as a disk failure', async (t) => {

@@ -44,7 +44,7 @@ t.test('opening a log after a clean shutdown does not check its segments or rebu
   t.equal(log.segments.length, 4)
   t.equal(log.producers.producers.get(1)?.lastSequence, 9)
   t.equal(before.size, w.disk.files().size)
-  t.equal((await log.read({ offset: 4, maxBytes: 300, upTo: 10, minOneBatch: true })).bytes, 300, 'served unchanged')
+  await t.rejects(async () => log.read({ offset: 4, maxBytes: 300, upTo: 10, minOneBatch: true }), { code: 2 })
 })
 
 t.test('a clean close trims the indexes and writes a producer snapshot', async (t) => {
@@ -77,19 +77,13 @@ t.test('a partial last batch is truncated', async (t) => {
   t.equal(w.append(batch()).firstOffset, 10)
 })
 
-t.test('damage above the recovery point truncates the segment and removes all later segments', async (t) => {
+t.test('damage above the recovery point stays in place, with all batches behind it', async (t) => {
   const w = await filled()
   damage(w, SECOND, 400)
   const log = w.reopenUnclean({ recoveryPoint: 0 })
-  t.equal(log.logEndOffset, 4)
-  t.same(
-    log.segments.map(({ baseOffset }) => baseOffset),
-    [0, 3],
-  )
-  t.equal(w.files()[SECOND], 300)
-  t.equal(log.producers.producers.get(1)?.lastSequence, 3)
-  t.notOk(w.files()['00000000000000000006.log'])
-  t.notOk(w.files()['00000000000000000006.snapshot'])
+  t.match(log, { logEndOffset: 10, wasIncomplete: true, holes: [{ from: 4, to: 5 }] })
+  t.equal(w.files()[SECOND], 900)
+  t.equal(log.producers.producers.get(1)?.lastSequence, 9)
 })
 
 t.test(
@@ -115,11 +109,11 @@ t.test('damage below the recovery point is not detected', async (t) => {
 })
 
 t.test(
-  'recovery truncates the log at a batch whose base offset is lower than that of the previous batch, even if the checksum is valid',
+  'recovery reports a batch whose base offset is lower than that of the previous batch, even if the checksum is valid',
   async (t) => {
     const w = await filled()
     w.disk.open(`${DIR}/${SECOND}`).write(300, [Buffer.alloc(8)])
-    t.equal(w.reopenUnclean().logEndOffset, 4)
+    t.same(w.reopenUnclean().holes, [{ from: 4, to: 5 }])
   },
 )
 
@@ -402,7 +396,7 @@ t.test('after a clean shutdown, bytes after the last batch are truncated', async
 })
 
 t.test(
-  'if the file of a closed segment ends in an incomplete batch, a read skips that batch and returns records of the next segment',
+  'if the file of a closed segment ends in an incomplete batch, a read of that batch fails, and the next segment can be read',
   async (t) => {
     for (const left of [20, 250]) {
       const w = await filled()
@@ -411,7 +405,8 @@ t.test(
       const log = w.open({ clean: true })
       const read = (offset: number) => log.read({ offset, maxBytes: 10_000, upTo: 10, minOneBatch: true })
       await read(3)
-      t.match(await read(4), { segmentBaseOffset: 6, bytes: 900 }, `${left} bytes of a batch are left`)
+      await t.rejects(async () => read(4), { code: 2 })
+      t.match(await read(6), { segmentBaseOffset: 6, bytes: 900 }, `${left} bytes of a batch are left`)
     }
   },
 )
@@ -469,13 +464,13 @@ t.test('opening a log reports which records were lost because a segment is damag
   damage(w, SECOND, 400)
   const messages: string[] = []
   w.open({ environment: listening(w, messages) })
-  t.match(messages, [/^truncated a segment/, /^records are lost: removed the segments after a damaged one/])
+  t.match(messages, [/^records are damaged/])
 
   const other = await filled()
   await other.log.close()
   other.disk.remove(`${DIR}/${SECOND}`)
   other.open({ clean: true, environment: listening(other, messages) })
-  t.match(messages.slice(2), [/^a segment is missing/])
+  t.match(messages.slice(1), [/^a segment is missing/, /^records are damaged/])
 })
 
 t.test(

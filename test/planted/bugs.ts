@@ -503,9 +503,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'expired-too-early',
     breaks: 'retention keeps a record for retention.ms',
     simulatorFlags: ['--cleanup'],
-    patches: [
-      { file: 'src/log/retention.ts', find: 'largestTimestampMs) > limit', replace: 'largestTimestampMs) > 5000' },
-    ],
+    patches: [{ file: 'src/log/retention.ts', find: 'timestampMs) > limit', replace: 'timestampMs) > 5000' }],
   },
   {
     name: 'missed-deletions-ignored',
@@ -529,8 +527,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
       // and hide the bug from the simulator. So this patch makes recovery overlook gaps below the recovery point.
       {
         file: 'src/log/loader.ts',
-        find: 'else gaps.found(',
-        replace: 'else if (segment.isRecovered) gaps.found(',
+        find: 'holes.push({',
+        replace: 'void ({',
       },
     ],
   },

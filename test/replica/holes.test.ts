@@ -1,4 +1,5 @@
 import t from 'tap'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from './cluster.ts'
 
 /** Returns a cluster whose partition has one record in each of five segments. */
@@ -33,18 +34,18 @@ t.test('a follower that has lost a segment fetches it again before it joins the 
   }
 })
 
-t.test(
-  'a leader that has lost a segment file reports missing records only at the first restart after the loss, not at the second',
-  async (t) => {
-    const c = await filled()
-    await loseSegment(c, 1, 2)
-    await c.start(1)
-    t.match(c.node(1).partition(), { isLeader: true, log: { wasIncomplete: true, logEndOffset: 5 } })
-    await c.node(1).stop()
-    await c.start(1)
-    t.match(c.node(1).partition().log, { wasIncomplete: false, logEndOffset: 5 })
-  },
-)
+t.test('a leader that has lost a segment file fetches it from a follower', async (t) => {
+  const c = await filled()
+  await loseSegment(c, 1, 2)
+  await c.start(1)
+  t.match(c.node(1).partition(), { isLeader: true, log: { wasIncomplete: true, logEndOffset: 5 } })
+  c.nextErrors.push({ partition: ErrorCode.INVALID_REQUEST })
+  await c.run(ROUNDS_MS)
+  t.same(c.bytes(1), c.bytes(2))
+  await c.node(1).stop()
+  await c.start(1)
+  t.match(c.node(1).partition().log, { wasIncomplete: false, logEndOffset: 5 })
+})
 
 t.test(
   'if a leader restarts with a missing segment and stale metadata, and another broker takes over, the old leader fetches the missing records',

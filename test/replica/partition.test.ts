@@ -15,18 +15,8 @@ class StubLog {
   logStartOffset = 0
   logEndOffset = 0
   highWatermark = 0
-  holeOffset: number | undefined
   epochs: [number, number][] = []
   compaction = {}
-
-  acceptHoles(): void {
-    this.holeOffset = undefined
-  }
-
-  truncateTo(offset: number): void {
-    this.logEndOffset = offset
-    this.holeOffset = undefined
-  }
 
   assignEpoch(epoch: number, startOffset: number): void {
     this.epochs.push([epoch, startOffset])
@@ -86,27 +76,6 @@ function registration(more: Partial<PartitionImage> = {}): PartitionImage {
 }
 
 const ALONE = { replicas: [1], isr: [1] }
-
-t.test(
-  'if a follower outside the ISR has lost a segment file, the follower truncates its log to where the missing records begin',
-  async (t) => {
-    const { log, partition, append } = setUp()
-    append(10)
-    log.holeOffset = 4
-    const change = (more: Partial<PartitionImage>) => {
-      const image = registration(more)
-      partition.apply(image)
-      return partition.removeHole(image)
-    }
-    t.notOk(change({ leader: 2 }), 'it may have to lead')
-    t.notOk(change({ leader: -1, isr: [2, 3], partitionEpoch: 1 }), 'nobody has the missing records')
-    t.ok(change({ leader: 2, isr: [2, 3], partitionEpoch: 2 }))
-    t.equal(log.logEndOffset, 4)
-    log.holeOffset = 2
-    t.notOk(change({ ...ALONE, partitionEpoch: 3 }))
-    t.match(log, { logEndOffset: 4, holeOffset: undefined }, 'a leader keeps its log')
-  },
-)
 
 t.test('a new leader records that its leader epoch starts at the log end offset', async (t) => {
   const { log, partition, append } = setUp()

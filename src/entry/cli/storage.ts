@@ -4,6 +4,7 @@ import { createSystem } from '../../base/system/create-system.ts'
 import { type BrokerConfig, resolveConfig } from '../../node/config/config.ts'
 import { readNodeConfig } from '../../node/config/config-files.ts'
 import { machineNodes } from '../../node/config/machine-nodes.ts'
+import { acceptStorageLoss } from '../../node/storage/accept-storage-loss.ts'
 import { refuseShared } from '../../node/storage/data-dirs.ts'
 import {
   type FirstVoters,
@@ -61,7 +62,10 @@ export const storageCommand: CommandModule = {
       .command('recover', 'rebuild the metadata quorum from this stopped node', recoverOptions, (args) =>
         recover(args as unknown as RepairArguments & { from: string[] }),
       )
-      .demandCommand(1, 'Missing command: storage format, info, random-uuid or recover.'),
+      .command('accept-loss', 'give up damaged records of this stopped node that no replica has', lossOptions, (args) =>
+        acceptLoss(args as unknown as RepairArguments),
+      )
+      .demandCommand(1, 'Missing command: storage format, info, random-uuid, recover or accept-loss.'),
   handler: () => {},
 }
 
@@ -121,6 +125,11 @@ const repairOptions = (yargs: Argv) =>
     .option('processes', PROCESSES)
     .option('execute', { type: 'boolean', default: false, describe: 'carry out the plan; without it, nothing changes' })
 
+const lossOptions = (yargs: Argv) =>
+  repairOptions(yargs)
+    .option('topic', { type: 'string', requiresArg: true, describe: 'only this topic' })
+    .option('partition', { type: 'number', requiresArg: true, implies: 'topic', describe: 'only this partition' })
+
 const recoverOptions = (yargs: Argv) =>
   repairOptions(yargs).option('from', {
     type: 'string',
@@ -138,8 +147,12 @@ function repairConfigOf({ config, dataDir, processes }: RepairArguments): Broker
   )
 }
 
+const print = (line: string): void => void process.stdout.write(`${line}\n`)
+
+const acceptLoss = (options: RepairArguments): Promise<void> =>
+  acceptStorageLoss(createSystem(), { ...options, config: repairConfigOf(options), print })
+
 function recover(options: RepairArguments & { from: string[] }): void {
-  const print = (line: string) => process.stdout.write(`${line}\n`)
   recoverStorage(createSystem(), { ...options, config: repairConfigOf(options), print })
 }
 

@@ -1,8 +1,10 @@
-import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { Steps } from '../../../protocol/steps.ts'
 import { hold, release } from '../../base/slabs.ts'
 import type { Slices } from '../../base/slices.ts'
+import type { Examiner } from '../damage/examiner.ts'
+import { ReadChecks } from '../damage/read-checks.ts'
+import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { LogState } from '../log-state.ts'
 import { headerAt, type Reading } from '../read/disk-reader.ts'
 import type { Segment } from '../segment.ts'
@@ -45,8 +47,10 @@ export class BatchReader {
   readonly #layoutVersion: number
   /** How much longer the cleaner must pause to stay below `log.cleaner.io.max.bytes.per.second`. */
   #owedMs = 0
+  readonly #examiner: Examiner
 
-  constructor(log: LogState, pace: Pace) {
+  constructor(log: LogState, pace: Pace, examiner: Examiner) {
+    this.#examiner = examiner
     this.#log = log
     this.#pace = pace
     this.#layoutVersion = log.layoutVersion
@@ -59,7 +63,7 @@ export class BatchReader {
   }
 
   /**
-   * Reads a segment in chunks, starting at byte `position`, and passes each batch to `visit`.
+   * Reads a segment in chunks, starting at the offset `from`, and passes each batch to `visit`.
    * @param visit a generator that processes one batch. The generator yields to allow a pause, and returns false to stop
    *   reading.
    * @param write saves the batches that survive compaction, and returns the number of bytes written. Called at the end
@@ -68,17 +72,43 @@ export class BatchReader {
    */
   async read(
     segment: Segment,
-    position: number,
+    from: number,
     visit: (batch: BatchView) => Steps<boolean>,
     write: () => number = () => 0,
   ): Promise<boolean> {
-    const end = segment.writtenBytes
+    try {
+      const { baseOffset, writtenBytes } = segment
+      let at = from <= baseOffset ? 0 : ((await segment.readAsync(segment.locate(from)))?.position ?? writtenBytes)
+      this.ensureUnchanged()
+      // Damage that is known here holds no offsets of the log, like the zeros at the end of a preallocated file.
+      for (at = segment.intactFrom(at); at < writtenBytes; ) {
+        const checks = new ReadChecks(this.#log, segment, at, baseOffset)
+        if (!(await this.#readIntact(segment, at, checks, visit, write))) return false
+        at = segment.intactFrom(checks.end)
+      }
+      return true
+    } catch (error) {
+      if (!(error instanceof SuspectedDamage)) throw error
+      this.ensureUnchanged()
+      await this.#examiner.examine(segment)
+      throw error
+    }
+  }
+
+  async #readIntact(
+    segment: Segment,
+    position: number,
+    checks: ReadChecks,
+    visit: (batch: BatchView) => Steps<boolean>,
+    write: () => number,
+  ): Promise<boolean> {
+    const { end } = checks
     for (let at = position; at < end; ) {
       const length = Math.min(READ_BYTES * this.#adjustUrgency(), MAX_READ_BYTES)
       const window = await segment.readLending(readWindow(at, end, length), this.#log.environment.slabs)
       try {
         this.ensureUnchanged()
-        const bytes = await this.#visitAll(window, visit, (found) => damaged(segment, at + found))
+        const bytes = await this.#visitAll(visitBatches(window, at, checks, visit))
         if (bytes === undefined) return false
         at += bytes
         this.#owedMs += (1000 * (bytes + write())) / this.#pace.maxBytesPerSecond
@@ -92,17 +122,8 @@ export class BatchReader {
     return true
   }
 
-  /**
-   * Calls `visit` for each complete batch in `window` and returns their total size. Returns undefined if `visit` asked
-   * to stop.
-   */
-  async #visitAll(
-    window: Buffer,
-    visit: (batch: BatchView) => Steps<boolean>,
-    damagedAt: (position: number) => Error,
-  ): Promise<number | undefined> {
+  async #visitAll(steps: Steps<number | undefined>): Promise<number | undefined> {
     const { slices } = this.#pace
-    const steps = visitBatches(window, visit, damagedAt)
     // The event loop was free while the file was being read, so the cleaner gets a fresh time slice before it must
     // yield again.
     slices.begin()
@@ -143,22 +164,22 @@ function* readWindow(position: number, end: number, length: number): Reading<Buf
   return window
 }
 
+/** Returns the total size of the complete batches in `window`, or undefined if `visit` asked to stop. */
 function* visitBatches(
   window: Buffer,
+  position: number,
+  checks: ReadChecks,
   visit: (batch: BatchView) => Steps<boolean>,
-  damagedAt: (position: number) => Error,
 ): Steps<number | undefined> {
   let at = 0
   for (let batch = headerAt(window, 0); batch !== undefined && batch.end <= window.length; ) {
-    if (!batch.verifyCrc()) throw damagedAt(at)
+    checks.header(batch, position + at)
+    checks.content(batch, position + at)
     if (!(yield* visit(batch))) return undefined
     yield batch.sizeInBytes
     at = batch.end
     batch = headerAt(window, at)
   }
-  if (at === 0) throw damagedAt(0)
+  if (at === 0) throw checks.suspect(position)
   return at
 }
-
-const damaged = (segment: Segment, position: number) =>
-  new ProtocolError(ErrorCode.CORRUPT_MESSAGE, `${segment.path} is damaged at position ${position}`)

@@ -3,6 +3,8 @@ import type { RecordView } from '../../../protocol/records/record-view.ts'
 import { walkRecords } from '../../../protocol/records/walk.ts'
 import type { Steps } from '../../../protocol/steps.ts'
 import { ageMs } from '../../base/time.ts'
+import type { Examiner } from '../damage/examiner.ts'
+import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import { CLEANED_SUFFIX } from '../file-names.ts'
 import type { Flusher } from '../flusher.ts'
 import type { AbortedTxn } from '../indexes/txn-index.ts'
@@ -56,8 +58,12 @@ export class Compaction {
   readonly #log: LogState
   readonly #truncator: LogTruncator
   readonly #flusher: Flusher
+  readonly #examiner: Examiner
+  /** Settles when the last compaction has ended, however it ends. */
+  ended: Promise<unknown> | undefined
 
-  constructor(log: LogState, truncator: LogTruncator, flusher: Flusher) {
+  constructor(log: LogState, truncator: LogTruncator, flusher: Flusher, examiner: Examiner) {
+    this.#examiner = examiner
     this.#log = log
     this.#truncator = truncator
     this.#flusher = flusher
@@ -72,10 +78,10 @@ export class Compaction {
     const minLagMs = config['min.compaction.lag.ms']
     const recent = dirty.find((segment) => minLagMs > 0 && age(segment.largestTimestampMs) < minLagMs)
     // Compaction must stop at the first unflushed record. Otherwise a power failure could lose a key's new value after
-    // the old value was removed. Compaction must also stop at a gap left by lost records, because merging the segments
-    // on both sides would hide the loss.
-    const { holeOffset = logEndOffset } = this.#log.gaps
-    const safe = Math.min(this.#log.lastStableOffset(), this.#flusher.recoveryPoint, holeOffset)
+    // the old value was removed. A damaged log is not compacted at all: the damage may hold a value
+    // whose tombstone must stay, or the marker that aborts a newer value.
+    const isDamaged = this.#log.damage.ranges.length > 0
+    const safe = Math.min(this.#log.lastStableOffset(), this.#flusher.recoveryPoint)
     const bound = Math.min(safe, segments.active.baseOffset, recent?.baseOffset ?? logEndOffset)
     const to = segments.holding(Math.max(from, bound))?.baseOffset ?? from
     const compacted = sizeOf(segments.all.filter(({ baseOffset }) => baseOffset < from))
@@ -83,7 +89,13 @@ export class Compaction {
     const maxLagMs = config['max.compaction.lag.ms']
     const isOverdue =
       added > 0 && dirty.some((segment) => segment.firstTimestamp() > 0 && age(segment.firstTimestamp()) > maxLagMs)
-    return { from, to, dirtyBytes: added, dirtyRatio: added === 0 ? 0 : added / (compacted + added), isOverdue }
+    return {
+      from,
+      to,
+      dirtyBytes: added,
+      dirtyRatio: added === 0 || isDamaged ? 0 : added / (compacted + added),
+      isOverdue,
+    }
   }
 
   /**
@@ -93,15 +105,21 @@ export class Compaction {
    * @throws DiskError if the disk fails
    * @throws ProtocolError, such as CORRUPT_MESSAGE, if a segment is damaged; the message names the file
    */
-  async run({ from, to }: CompactionPlan, resources: CompactionResources): Promise<void> {
+  run(plan: CompactionPlan, resources: CompactionResources): Promise<void> {
+    const running = this.#run(plan, resources)
+    this.ended = Promise.allSettled([running])
+    return running
+  }
+
+  async #run({ from, to }: CompactionPlan, resources: CompactionResources): Promise<void> {
     const { maxKeyBytes: maxBytes, loadFactor } = resources
-    const reader = new BatchReader(this.#log, resources)
+    const reader = new BatchReader(this.#log, resources, this.#examiner)
     const keys = new KeyOffsets({ records: to - from, maxBytes, loadFactor }, this.#log.environment.random.bytes(16))
     await keys.usePages(resources.slices)
     reader.ensureUnchanged()
     const rethrow = (error: unknown): never => {
       // A read or a sync fails if its file was truncated or moved meanwhile. That is no failure of the disk.
-      if (this.#log.failure === undefined) reader.ensureUnchanged()
+      if (this.#log.failure === undefined && !(error instanceof SuspectedDamage)) reader.ensureUnchanged()
       throw error
     }
     const keysEnd = await this.#readKeys(reader, keys, from, to).catch(rethrow)
@@ -140,8 +158,7 @@ export class Compaction {
     }
     for (const segment of segments.from(from)) {
       if (segment.baseOffset >= to) break
-      const { position } = segment.offsetIndex.lookup(from)
-      if (!(await reader.read(segment, position, add))) return end
+      if (!(await reader.read(segment, from, add))) return end
     }
     return to
   }

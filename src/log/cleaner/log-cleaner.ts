@@ -5,6 +5,7 @@ import type { Logger } from '../../base/logger.ts'
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { PeriodicTasks } from '../../base/periodic-tasks.ts'
 import { Slices } from '../../base/slices.ts'
+import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { LogEnvironment } from '../environment.ts'
 import type { Log } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
@@ -137,7 +138,7 @@ export class LogCleaner {
       if (plan === undefined) continue
       const { dirtyBytes, dirtyRatio, isOverdue } = plan
       metrics.dirtyBytes += dirtyBytes
-      if (this.#damaged.has(log)) {
+      if (this.#damaged.has(log) || log.holeOffset !== undefined) {
         const { partitions = 0, bytes = 0 } = metrics.uncleanable.get(path.dirname(log.dir)) ?? {}
         metrics.uncleanable.set(path.dirname(log.dir), { partitions: partitions + 1, bytes: bytes + dirtyBytes })
         continue
@@ -196,6 +197,8 @@ export class LogCleaner {
   #failed(log: Log, error: unknown): void {
     const { logger } = this.#options
     if (error instanceof CompactionCancelled || log.isClosed) return
+    // The log has reported the damage, and plans no compaction until it is repaired.
+    if (error instanceof SuspectedDamage) return
     if (isDiskFull(error)) {
       logger.warn('the disk is too full to compact a log; trying again later', { dir: log.dir })
     } else if (error instanceof DiskError) {

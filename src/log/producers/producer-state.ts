@@ -63,6 +63,8 @@ export class ProducerState {
    */
   readonly #unreplicated = new Map<number, number>()
   #endOffset = 0
+  /** True if the state was replayed across damage. It is then never saved, so that all snapshots can be trusted. */
+  isPartial = false
   #memory: ProducerMemory | undefined
   #sliced: SlicedSnapshot | undefined
 
@@ -318,12 +320,18 @@ export class ProducerState {
     this.#producers = new Map()
     this.#ongoing.clear()
     this.#unreplicated.clear()
+    this.isPartial = false
     this.#endOffset = endOffset
   }
 
   /** Writes a producer snapshot file if the log has grown since the previous snapshot. */
   takeSnapshot(): void {
-    if (this.#endOffset <= (this.snapshots.latest() ?? 0)) return
+    if (this.#endOffset > (this.snapshots.latest() ?? 0)) this.writeSnapshot()
+  }
+
+  /** Writes a snapshot even if there is a newer one. */
+  writeSnapshot(): void {
+    if (this.isPartial) return
     this.#cancelSliced()
     const ids = inHashOrder([...this.#producers.keys()], javaLongHash, this.#hashCapacity)
     const entries = ids.map((id) => toSnapshot(this.#producers.get(id)!))
@@ -336,7 +344,7 @@ export class ProducerState {
    * start from an older snapshot.
    */
   *takeSnapshotInSteps(): Steps<void> {
-    if (this.#sliced !== undefined || this.#endOffset <= (this.snapshots.latest() ?? 0)) return
+    if (this.isPartial || this.#sliced !== undefined || this.#endOffset <= (this.snapshots.latest() ?? 0)) return
     const sliced = new SlicedSnapshot(this.#endOffset, this.#producers)
     this.#sliced = sliced
     for (const bytes of sliced.write(this.snapshots)) {

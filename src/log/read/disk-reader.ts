@@ -68,27 +68,6 @@ export async function runLending<T>(
 }
 
 /**
- * The maximum number of synchronous reads from the page cache in one search for a batch. A typical search needs two.
- * Further reads use the thread pool, so that a long scan cannot block the event loop.
- */
-const MAX_CACHED_READS = 4
-
-/**
- * Reads the byte ranges of `file` that the generator `reading` asks for. Meant for a few small reads, such as batch
- * headers. The first few reads are synchronous if the bytes are in the page cache, since that is cheaper than using the
- * thread pool.
- */
-export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs: SlabPool): Promise<T> {
-  let reads = 0
-  return runLending(file, reading, slabs, ({ position, length }) => {
-    if (++reads > MAX_CACHED_READS || !file.underlying.isCached?.(position, length)) return undefined
-    // The bytes are in the page cache, so a synchronous read costs much less than using the thread pool.
-    const into = slabs.take(length)
-    return Promise.resolve(into.subarray(0, file.read(position, into)))
-  })
-}
-
-/**
  * A generator that reads from several files but leaves the I/O to its caller. The generator yields a file path and a
  * byte range, and the caller passes those bytes back.
  */

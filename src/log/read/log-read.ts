@@ -1,13 +1,17 @@
-import { BATCH_OVERHEAD, BatchView } from '../../../protocol/records/batch.ts'
+import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
 import { type Int64, toInt64 } from '../../../protocol/records/integers.ts'
 import type { RecordView } from '../../../protocol/records/record-view.ts'
 import { walkRecords } from '../../../protocol/records/walk.ts'
 import { lend } from '../../base/slabs.ts'
+import { ReadChecks } from '../damage/read-checks.ts'
+import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import { countWhile } from '../indexes/index-file.ts'
 import type { OffsetPosition } from '../indexes/offset-index.ts'
+import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
 import type { Segments } from '../segments.ts'
-import { findBatch, headerAt, type LocatedBatch, type Reading } from './disk-reader.ts'
+import { headerAt, type LocatedBatch, type Reading } from './disk-reader.ts'
+import { walk } from './locate.ts'
 
 export interface ReadOptions {
   offset: number
@@ -56,42 +60,50 @@ export interface SegmentSlice<Piece = Buffer> {
 }
 
 /**
- * Reads a segment's batches from `offset` on, or returns undefined if the segment ends before that. A sequential read
- * needs only one disk access.
- * The returned buffers are pooled: the caller must release them with `giveBack` (base/slabs.ts).
+ * Reads and verifies a segment's batches from `offset` on, or returns undefined if the segment ends before that. The
+ * read ends before known damage. The caller must release the returned buffers with `giveBack` (base/slabs.ts).
+ * @param mark the position at which an earlier read ended with `offset`. With it, one disk access suffices.
+ * @throws SuspectedDamage
  */
-export function* readBatches(segment: Segment, options: ReadOptions): Reading<SegmentSlice | undefined> {
+export function* readBatches(
+  log: LogState,
+  segment: Segment,
+  options: ReadOptions,
+  mark?: number,
+): Reading<SegmentSlice | undefined> {
   const { offset, maxBytes, upTo, minOneBatch } = options
-  const end = segment.writtenBytes
-  let position = segment.readMark(offset)
-  let firstBatchBytes = 0
-  if (position === undefined || position >= end) {
-    const located = yield* segment.locate(offset)
-    if (located === undefined) return undefined
-    position = located.position
-    firstBatchBytes = located.batch.sizeInBytes
-  }
+  const isMarked = mark !== undefined && mark < segment.intactEnd(mark)
+  const located = isMarked ? undefined : yield* segment.locate(offset)
+  const position = isMarked ? mark : located?.position
+  if (position === undefined) return undefined
+  const firstBatchBytes = located?.batch.sizeInBytes ?? 0
   const slice: SegmentSlice = { records: [], bytes: 0, segment, position, firstBatchBytes }
   const wanted = minOneBatch ? Math.max(maxBytes, firstBatchBytes, 1) : maxBytes
   if (wanted <= 0) return slice
-  let bytes = yield { position, length: Math.min(Math.max(wanted, MIN_READ_BYTES), end - position) }
-  slice.firstBatchBytes = headerAt(bytes, 0)?.sizeInBytes ?? 0
-  // Check whether the file ends in the middle of this batch, as it can if another program has truncated the file. If
-  // so, return undefined, which tells the caller to continue with the next segment.
-  const isCutShort = slice.firstBatchBytes === 0 && end - position < BATCH_OVERHEAD
-  if (isCutShort || slice.firstBatchBytes > end - position) return undefined
-  const limit = minOneBatch ? Math.max(maxBytes, slice.firstBatchBytes) : maxBytes
-  if (slice.firstBatchBytes > bytes.length && limit > bytes.length) {
-    bytes = yield { position, length: Math.min(limit, end - position) }
-  }
-  const cut = cutAt(bytes, slice, Math.min(limit, bytes.length), upTo)
-  if (cut > 0) {
-    const records = bytes.subarray(0, cut)
+  const beginsEarlier = located !== undefined && located.batch.baseOffset < offset
+  const checks = new ReadChecks(log, segment, position, beginsEarlier ? segment.baseOffset : offset)
+  let bytes = yield* readFully(checks, position, Math.max(wanted, MIN_READ_BYTES))
+  const first = headerAt(bytes, 0)
+  if (first === undefined) throw checks.suspect(position)
+  checks.header(first, position)
+  slice.firstBatchBytes = first.sizeInBytes
+  const limit = minOneBatch ? Math.max(maxBytes, first.sizeInBytes) : maxBytes
+  if (first.sizeInBytes > bytes.length && limit > bytes.length) bytes = yield* readFully(checks, position, limit)
+  slice.bytes = cutAt(bytes, slice, Math.min(limit, bytes.length), upTo, checks)
+  yield* checks.finish(slice.next?.position ?? position)
+  if (slice.bytes > 0) {
+    const records = bytes.subarray(0, slice.bytes)
     lend(records)
     slice.records.push(records)
   }
-  slice.bytes = cut
   return slice
+}
+
+function* readFully(checks: ReadChecks, position: number, maxBytes: number): Reading<Buffer> {
+  const length = Math.max(0, Math.min(maxBytes, checks.end - position))
+  const bytes = yield { position, length }
+  if (bytes.length < length) throw checks.suspect(position + bytes.length)
+  return bytes
 }
 
 /** The minimum size of a read, which is large enough for the header of the first batch. */
@@ -101,19 +113,19 @@ const MIN_READ_BYTES = 128
  * Returns how many of the `bytes` may be sent to the client: at most `limit`, and only from batches that lie entirely
  * below the offset `upTo`. Also sets `slice.next` to where the next sequential read will begin.
  */
-function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number): number {
+function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number, checks: ReadChecks): number {
   let at = 0
   let next = -1
   while (at < limit) {
     const batch = headerAt(bytes, at)
-    // If there are enough bytes for a batch header but they do not parse, the segment is damaged. Leave the damaged
-    // bytes in the Fetch response, so that the client detects the corruption.
-    if (batch === undefined && bytes.length - at >= BATCH_OVERHEAD) break
+    if (batch !== undefined) checks.header(batch, slice.position + at)
+    else if (bytes.length - at >= BATCH_OVERHEAD) throw checks.suspect(slice.position + at)
     if (batch === undefined || batch.lastOffset >= upTo) {
       limit = at
       break
     }
     if (at + batch.sizeInBytes > limit) break
+    checks.content(batch, slice.position + at)
     at += batch.sizeInBytes
     next = batch.nextOffset
   }
@@ -147,12 +159,13 @@ export function* findByTimestamp(segment: Segment, timestamp: Int64, from: numbe
   // ms. Start 2048 ms earlier, so that rounding cannot make the search miss the record.
   const indexed = typeof timestamp === 'number' ? timestamp : Number(timestamp - 2048n)
   const start = Math.max(segment.timeIndex.lookup(indexed).offset, from)
-  let { position } = segment.offsetIndex.lookup(start)
+  let position = (yield* segment.locate(start))?.position ?? 0
   const mayHold = (batch: BatchView) => batch.exactMaxTimestamp >= timestamp && batch.lastOffset >= from
   for (;;) {
-    const located = yield* findBatch(position, segment.writtenBytes, mayHold)
+    const located = yield* walk(segment, position, mayHold)
     if (located === undefined) return undefined
     const found = yield* firstRecord(
+      segment,
       located,
       isAlone,
       (record) => timestampOf(record) >= timestamp && record.offset >= from,
@@ -170,21 +183,28 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   if (typeof first.batch.exactMaxTimestamp === 'bigint') {
     // The segment rounds timestamps above 2^53, so the batch `first` may not really have the largest timestamp. Compare
     // the exact timestamps of `first` and all later batches.
-    yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
+    yield* walk(segment, first.position, (batch, position) => {
       if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
       return false
     })
   }
   const { exactMaxTimestamp } = latest.batch
-  return yield* firstRecord(latest, isAlone, (record) => timestampOf(record) === exactMaxTimestamp)
+  return yield* firstRecord(segment, latest, isAlone, (record) => timestampOf(record) === exactMaxTimestamp)
 }
 
 const timestampOf = ({ timestamp, largeTimestamp }: RecordView): Int64 =>
   largeTimestamp === undefined ? timestamp : toInt64(largeTimestamp)
 
-function* firstRecord(located: LocatedBatch, isAlone: boolean, matches: (record: RecordView) => boolean): Search {
+function* firstRecord(
+  segment: Segment,
+  located: LocatedBatch,
+  isAlone: boolean,
+  matches: (record: RecordView) => boolean,
+): Search {
   const { position } = located
-  const batch = BatchView.at(yield { position, length: located.batch.sizeInBytes })
+  const batch = headerAt(yield { position, length: located.batch.sizeInBytes }, 0)
+  if (batch === undefined || batch.end > batch.buffer.length || !batch.verifyCrc())
+    throw new SuspectedDamage(segment.path, position)
   let found: FoundRecord | undefined
   const steps = walkRecords(batch, (record) => {
     if (!matches(record)) return true

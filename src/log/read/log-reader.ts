@@ -1,11 +1,16 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import { batches } from '../../../protocol/records/batch.ts'
 import type { Int64 } from '../../../protocol/records/integers.ts'
 import type { AcceptsRange, FileRange } from '../../base/chunks.ts'
+import { buffersOf, isFileRange } from '../../base/chunks.ts'
 import { DiskError } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
+import type { Examiner } from '../damage/examiner.ts'
+import { unreadable } from '../damage/log-damage.ts'
+import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { LogState } from '../log-state.ts'
 import type { Segment } from '../segment.ts'
-import { eachBatch, type Reading } from './disk-reader.ts'
+import type { Reading } from './disk-reader.ts'
 import {
   abortedTransactions,
   type FetchSlice,
@@ -28,8 +33,10 @@ export type SliceToSend = FetchSlice<Buffer | FileRange>
 /** Reads a log: recent batches from memory, older ones from disk without blocking the event loop. */
 export class LogReader {
   readonly #log: LogState
+  readonly #examiner: Examiner
 
-  constructor(log: LogState) {
+  constructor(log: LogState, examiner: Examiner) {
+    this.#examiner = examiner
     this.#log = log
   }
 
@@ -52,9 +59,8 @@ export class LogReader {
     let segment = segments.holding(options.offset)
     while (segment !== undefined) {
       const { truncations } = segment
-      const slice = await (acceptsRange
-        ? this.#readRange(segment, options, acceptsRange)
-        : this.#readBatches(segment, options))
+      const current = segment
+      const slice = await this.#examining(current, () => this.#readSlice(current, options, acceptsRange))
       // Repeat the read if the segment was truncated or removed while it was being read, because the bytes may no
       // longer be valid.
       if (segment.truncations !== truncations || segment.isRemoved) {
@@ -62,61 +68,97 @@ export class LogReader {
         return this.read(options, acceptsRange)
       }
       if (slice !== undefined) {
-        this.#prepareNextRead(slice, options)
+        if (options.isolated) this.#ensureAbortsKnown(slice, options.offset)
         return this.#fetched(slice, options)
       }
+      this.#ensureIntact(options.offset, segments.next(segment)?.baseOffset ?? options.upTo)
       segment = segments.next(segment)
     }
     return this.#nothing(options)
   }
 
-  /**
-   * Remembers the file position at which this read ended, so that a consumer's next fetch can continue there. Do not
-   * call this method if the log was truncated during the read, since different batches may now be stored at that
-   * position.
-   */
-  #prepareNextRead({ segment, next }: SegmentSlice<unknown>, { offset, maxBytes }: ReadOptions): void {
-    if (next === undefined || this.#log.isClosed) return
-    const isSequential = segment.readMark(offset) !== undefined
-    segment.markRead(next.offset, next.position)
-    if (isSequential) this.#log.environment.readAhead.maybeStart(segment, { position: next.position, length: maxBytes })
-  }
-
-  #readBatches(segment: Segment, options: ReadOptions): Promise<SegmentSlice | undefined> {
-    return this.#unlessRemoved(segment, () => this.#readIntoBuffers(segment, options))
-  }
-
-  #readIntoBuffers(segment: Segment, options: ReadOptions): Promise<SegmentSlice | undefined> {
-    const { slabs, readAhead } = this.#log.environment
-    return segment.readLending(readBatches(segment, options), slabs, readAhead)
+  /** Throws CORRUPT_MESSAGE if a reader would pass known damage on its way through the offsets [from, to). */
+  #ensureIntact(from: number, to = from + 1): void {
+    const range = this.#log.damage.ranges.find(({ start, end }) => start < to && from < end)
+    if (range !== undefined) throw unreadable(range)
   }
 
   /**
-   * Returns the batches as a byte range of the segment file. If the batches cannot be sent directly from the file, they
-   * are read into buffers instead.
+   * Transaction indexes that were lost or rebuilt with damage in them may lack aborts, up to the next producer
+   * snapshot. A read_committed consumer gets no transactional records from there.
    */
-  #readRange(
-    segment: Segment,
-    options: ReadOptions,
-    acceptsRange: AcceptsRange,
-  ): Promise<SegmentSlice<Buffer | FileRange> | undefined> {
-    const { slabs } = this.#log.environment
+  #ensureAbortsKnown({ records }: SegmentSlice<Buffer | FileRange>, offset: number): void {
+    const { damage, segments, producers } = this.#log
+    const range = damage.ranges.findLast(({ start }) => producers.isPartial || segments.holding(start)?.isRecovered)
+    if (range === undefined || (producers.snapshots.latest(offset) ?? -1) >= range.end) return
+    const isPlain = (bytes: Buffer) => [...batches(bytes)].every((batch) => !batch.isTransactional)
+    if (!records.some(isFileRange) && buffersOf(records).every(isPlain)) return
+    giveBack(records)
+    throw unreadable(range)
+  }
+
+  /** Runs a read. If it suspects damage, scans the segment and runs the read once more. */
+  #examining<T>(segment: Segment, read: () => Promise<T>): Promise<T | undefined> {
     const { truncations } = segment
+    const isOutdated = () => segment.isRemoved || segment.truncations !== truncations
     return this.#unlessRemoved(segment, async () => {
-      if (!mayBeRange(this.#log, segment, options, acceptsRange)) return this.#readIntoBuffers(segment, options)
-      const extent = await segment.readHeaders(findExtent(segment, options), slabs)
-      if (extent === undefined || segment.isRemoved || segment.truncations !== truncations) return undefined
-      this.#log.ensureOnline()
-      const { position, bytes } = extent
-      const isAllowed = isCommitted(this.#log, segment, position + bytes, options.upTo)
-      const range = isAllowed ? segment.range(position, bytes) : undefined
-      if (range !== undefined) return { ...extent, segment, records: [range] }
-      return this.#readIntoBuffers(segment, options)
+      for (let isExamined = false; !isOutdated(); isExamined = true) {
+        try {
+          return await read()
+        } catch (error) {
+          if (!(error instanceof SuspectedDamage) || (isExamined && !isOutdated())) throw error
+        }
+        if (!isOutdated()) await this.#examiner.examine(segment)
+        this.#log.ensureOnline()
+      }
+      return undefined
     })
   }
 
-  #readSegment<T>(segment: Segment, reading: Reading<T>): Promise<T | undefined> {
-    return this.#unlessRemoved(segment, () => segment.readAsync(reading))
+  /** Returns the batches as a byte range of the segment file if they can be sent from there, or else in buffers. */
+  async #readSlice(
+    segment: Segment,
+    options: ReadOptions,
+    acceptsRange: AcceptsRange | undefined,
+  ): Promise<SegmentSlice<Buffer | FileRange> | undefined> {
+    const log = this.#log
+    const { slabs, readAhead } = log.environment
+    const { truncations, damage } = segment
+    this.#ensureIntact(options.offset, Math.max(options.offset, segment.baseOffset) + 1)
+    const mark = segment.readMarks.take(options.offset)
+    const wantsRange = acceptsRange !== undefined && mayBeRange(log, segment, options, acceptsRange)
+    const extent = wantsRange && mark !== undefined ? findExtent(log, segment, options, mark) : undefined
+    const quick = extent && this.#asRange(extent, options)
+    const slice = quick ?? (await segment.readLending(readBatches(log, segment, options, mark), slabs, readAhead))
+    if (log.isClosed && wantsRange) {
+      giveBack(slice?.records ?? [])
+      log.ensureOnline()
+    }
+    if (slice === undefined || log.isClosed || segment.isRemoved || segment.truncations !== truncations) return slice
+    // Damage that another reader has found meanwhile was passed over, and may hold the offset.
+    if (segment.damage !== damage) {
+      giveBack(slice.records)
+      return this.#readSlice(segment, options, acceptsRange)
+    }
+    if (slice.next !== undefined) segment.readMarks.add(slice.next.offset, slice.next.position)
+    if (quick !== undefined) return quick
+    // Verified bytes are still sent from the file, so that a slow client holds no memory.
+    const range = wantsRange ? this.#asRange(slice, options) : undefined
+    if (range !== undefined) giveBack(slice.records)
+    else if (mark !== undefined && slice.next !== undefined)
+      readAhead.maybeStart(segment, { position: slice.next.position, length: options.maxBytes })
+    return range ?? slice
+  }
+
+  #asRange(slice: SegmentSlice<unknown>, { upTo }: ReadOptions): SegmentSlice<FileRange> | undefined {
+    const { segment, position, bytes } = slice
+    const isAllowed = bytes > 0 && isCommitted(this.#log, segment, position + bytes, upTo)
+    const range = isAllowed ? segment.range(position, bytes) : undefined
+    return range && { ...slice, records: [range] }
+  }
+
+  #readSegment<T>(segment: Segment, start: () => Reading<T>): Promise<T | undefined> {
+    return this.#examining(segment, () => segment.readAsync(start()))
   }
 
   /**
@@ -124,10 +166,10 @@ export class LogReader {
    * decompressor can hold 128 MiB of memory.
    */
   async #search(segment: Segment, search: (isAlone: boolean) => Search): Promise<FoundRecord | undefined> {
-    const found = await this.#readSegment(segment, search(false))
+    const found = await this.#readSegment(segment, () => search(false))
     if (found !== 'large batch') return found
     return new Promise((resolve, reject) => {
-      const alone = () => this.#readSegment(segment, search(true)) as Promise<FoundRecord | undefined>
+      const alone = () => this.#readSegment(segment, () => search(true)) as Promise<FoundRecord | undefined>
       this.#log.environment.largeSearches.add(() => alone().then(resolve, reject))
     })
   }
@@ -182,47 +224,45 @@ export class LogReader {
   }
 
   *batches(from: number): Generator<Buffer, void, undefined> {
-    for (const segment of this.#log.segments.from(from)) {
-      let { position } = segment.offsetIndex.lookup(from)
-      while (position < segment.writtenBytes) {
-        const found: Buffer[] = []
-        const start = position
-        position = this.#collect(segment, start, from, found)
-        if (position === start) {
-          throw new ProtocolError(ErrorCode.CORRUPT_MESSAGE, `${segment.path} holds no batch at position ${start}`)
-        }
-        yield* found
+    const { segments, writtenEndOffset } = this.#log
+    for (const segment of segments.from(from)) {
+      const end = segments.next(segment)?.baseOffset ?? writtenEndOffset
+      let next: { offset: number; position?: number } | undefined = { offset: Math.max(from, segment.baseOffset) }
+      while (next !== undefined && next.offset < end) {
+        const slice = this.#readSync(segment, next.offset, next.position)
+        for (const bytes of slice?.records ?? []) for (const batch of batches(bytes)) yield batch.bytes
+        next = slice?.next
       }
     }
   }
 
-  /**
-   * Reads the next few batches of a segment into `found`, beginning at file position `start`. Batches entirely below
-   * offset `from` are skipped. Returns the file position at which to continue.
-   */
-  #collect(segment: Segment, start: number, from: number, found: Buffer[]): number {
-    let bytes = 0
-    const reading = eachBatch(start, segment.writtenBytes, (batch) => {
-      if (bytes >= BATCHES_AT_A_TIME_BYTES) return false
-      if (batch.lastOffset >= from) found.push(batch.bytes)
-      bytes += batch.sizeInBytes
-      return true
-    })
+  #readSync(segment: Segment, offset: number, mark: number | undefined): SegmentSlice | undefined {
+    const options = { offset, maxBytes: BATCHES_AT_A_TIME_BYTES, upTo: this.#log.writtenEndOffset, minOneBatch: true }
     try {
-      return segment.readSync(reading)
+      return this.#examiner.readSync(segment, () => {
+        this.#ensureIntact(offset)
+        return readBatches(this.#log, segment, options, mark)
+      })
     } catch (error) {
       throw this.#log.failRead(error)
     }
   }
 
   async offsetForTimestamp(timestamp: Int64): Promise<FoundRecord | undefined> {
+    const found = await this.#firstFrom(timestamp)
+    // Damage just before the result may hold an earlier match.
+    this.#ensureIntact((found?.offset ?? this.#log.logEndOffset) - 1)
+    return found
+  }
+
+  async #firstFrom(timestamp: Int64): Promise<FoundRecord | undefined> {
     const from = this.#log.logStartOffset
     for (const segment of this.#log.segments.from(from)) {
       if (segment.largestTimestampMs < Number(timestamp)) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
       // Normally only the first candidate segment needs to be searched. But a timestamp above 2^53 (a bigint) is
       // rounded when the segment is chosen, so the record may be in a later segment.
-      if (found !== undefined || typeof timestamp === 'number') return found
+      if (found !== undefined || (typeof timestamp === 'number' && !segment.hasDamagedOffsets)) return found
     }
     return undefined
   }

@@ -9,7 +9,7 @@ export function damageMetrics(nodeId: number, components: NodeComponents): Metri
   const { logs, refusals, setAside, metadata, abstention, waiting } = damageOf(nodeId, components)
   const unrepaired = sum(logs.map(({ ranges }) => ranges.length))
   const found = sum(logs.map(({ found }) => found))
-  const refused = refusals.length
+  const refused = components.broker?.replicas.fetchers?.refused ?? 0
   const bytes = sum(components.logs.environment.setAside.list().map(({ bytes }) => bytes))
   return [
     gauge('odradek_log_damaged_ranges', 'Ranges of offsets that are damaged, and not repaired yet.', unrepaired),

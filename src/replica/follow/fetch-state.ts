@@ -46,6 +46,10 @@ export class FetchState<Target extends FetchTarget = Partition> {
    * The number of Fetch requests that a newly elected leader rejected because it had not yet learned of its election.
    */
   earlyFetches = 0
+  /** True while other replicas are asked about gaps in the last response. The partition is not fetched meanwhile. */
+  isCheckingGaps = false
+  /** Why the leader's records could not be copied, and at which fetch offset. */
+  refusal: { readonly offset: Offset; readonly reason: string } | undefined
 
   /**
    * Prepares the replication of a partition under its current leader epoch. This may truncate the log, and throws if

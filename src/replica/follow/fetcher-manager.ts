@@ -1,13 +1,15 @@
 import { javaHash } from '../../base/hash.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
-import { Fetcher, type FetcherContext } from './fetcher.ts'
+import { Fetcher, type FetcherContext, type Refusal } from './fetcher.ts'
 
 /**
  * Manages the fetchers that replicate partitions from their leaders to this broker. Fetchers are created on demand, up
  * to `num.replica.fetchers` for each leader.
  */
 export class FetcherManager {
+  /** How often replication has stopped at a damaged batch or at a gap. */
+  refused = 0
   readonly #context: FetcherContext
   readonly #fetchers = new Map<string, Fetcher>()
   /** The partitions whose replication has failed. They are not fetched again until their leader epoch changes. */
@@ -15,8 +17,12 @@ export class FetcherManager {
   #fetchersPerLeader: number
   #closed = false
 
-  constructor(context: Omit<FetcherContext, 'failed'>) {
-    this.#context = { ...context, failed: (partition) => this.#failed.set(partition.key, partition) }
+  constructor(context: Omit<FetcherContext, 'failed' | 'refused'>) {
+    this.#context = {
+      ...context,
+      failed: (partition) => this.#failed.set(partition.key, partition),
+      refused: () => this.refused++,
+    }
     this.#fetchersPerLeader = context.config['num.replica.fetchers']
   }
 
@@ -43,6 +49,11 @@ export class FetcherManager {
   /** The number of partitions whose replication has failed (Kafka's metric FailedPartitionsCount). */
   get failedPartitions(): number {
     return this.#failed.size
+  }
+
+  /** The partitions whose replication now stands at a damaged batch or at a gap. */
+  get refusals(): Refusal[] {
+    return [...this.#fetchers.values()].flatMap((fetcher) => [...fetcher.refusals()])
   }
 
   get fetchers(): number {
@@ -115,11 +126,11 @@ export class FetcherManager {
 }
 
 /**
- * Returns whether a replica may fetch from its leader. A replica that has lost records from the middle of its log is
- * held back. Otherwise it would catch up, rejoin the ISR, and could become leader with those records still missing.
+ * Returns whether a replica may fetch from its leader. A replica with damage tries a repair first, so
+ * that it is whole when it rejoins the ISR.
  */
-const canFetch = ({ state, leader, log }: Partition): boolean =>
-  state === 'follower' && leader !== NO_LEADER && log.holeOffset === undefined
+const canFetch = ({ state, leader, awaitsRepair }: Partition): boolean =>
+  state === 'follower' && leader !== NO_LEADER && !awaitsRepair
 
 /**
  * Chooses which of the fetchers for a leader replicates this partition, and returns that fetcher's index. The hash uses

@@ -1,15 +1,18 @@
 import type { FetchResponse } from '../../../protocol/api/01-fetch.ts'
 import { ErrorCode, errorName, ProtocolError } from '../../../protocol/errors.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
 import { AssertionFailure } from '../../base/assert.ts'
 import { DiskError } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { NetworkError } from '../../base/network.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import { isCompacted } from '../../log/topic-config.ts'
+import { validateForFollower } from '../../log/validator.ts'
 import type { ReplicaConfig } from '../config.ts'
 import type { LogWriter } from '../log-writer.ts'
 import { type Partition, partitionKey } from '../partition.ts'
 import type { LeaderLink, ReplicationPorts } from '../ports.ts'
+import type { PeerReader } from '../repair/peer-reader.ts'
 import type { ReplicationTraffic } from '../replication-traffic.ts'
 import type { DivergenceListener } from '../types.ts'
 import { FetchDeadline } from './fetch-deadline.ts'
@@ -17,7 +20,8 @@ import { FetchInterrupter } from './fetch-interrupter.ts'
 import { type AskedPartition, FetchSessionClient } from './fetch-session-client.ts'
 import { FetchState } from './fetch-state.ts'
 import { reactionTo, reasonToKeep, type Truncation, truncationForDivergence, truncationOutOfRange } from './follower.ts'
-import { fetchVersion } from './inter-broker-versions.ts'
+import { checkGaps, hasUnexplainedGap } from './gap-check.ts'
+import { fetchVersion, REPLICA_STATE_SINCE } from './inter-broker-versions.ts'
 import { leaderRange } from './leader-range.ts'
 import { WriteBarrier } from './write-barrier.ts'
 
@@ -29,6 +33,7 @@ export interface FetcherContext {
   readonly timers: Timers
   readonly writer: LogWriter
   readonly ports: ReplicationPorts
+  readonly peers: PeerReader
   readonly traffic: ReplicationTraffic
   readonly logger: Logger
   metadataVersion(): number
@@ -37,6 +42,16 @@ export interface FetcherContext {
   readonly onDivergence?: DivergenceListener | undefined
   /** Called when the replication of a partition has failed. Replication resumes in the next leader epoch. */
   failed(partition: Partition): void
+  refused(): void
+}
+
+/** A partition whose replication stands at `offset`, because the leader's records are damaged or missing there. */
+export interface Refusal {
+  readonly topic: string
+  readonly partition: number
+  readonly leaderId: number
+  readonly offset: number
+  readonly reason: string
 }
 
 type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
@@ -92,6 +107,13 @@ export class Fetcher {
    */
   *lags(): Generator<{ partition: Partition; lag: number }, void, undefined> {
     for (const { partition, lag } of this.#states.values()) if (lag !== undefined) yield { partition, lag }
+  }
+
+  *refusals(): Generator<Refusal, void, undefined> {
+    for (const { partition, refusal, fetchOffset } of this.#states.values()) {
+      if (refusal?.offset === fetchOffset)
+        yield { topic: partition.topic, partition: partition.index, leaderId: this.leaderId, ...refusal }
+    }
   }
 
   /** Largest lag of a partition, in records. */
@@ -162,7 +184,8 @@ export class Fetcher {
       const { partition } = state
       // A partition is no longer fetched if its log directory has failed, or if this broker is becoming its leader.
       if (partition.state !== 'follower') this.#states.delete(key)
-      else if (state.readyAtMs > nowMs || traffic.followerQuota.throttles(partition, state.lag)) continue
+      else if (state.isCheckingGaps || state.readyAtMs > nowMs || traffic.followerQuota.throttles(partition, state.lag))
+        continue
       else if (isWritten(state)) wanted.set(key, askedOf(state, maxBytes))
       else this.#writeBeforeFetch(state)
     }
@@ -178,7 +201,8 @@ export class Fetcher {
     let waitMs = Number.POSITIVE_INFINITY
     if (wanted.size === this.#states.size) return waitMs
     const backoffMs = Math.max(this.#context.config['replica.fetch.backoff.ms'], FIRST_BACKOFF_MS)
-    for (const [key, { readyAtMs }] of this.#states) {
+    for (const [key, { readyAtMs, isCheckingGaps }] of this.#states) {
+      if (isCheckingGaps) waitMs = Math.min(waitMs, FIRST_BACKOFF_MS)
       // A partition that was left out of this fetch is either backing off or throttled by the replication quota. Try it
       // again at `readyAtMs` if it is backing off, and after `backoffMs` if it is throttled.
       if (!wanted.has(key)) waitMs = Math.min(waitMs, readyAtMs > nowMs ? Math.ceil(readyAtMs - nowMs) : backoffMs)
@@ -335,6 +359,7 @@ export class Fetcher {
     const { partition } = state
     const reaction = reactionTo(code, partition.leaderEpoch === state.leaderEpoch)
     if (reaction === 'fail') this.#fail(partition, new ProtocolError(code))
+    else if (code === ErrorCode.CORRUPT_MESSAGE) this.#refuse(state, 'the leader has damage there')
     else if (LEADER_NOT_READY.has(code)) this.#backOff(state, FIRST_BACKOFF_MS * 2 ** state.earlyFetches++)
     else if (reaction === 'retry') this.#backOff(state)
     return reaction
@@ -381,17 +406,21 @@ export class Fetcher {
   }
 
   /** Appends the fetched records of a partition. Returns false if they could not be appended. */
-  #append(state: FetchState, { records }: PartitionAnswer, barrier: WriteBarrier): boolean {
+  #append(state: FetchState, { records, highWatermark }: PartitionAnswer, barrier: WriteBarrier): boolean {
     if (records === null || records.length === 0) return true
     const { partition } = state
     try {
+      if (hasUnexplainedGap(partition, records, highWatermark)) {
+        // The buffer of the response is reused while the other replicas are asked.
+        void this.#appendWithGaps(state, validateForFollower(Buffer.from(records), 0, state.leaderEpoch))
+        return true
+      }
       if (!state.append(records)) {
         this.#backOff(state)
         return false
       }
     } catch (error) {
-      if (error instanceof ProtocolError && RETRIABLE_DAMAGE.has(error.code)) this.#backOff(state)
-      else this.#fail(partition, error)
+      this.#appendFailed(state, error)
       return false
     }
     barrier.add(partition)
@@ -400,6 +429,46 @@ export class Fetcher {
     this.#states.set(key, state)
     this.#context.traffic.received(partition, records.length)
     return true
+  }
+
+  #appendFailed(state: FetchState, error: unknown): void {
+    if (error instanceof ProtocolError && RETRIABLE_DAMAGE.has(error.code)) this.#refuse(state, error.message)
+    else this.#fail(state.partition, error)
+  }
+
+  /** Backs off from records that cannot be copied, and reports each such place once. */
+  #refuse(state: FetchState, reason: string): void {
+    const { partition, fetchOffset: offset } = state
+    this.#backOff(state)
+    if (state.refusal?.offset === offset) return
+    state.refusal = { offset, reason }
+    this.#context.refused()
+    const fields = { topic: partition.topic, partition: partition.index, offset, reason }
+    this.#logger.error("cannot copy the leader's records", fields)
+  }
+
+  /** Pauses one partition while the other replicas are asked about the gaps in its fetched batches. */
+  async #appendWithGaps(state: FetchState, fetched: readonly BatchView[]): Promise<void> {
+    const { partition, fetchOffset } = state
+    this.#backOff(state)
+    if (fetched.length === 0) return
+    state.isCheckingGaps = true
+    const verdict = await checkGaps(this.#context.peers, partition, fetchOffset, fetched)
+    state.isCheckingGaps = false
+    if (!this.#isCurrent(state) || state.fetchOffset !== fetchOffset) return
+    if (verdict.kind === 'undecided') {
+      this.#refuse(state, `the leader skips offsets, and broker ${verdict.brokerId} does not say whether it has them`)
+      return
+    }
+    if (verdict.kind === 'refuted')
+      this.#refuse(state, `the leader skips offset ${verdict.offset}; copying it from broker ${verdict.brokerId}`)
+    const records = Buffer.concat(verdict.batches.map(({ bytes }) => bytes))
+    try {
+      if (state.append(records)) this.#writeBeforeFetch(state)
+      this.#context.traffic.received(partition, records.length)
+    } catch (error) {
+      this.#appendFailed(state, error)
+    }
   }
 
   /** Applies the leader's high watermark, then its log start offset. */
@@ -469,8 +538,6 @@ const LEADER_NOT_READY: ReadonlySet<number> = new Set([
 const FIRST_BACKOFF_MS = 10
 /** The errors for data that was damaged in transit or at the leader. Such data is fetched again after the backoff. */
 const RETRIABLE_DAMAGE: ReadonlySet<number> = new Set([ErrorCode.CORRUPT_MESSAGE, ErrorCode.INVALID_RECORD])
-/** First Fetch version that sends the replica id with its broker epoch (KIP-903). */
-const REPLICA_STATE_SINCE = 15
 const NO_REPLICA_STATE = { replicaId: -1, replicaEpoch: -1n }
 
 const isWritten = ({ partition, fetchOffset }: FetchState): boolean => partition.writtenEnd >= fetchOffset

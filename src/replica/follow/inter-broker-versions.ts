@@ -24,3 +24,6 @@ const at = (steps: Steps, metadataVersion: number): number => steps.find(([level
 
 export const fetchVersion = (metadataVersion: number): number => at(FETCH, metadataVersion)
 export const listOffsetsVersion = (metadataVersion: number): number => at(LIST_OFFSETS, metadataVersion)
+
+/** First Fetch version that sends the replica id with its broker epoch (KIP-903). */
+export const REPLICA_STATE_SINCE = 15

@@ -85,6 +85,26 @@ export class IsrUpdates {
     if (proposal !== undefined) this.#submit(partition, proposal)
   }
 
+  /**
+   * Asks the controller to elect one of `successors`, by proposing an ISR without the leader (ADR 23). The ISR does not
+   * change, so this is no pending proposal. Apache Kafka's controller refuses the request.
+   */
+  handOver(partition: Partition, successors: readonly number[]): void {
+    const { topic, topicId, index, leaderEpoch, partitionEpoch } = partition
+    const isr = successors.map((brokerId) => ({ brokerId, brokerEpoch: this.#epochOf(partition, brokerId) }))
+    const settle = (outcome: IsrDecision | ErrorCode): void => {
+      const fields = { topic, partition: index }
+      if (outcome === ErrorCode.NEW_LEADER_ELECTED)
+        this.#logger.warn('handed a damaged partition over to another leader', fields)
+      else if (typeof outcome === 'number')
+        this.#logger.warn('cannot hand a damaged partition over; repairing it as its leader', {
+          ...fields,
+          error: errorName(outcome),
+        })
+    }
+    this.#manager.submit({ topicId, index, leaderEpoch, partitionEpoch, isr, settle })
+  }
+
   close(): void {
     this.#closed = true
     this.#check?.cancel()

@@ -175,7 +175,11 @@ export class ReplicaMoves {
     // directory. Without this flush, the copy would never catch up under constant traffic.
     if (this.#isAgreed(move)) writer.flush()
     const { logStartOffset } = move
-    const bytes = await move.copy()
+    const bytes = await move.copy().catch((error: unknown) => {
+      // The move waits for the repair of damage that it has met.
+      if (error instanceof ProtocolError && move.partition.log.damage.at(move.log.logEndOffset)) return 0
+      throw error
+    })
     if (move.hasEnded) return
     if (move.logStartOffset > logStartOffset) this.#options.advanced(move.partition)
     this.#quota.record(bytes)

@@ -84,7 +84,7 @@ export const leaderOnly = (request: FetchRequest): boolean =>
  * log's files. A consumer may read up to the high watermark, or up to the last stable offset with read_committed.
  */
 export function readBound(partition: Partition, request: FetchRequest): Offset {
-  if (isFollower(request)) return partition.writtenEnd
+  if (isFollower(request) || request.isRepair) return partition.writtenEnd
   return request.isolationLevel === READ_COMMITTED ? partition.lastStableOffset : partition.highWatermark
 }
 
@@ -380,11 +380,19 @@ class ReadPass {
     return this.#request.apiVersion >= SINCE.wholeBatch ? room : Math.max(room, MIN_OLD_FETCH_BYTES)
   }
 
+  /** Returns the offset from which this replica can serve a repair that it has to refuse at its fetch offset. */
+  #nextReadable(asked: FetchPartition): number {
+    const partition = this.#manager.find(asked)
+    if (typeof partition === 'number') return -1
+    return partition.log.damage.at(asked.fetchOffset)?.end ?? partition.log.logStartOffset
+  }
+
   #refuse(asked: FetchPartition, code: ErrorCode): FetchPartitionResult {
     const { apiVersion } = this.#request
     const result = emptyResult(asked, undefined)
     const isUnknownToClient = code === ErrorCode.KAFKA_STORAGE_ERROR && apiVersion < SINCE.storageError
     result.errorCode = isUnknownToClient ? ErrorCode.NOT_LEADER_OR_FOLLOWER : code
+    if (this.#request.isRepair) result.logStartOffset = this.#nextReadable(asked)
     if (apiVersion < SINCE.currentLeader) return result
     if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER || code === ErrorCode.FENCED_LEADER_EPOCH) {
       const leader = this.#manager.currentLeader(asked)

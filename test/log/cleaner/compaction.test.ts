@@ -8,6 +8,7 @@ import { readRecords } from '../../../protocol/records/record.ts'
 import { LONG_MAX } from '../../../src/base/config.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import type { CompactionResources } from '../../../src/log/cleaner/compaction.ts'
+import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
 import { ODD_ZSTD_FRAME } from '../../protocol/compression/odd-zstd-frame.ts'
 import { configWith, LogWorld, NOW_MS } from '../world.ts'
 
@@ -303,7 +304,7 @@ t.test(
     await w.log.flush()
     w.log.highWatermark = w.log.logEndOffset
     t.match([w.log.holeOffset, w.log.compaction.plan()], [1, { dirtyRatio: 0 }])
-    w.log.acceptHoles()
+    await acceptLoss(w.log)
     t.match(w.log.compaction.plan(), { to: 6 })
   },
 )

@@ -89,11 +89,7 @@ t.test(
     t.same([full.compactedTo, damaged.compactedTo, fine.compactedTo], [undefined, undefined, 8])
     t.equal(full.failure, undefined)
     t.notOk([...w.disk.files().keys()].some((name) => name.endsWith('.cleaned')))
-    t.match(
-      w.warnings.find(([, { dir }]: [string, { dir?: string }]) => dir?.endsWith('damaged-0')),
-      [/^cannot compact a log/, { reason: /^.data.damaged-0.0+\.log is damaged at position \d+$/ }],
-    )
-    t.equal(w.warnings.filter(([message]) => message.startsWith('cannot compact')).length, 1)
+    t.match(w.logs.get('damaged', 0)!.damage, { found: 1, ranges: [{ file: /damaged-0.0+\.log$/ }] })
     isFull = false
     await w.time.run(BACKOFF_MS)
     t.equal(full.compactedTo, 8)

@@ -1,0 +1,90 @@
+import { BatchField, type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
+import type { LogState } from '../log-state.ts'
+import type { Reading } from '../read/disk-reader.ts'
+import type { Segment } from '../segment.ts'
+import { type Scan, type ScanBounds, scanSegment } from './scan-segment.ts'
+
+/** The parts of a log that exist both while it is loaded and while it is open. */
+export type LogParts = Pick<LogState, 'environment' | 'segments' | 'gaps' | 'epochs'>
+
+export interface CheckOptions extends Pick<ScanBounds, 'endOffset' | 'acceptsLastGap'> {
+  /** Returns the leader epoch that `leader-epoch-checkpoint` gives an offset. By default the log's cache is asked. */
+  readonly epochAt?: (offset: number) => number | undefined
+  readonly visit?: (batch: BatchView, position: number) => void
+}
+
+/**
+ * Scans a segment, sets its `damage`, and corrects leader epochs that are out of order. Bytes after the last valid
+ * batch count as damage only if the end offset is known: from the next segment, or from `options`.
+ */
+export function* checkSegment(log: LogParts, segment: Segment, options: CheckOptions = {}): Reading<Scan> {
+  const { baseOffset, writtenBytes: sizeBytes, truncations } = segment
+  const { visit, acceptsLastGap, epochAt = (offset: number) => log.epochs.epochAt(offset) } = options
+  const next = log.segments.next(segment)
+  const endOffset = next?.baseOffset ?? options.endOffset
+  const epochs = new EpochOrder(log.epochs.epochAt(baseOffset - 1), next?.firstBatch(), epochAt)
+  const scan = yield* scanSegment(
+    { sizeBytes, baseOffset, endOffset, acceptsLastGap },
+    (batch, position, following) => {
+      epochs.check(batch, position, following)
+      visit?.(batch, position)
+    },
+  )
+  if (segment.isRemoved || segment.truncations !== truncations) return scan
+  epochs.writeCorrections(log, segment)
+  const last = { from: scan.endPosition, to: sizeBytes, start: scan.endOffset, end: endOffset ?? scan.endOffset }
+  if (last.start < last.end && log.gaps.explains({ from: last.start, to: last.end }, last.from < last.to))
+    last.start = last.end
+  const isWhole = endOffset === undefined || (last.from === last.to && last.start === last.end)
+  segment.damage = isWhole ? scan.stretches : [...scan.stretches, last]
+  return scan
+}
+
+/**
+ * Checks leader epochs, which the checksum omits. The records of a batch with a wrong epoch are intact, and its
+ * neighbours bound the right value, so no other replica is needed.
+ */
+class EpochOrder {
+  readonly #corrections: { position: number; offset: number; epoch: number }[] = []
+  readonly #afterSegment: BatchView | undefined
+  readonly #epochAt: (offset: number) => number | undefined
+  #previous: number | undefined
+
+  constructor(
+    previous: number | undefined,
+    afterSegment: BatchView | undefined,
+    epochAt: (offset: number) => number | undefined,
+  ) {
+    this.#previous = previous
+    this.#afterSegment = afterSegment
+    this.#epochAt = epochAt
+  }
+
+  check(batch: BatchView, position: number, following = this.#afterSegment): void {
+    const { partitionLeaderEpoch: stored, baseOffset: offset } = batch
+    if (stored === NO_LEADER_EPOCH || stored === this.#previous) return
+    const epoch = this.#rightEpoch(stored, this.#epochAt(offset), following?.partitionLeaderEpoch)
+    this.#previous = epoch
+    if (epoch === stored) return
+    batch.setPartitionLeaderEpoch(epoch)
+    this.#corrections.push({ position, offset, epoch })
+  }
+
+  #rightEpoch(stored: number, listed: number | undefined, following: number | undefined): number {
+    if (stored === listed || stored === following) return stored
+    const [low, high] = [this.#previous ?? 0, following ?? Number.POSITIVE_INFINITY]
+    if (low > high) return stored
+    // A new epoch that fits between two batches counts more than a list that lacks it.
+    if (listed === low && stored > low && following !== undefined && stored < following) return stored
+    return listed !== undefined && low <= listed && listed <= high ? listed : Math.min(Math.max(stored, low), high)
+  }
+
+  writeCorrections({ environment }: LogParts, { path }: Segment): void {
+    for (const { position, offset, epoch } of this.#corrections) {
+      const field = Buffer.alloc(4)
+      field.writeInt32BE(epoch)
+      environment.files.use(path, (file) => file.write(position + BatchField.PARTITION_LEADER_EPOCH, [field]))
+      environment.logger.warn('corrected the damaged leader epoch of a batch', { file: path, offset, epoch })
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import { type BatchView, NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
+import type { LogState } from '../log-state.ts'
+import type { Reading } from '../read/disk-reader.ts'
+import type { Roller } from '../roll.ts'
+import type { Segment } from '../segment.ts'
+import { checkSegment } from './check-segment.ts'
+import { SuspectedDamage } from './suspected-damage.ts'
+
+/** Scans the segments of an open log in which a read suspects damage, and records what it finds. */
+export class Examiner {
+  readonly #log: LogState
+  readonly #roller: Roller
+  readonly #running = new Map<Segment, Promise<void>>()
+
+  constructor(log: LogState, roller: Roller) {
+    this.#log = log
+    this.#roller = roller
+  }
+
+  /** Readers that meet damage in the same segment share one scan. */
+  examine(segment: Segment): Promise<void> {
+    if (segment.isRemoved || this.#log.isClosed) return Promise.resolve()
+    const running =
+      this.#running.get(segment) ?? segment.readAsync(this.#scan(segment)).finally(() => this.#running.delete(segment))
+    this.#running.set(segment, running)
+    return running
+  }
+
+  /** Runs a synchronous read. If it suspects damage, scans the segment and runs it once more. */
+  readSync<T>(segment: Segment, start: () => Reading<T>): T {
+    try {
+      return segment.readSync(start())
+    } catch (error) {
+      if (!(error instanceof SuspectedDamage)) throw error
+      segment.readSync(this.#scan(segment))
+      return segment.readSync(start())
+    }
+  }
+
+  /** Finds the damage that would keep a truncation from finding its place. */
+  beforeCut(offset: number): void {
+    const { segments, logEndOffset } = this.#log
+    if (offset >= logEndOffset) return
+    this.#log.writeQueued()
+    const segment = segments.holding(offset - 1) ?? segments.first
+    this.readSync(segment, () => segment.locate(offset - 1))
+    this.readSync(segment, () => segment.locate(offset))
+  }
+
+  *#scan(segment: Segment): Reading<void> {
+    const log = this.#log
+    const { truncations } = segment
+    const isCurrent = () => !segment.isRemoved && segment.truncations === truncations
+    let epoch = NO_LEADER_EPOCH
+    const visit = (batch: BatchView): void => {
+      log.ensureOnline()
+      if (batch.partitionLeaderEpoch !== epoch && isCurrent()) this.#checkCache(segment, batch)
+      epoch = batch.partitionLeaderEpoch
+    }
+    yield* checkSegment(log, segment, { endOffset: log.writtenEndOffset, visit })
+    if (log.isClosed || !isCurrent()) return
+    // A start would take damage at the end of the log for a torn write. The name of a new segment keeps the end offset.
+    if (segment === log.segments.active && segment.hasDamagedOffsets) this.#roller.roll(log.logEndOffset)
+    log.damageChanged()
+  }
+
+  /** The scan has confirmed the epoch of this batch, so a cache that differs comes from a damaged checkpoint file. */
+  #checkCache(segment: Segment, { partitionLeaderEpoch: epoch, baseOffset, nextOffset }: BatchView): void {
+    const { epochs, environment, dir } = this.#log
+    if (epochs.agrees(epoch, baseOffset)) return
+    if (epoch > epochs.latest || epoch < 0) {
+      segment.hasUnlistedEpochs = true
+      return
+    }
+    epochs.correct(epoch, baseOffset, nextOffset)
+    environment.logger.warn('corrected the list of leader epochs from the log', { dir, epoch, offset: baseOffset })
+  }
+}

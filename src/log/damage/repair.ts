@@ -1,0 +1,73 @@
+import type { Segment } from '../segment.ts'
+import type { CopySource } from './copies.ts'
+import type { DamagedRange } from './log-damage.ts'
+import { type RepairParts, SegmentRepair } from './segment-repair.ts'
+
+/** Replaces the damaged ranges of a log with copies (ADR 23). Only one repair of a log may run at a time. */
+export class Repair {
+  readonly #parts: RepairParts
+
+  constructor(parts: RepairParts) {
+    this.#parts = parts
+  }
+
+  /** Scans all segments, to find the damage that no read has met. */
+  async examineAll(): Promise<void> {
+    for (const segment of [...this.#parts.log.segments.all]) await this.#parts.examiner.examine(segment)
+  }
+
+  /** Lists the gaps that may be the work of compaction as legal. */
+  acceptCompactedGaps(): void {
+    const { log } = this.#parts
+    const accepted = log.damage.ranges.filter(({ mayBeCompacted }) => mayBeCompacted)
+    if (accepted.length === 0) return
+    for (const { start, end } of accepted) {
+      const segment = log.segments.holding(start)!
+      log.gaps.allow({ from: segment.damage.at(-1)!.start, to: end })
+      segment.damage = segment.damage.slice(0, -1)
+    }
+    log.guard(() => log.gaps.saveNow())
+    log.damageChanged()
+  }
+
+  /**
+   * Rewrites the segments that hold `ranges`. Offsets that the source lacks stay damaged.
+   *
+   * @throws ProtocolError if the log was truncated, moved or closed meanwhile, or if more damage was found
+   * @throws DiskError if the disk fails
+   */
+  async run(source: CopySource, ranges: readonly DamagedRange[]): Promise<void> {
+    const { log, roller, flusher, compaction } = this.#parts
+    // A cancelled compaction still removes its .cleaned files.
+    await compaction.ended
+    log.ensureOnline()
+    const damaged = new Set(ranges.flatMap(({ start }) => (log.damage.at(start) && log.segments.holding(start)) ?? []))
+    if (damaged.size === 0) return
+    const { active } = log.segments
+    const mustClose = damaged.has(active) || log.producers.isPartial || source.readReference !== undefined
+    if (mustClose && active.sizeBytes > 0) log.guard(() => roller.roll(log.logEndOffset))
+    const order = source.readReference === undefined ? [...damaged] : this.#wholeLog(damaged)
+    const { layoutVersion } = log
+    await flusher.flush(log.segments.active.baseOffset)
+    for (const first of order) {
+      for (let segment: Segment | undefined = first; segment !== undefined; )
+        segment = await new SegmentRepair(this.#parts, segment, source, layoutVersion).run()
+    }
+    await flusher.flushNames()
+    if (!log.isClosed) log.damageChanged()
+  }
+
+  /**
+   * Replicas compact at different times. A range from another replica may lack a tombstone whose value is still here,
+   * or have a value whose tombstone is gone here. So a compacted log takes all closed segments from that replica. The
+   * damaged ones come last: until then the log is not compacted, and a restart begins the repair again.
+   */
+  #wholeLog(damaged: ReadonlySet<Segment>): Segment[] {
+    const { log, onUncompacted } = this.#parts
+    log.purged(log.logEndOffset)
+    log.compactedTo &&= log.logStartOffset
+    onUncompacted()
+    const closed = log.segments.from(log.logStartOffset).slice(0, -1)
+    return [...closed.filter((segment) => !damaged.has(segment)), ...damaged]
+  }
+}

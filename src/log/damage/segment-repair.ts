@@ -1,0 +1,241 @@
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import { BATCH_OVERHEAD, type BatchView, batches } from '../../../protocol/records/batch.ts'
+import { assert } from '../../base/assert.ts'
+import type { Compaction } from '../cleaner/compaction.ts'
+import { CLEANED_SUFFIX } from '../file-names.ts'
+import type { Flusher } from '../flusher.ts'
+import type { AbortedTxn } from '../indexes/txn-index.ts'
+import type { LogState } from '../log-state.ts'
+import type { LogTruncator } from '../log-truncator.ts'
+import type { ProducerState } from '../producers/producer-state.ts'
+import { type FilesReading, runFilesAsync, runFilesSync } from '../read/disk-reader.ts'
+import { readBatches } from '../read/log-read.ts'
+import { rebuildIndexes, replayProducers, replayTo, scratchProducers } from '../replay.ts'
+import { type Roller, segmentOf } from '../roll.ts'
+import type { Segment } from '../segment.ts'
+import { segmentBytes } from '../topic-config.ts'
+import { type CopySource, isFiller, type Piece } from './copies.ts'
+import type { Examiner } from './examiner.ts'
+import type { Stretch } from './scan-segment.ts'
+import { SuspectedDamage } from './suspected-damage.ts'
+
+export interface RepairParts {
+  readonly log: LogState
+  readonly roller: Roller
+  readonly flusher: Flusher
+  readonly truncator: LogTruncator
+  readonly examiner: Examiner
+  readonly compaction: Compaction
+  /** Called when `compactedTo` was lowered, which its checkpoint file must learn. */
+  onUncompacted(): void
+}
+
+const COPY_BYTES = 1024 * 1024
+/** Index entries store positions in 31 bits. */
+const MAX_SEGMENT_BYTES = 2 ** 31 - 1
+
+/**
+ * Writes a closed segment anew from its intact batches and from copies. The new file is verified and synced before it
+ * replaces the old one, by the same steps as after a compaction.
+ */
+export class SegmentRepair {
+  readonly #parts: RepairParts
+  readonly #log: LogState
+  readonly #old: Segment
+  readonly #target: Segment
+  readonly #source: CopySource
+  readonly #layoutVersion: number
+  /** The damage that no records replace in full. Its bytes are set aside. */
+  readonly #unreplaced = new Set<Stretch>()
+  #batchCount = 0
+  #endOffset: number
+  #endsInDamage = false
+
+  constructor(parts: RepairParts, old: Segment, source: CopySource, layoutVersion: number) {
+    const { environment, dir, config } = parts.log
+    this.#parts = parts
+    this.#log = parts.log
+    this.#old = old
+    this.#source = source
+    this.#layoutVersion = layoutVersion
+    this.#endOffset = old.baseOffset
+    this.#target = segmentOf(environment, dir, old.baseOffset, config, true, CLEANED_SUFFIX)
+  }
+
+  /** Returns a new, empty segment for the rest of a hole that is too large for one segment. */
+  run(): Promise<Segment | undefined> {
+    const producers = scratchProducers(this.#log, this.#log.producers)
+    return this.#replace(producers).finally(() => producers.release())
+  }
+
+  async #replace(producers: ProducerState): Promise<Segment | undefined> {
+    this.#ensureUnchanged()
+    const log = this.#log
+    const end = log.segments.next(this.#old)!.baseOffset
+    let aborts: Map<Segment, AbortedTxn[]>
+    let isWhole: boolean
+    try {
+      isWhole = await this.#copy(end)
+      aborts = await runFilesAsync(log.environment.files, this.#whileUnchanged(this.#index(producers, end, isWhole)))
+      await this.#target.flush(true)
+      this.#ensureUnchanged()
+      log.environment.disk.setModified(this.#target.path, this.#old.modifiedMs)
+      for (const stretch of this.#unreplaced) this.#setAside(stretch)
+    } catch (error) {
+      this.#discard()
+      this.#ensureUnchanged()
+      if (error instanceof SuspectedDamage) await this.#parts.examiner.examine(this.#old)
+      throw error
+    }
+    return log.guard(() => {
+      this.#parts.truncator.replace([this.#old], this.#target)
+      if (isWhole) this.#applyAborts(aborts, producers)
+      const rest = isWhole ? undefined : this.#addSegmentForRest(end, producers)
+      log.damage.update(log.logStartOffset)
+      return rest
+    })
+  }
+
+  #ensureUnchanged(): void {
+    this.#log.ensureOnline()
+    if (this.#log.layoutVersion !== this.#layoutVersion || this.#old.isRemoved)
+      throw new ProtocolError(ErrorCode.OPERATION_NOT_ATTEMPTED, `${this.#log.dir} has changed during its repair`)
+  }
+
+  *#whileUnchanged<T>(reading: FilesReading<T>): FilesReading<T> {
+    this.#ensureUnchanged()
+    let step = reading.next()
+    while (!step.done) {
+      const bytes = yield step.value
+      this.#ensureUnchanged()
+      step = reading.next(bytes)
+    }
+    return step.value
+  }
+
+  #discard(): void {
+    this.#target.closeFile()
+    if (this.#log.isClosed) return
+    this.#target.movedTo(this.#log.dir)
+    this.#target.removeFiles()
+  }
+
+  /** Writes the new segment file. Returns false if it is full before `end`. */
+  async #copy(end: number): Promise<boolean> {
+    const [old, target] = [this.#old, this.#target]
+    target.removeLeftovers()
+    target.create()
+    const fullBytes = Math.max(segmentBytes(this.#log.config), old.sizeBytes + 1)
+    for (let offset = old.baseOffset; offset < end; ) {
+      offset = Math.max(offset, this.#log.logStartOffset)
+      if (offset >= end) break
+      const stretch = old.damage.find((one) => one.start <= offset && offset < one.end)
+      const isFull = target.sizeBytes >= fullBytes && this.#batchCount > 0 && !this.#endsInDamage
+      if (isFull && stretch?.end === end && offset > stretch.start && offset === this.#endOffset) return false
+      const piece = await (stretch ? this.#source.read(offset, stretch.end) : this.#readIntact(offset, end))
+      this.#ensureUnchanged()
+      assert(piece.next > offset && piece.next <= end, `a copy of ${offset} to ${end} ends at ${piece.next}`)
+      if (stretch && (piece.isMissing || piece.batches.some(isFiller))) this.#unreplaced.add(stretch)
+      this.#write(piece)
+      offset = piece.next
+    }
+    return true
+  }
+
+  async #readIntact(offset: number, segmentEnd: number): Promise<Piece> {
+    const end = this.#old.damage.find(({ start }) => start > offset)?.start ?? segmentEnd
+    const reference = await this.#source.readReference?.(offset, end)
+    if (reference !== undefined && !reference.batches.some(isFiller)) return reference
+    this.#ensureUnchanged()
+    const options = { offset, maxBytes: COPY_BYTES, upTo: end, minOneBatch: true }
+    const slice = await this.#old.readAsync(readBatches(this.#log, this.#old, options))
+    return { batches: slice?.records.flatMap((bytes) => [...batches(bytes)]) ?? [], next: slice?.next?.offset ?? end }
+  }
+
+  #write({ batches, isMissing }: Piece): void {
+    const target = this.#target
+    // Zeros mark the place of missing offsets. Without them a scan would see a gap of compaction.
+    const buffers = isMissing ? [Buffer.alloc(BATCH_OVERHEAD)] : batches.map(({ bytes }) => bytes)
+    const bytes = buffers.reduce((sum, { length }) => sum + length, 0)
+    if (bytes === 0) return
+    if (target.sizeBytes + bytes > MAX_SEGMENT_BYTES)
+      throw new ProtocolError(ErrorCode.RECORD_LIST_TOO_LARGE, `the copy of ${this.#old.path} is larger than 2 GiB`)
+    target.write(target.sizeBytes, buffers, bytes)
+    target.sizeBytes += bytes
+    this.#batchCount += batches.length
+    this.#endOffset = batches.at(-1)?.nextOffset ?? this.#endOffset
+    this.#endsInDamage = isMissing === true
+  }
+
+  /**
+   * Reads the new file back, and indexes it. Later segments up to the next producer snapshot may have been indexed
+   * without the transactions in the damage, so their aborts are collected anew.
+   */
+  *#index(producers: ProducerState, end: number, isWhole: boolean): FilesReading<Map<Segment, AbortedTxn[]>> {
+    const [log, target] = [this.#log, this.#target]
+    if (isWhole && !this.#endsInDamage && this.#endOffset < end) {
+      log.gaps.allow({ from: this.#endOffset, to: end })
+      log.gaps.saveNow()
+    }
+    yield* replayProducers(log, producers, log.logStartOffset, target.baseOffset)
+    let count = 0
+    const visit = ({ partitionLeaderEpoch: epoch, baseOffset, nextOffset }: BatchView): void => {
+      count++
+      const isNew = epoch > (log.epochs.epochAt(baseOffset) ?? -1) && baseOffset >= log.logStartOffset
+      if (isNew) log.epochs.correct(epoch, baseOffset, nextOffset)
+    }
+    const { isPartial } = producers
+    const options = { intervalBytes: log.config['index.interval.bytes'], epochAt: () => undefined, visit }
+    yield* rebuildIndexes(log, target, producers, options)
+    if (count !== this.#batchCount) throw new SuspectedDamage(target.path, 0)
+    target.close()
+    if (!isWhole) {
+      target.damage = target.damage.slice(0, -1)
+      producers.isPartial = isPartial || target.hasDamagedOffsets
+    }
+    if (!isWhole || !this.#old.hasDamagedOffsets) return new Map()
+    producers.advanceTo(end)
+    const snapshot = producers.snapshots.offsets.find((offset) => offset >= end) ?? log.logEndOffset
+    return yield* replayTo(log, producers, log.segments.holding(snapshot)!.baseOffset)
+  }
+
+  #applyAborts(aborts: Map<Segment, AbortedTxn[]>, replayed: ProducerState): void {
+    const log = this.#log
+    const { producers } = log
+    if (producers.isPartial && !replayed.isPartial && this.#old.hasDamagedOffsets) {
+      replayed.takeSnapshot()
+      if (producers.snapshots.latest() === replayed.endOffset) {
+        log.writeQueued()
+        producers.loadSnapshot(log.logStartOffset, replayed.endOffset, log.environment.clock.wallMs())
+        for (const entry of runFilesSync(log.environment.files, replayTo(log, producers, log.logEndOffset)))
+          aborts.set(...entry)
+        producers.onHighWatermark(log.highWatermark)
+      }
+    }
+    for (const [segment, aborted] of aborts) {
+      segment.txnIndex.clear()
+      for (const transaction of aborted) segment.txnIndex.append(transaction)
+      segment.txnIndex.persist()
+      if (segment !== log.segments.active) this.#parts.flusher.ended(segment)
+    }
+  }
+
+  #addSegmentForRest(end: number, producers: ProducerState): Segment {
+    const { environment, dir, config, segments } = this.#log
+    const rest = segmentOf(environment, dir, this.#endOffset, config, true)
+    rest.removeLeftovers()
+    rest.create()
+    rest.close()
+    rest.damage = [{ from: 0, to: 0, start: rest.baseOffset, end }]
+    segments.replace([this.#target], this.#target, rest)
+    // The repair of the new segment would otherwise replay all segments of the hole again.
+    producers.writeSnapshot()
+    return rest
+  }
+
+  #setAside({ from, to, start, end }: Stretch): void {
+    if (from === to) return
+    const bytes = { file: this.#old.path, baseOffset: start, copy: { from, to } }
+    this.#log.environment.setAside.keep(this.#log.dir, { start, end, reason: 'damaged' }, [bytes])
+  }
+}

@@ -1,0 +1,43 @@
+import { DAMAGE_FILE, LOG_SUFFIX, offsetOfFile, SEGMENT_GAP_FILE, segmentFile } from '../file-names.ts'
+import type { LogOptions } from '../log.ts'
+import { runSync } from '../read/disk-reader.ts'
+import { SegmentGaps } from '../segment-gaps.ts'
+import { Segments } from '../segments.ts'
+import { type DamagedRange, LogDamage } from './log-damage.ts'
+import { scanSegment } from './scan-segment.ts'
+
+interface StoredDamage extends Pick<DamagedRange, 'start' | 'end' | 'file'> {
+  /** True if the node had found this damage before it stopped. */
+  readonly isKnown: boolean
+}
+
+/** Reads a whole log that is not open, and returns its damaged ranges. It changes no file. */
+export function findStoredDamage({
+  environment,
+  dir,
+  logStartOffset = 0,
+  compactedTo = 0,
+}: LogOptions): StoredDamage[] {
+  const { disk } = environment
+  const names = disk.list(dir).map(({ name }) => name)
+  const known = names.includes(DAMAGE_FILE) ? new LogDamage(environment, dir, new Segments()).load() : []
+  const gaps = new SegmentGaps(disk, dir)
+  if (!names.includes(SEGMENT_GAP_FILE) || !gaps.load()) gaps.trustedTo = compactedTo
+  const bases = names.sort().flatMap((name) => (name.endsWith(LOG_SUFFIX) ? (offsetOfFile(name) ?? []) : []))
+  return bases.flatMap((baseOffset, index) => {
+    const file = disk.open(segmentFile(dir, baseOffset, LOG_SUFFIX), { readOnly: true })
+    try {
+      const [sizeBytes, endOffset] = [file.size(), bases[index + 1]]
+      const scan = runSync(file, scanSegment({ sizeBytes, baseOffset, endOffset }))
+      const last = { start: scan.endOffset, end: endOffset ?? scan.endOffset }
+      const isGap = gaps.explains({ from: last.start, to: last.end }, scan.endPosition < sizeBytes)
+      return [...scan.stretches, ...(isGap ? [] : [last])].flatMap(({ start: first, end }) => {
+        const start = Math.max(first, logStartOffset)
+        const isKnown = known.some(({ from, to }) => from <= start && end <= to)
+        return start < end ? { start, end, file: file.path, isKnown } : []
+      })
+    } finally {
+      file.close()
+    }
+  })
+}

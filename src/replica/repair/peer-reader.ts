@@ -1,0 +1,113 @@
+import { ANY_REPLICA_ID } from '../../../protocol/api/01-fetch.ts'
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import { AssertionFailure } from '../../base/assert.ts'
+import { OrderedTasks } from '../../base/ordered-tasks.ts'
+import type { Timer, Timers } from '../../base/time.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import { fetchVersion, REPLICA_STATE_SINCE } from '../follow/inter-broker-versions.ts'
+import type { Partition } from '../partition.ts'
+import type { LeaderLink, ReplicationPorts } from '../ports.ts'
+
+/** What another replica has from an offset on. */
+export interface PeerCopy {
+  /** Verified batches. There are none if the replica lacks the offset, or has damage there. */
+  readonly batches: readonly BatchView[]
+  /** The next offset that the replica can read, if it has told. */
+  readonly resumesAt: number
+}
+
+export interface PeerReaderOptions {
+  readonly brokerId: number
+  readonly ports: ReplicationPorts
+  readonly timers: Timers
+  image(): MetadataImage
+}
+
+const READ_BYTES = 1024 * 1024
+const TIMEOUT_MS = 10_000
+const IDLE_MS = 5000
+const NO_COPY: ReadonlySet<number> = new Set([ErrorCode.CORRUPT_MESSAGE, ErrorCode.OFFSET_OUT_OF_RANGE])
+
+/** Reads from other replicas, whether they lead or follow. These reads do not count as progress of replication. */
+export class PeerReader {
+  readonly #options: PeerReaderOptions
+  readonly #links = new Map<number, { link: LeaderLink; idle?: Timer }>()
+  /** A link reuses the buffer of a response, so it takes one request at a time. */
+  readonly #requests = new OrderedTasks<number>()
+  #isClosed = false
+
+  constructor(options: PeerReaderOptions) {
+    this.#options = options
+  }
+
+  /** Returns the other live replicas of a partition: the leader, the rest of the ISR, and then the others. */
+  of({ leader, isr, replicas }: Partition): number[] {
+    const { brokers } = this.#options.image().cluster
+    const isLive = (id: number) => id !== this.#options.brokerId && brokers.get(id)?.fenced === false
+    return [...new Set([leader, ...isr, ...replicas])].filter(isLive)
+  }
+
+  /** Returns undefined if the broker does not say what it has. */
+  read(brokerId: number, partition: Partition, offset: number): Promise<PeerCopy | undefined> {
+    return this.#requests.run(brokerId, async () => {
+      try {
+        return this.#isClosed ? undefined : await this.#fetch(brokerId, partition, offset)
+      } catch (error) {
+        if (error instanceof AssertionFailure) throw error
+        this.#disconnect(brokerId)
+        return undefined
+      }
+    })
+  }
+
+  async #fetch(brokerId: number, { topicId, index }: Partition, fetchOffset: number): Promise<PeerCopy | undefined> {
+    const { ports, timers, image } = this.#options
+    const open = this.#links.get(brokerId) ?? { link: await ports.links.connect(brokerId, TIMEOUT_MS) }
+    this.#links.set(brokerId, open)
+    open.idle?.cancel()
+    if (this.#isClosed) open.link.close()
+    const version = Math.max(fetchVersion(image().features.metadataVersion), REPLICA_STATE_SINCE)
+    const request = {
+      replicaState: { replicaId: ANY_REPLICA_ID, replicaEpoch: BigInt(Math.max(0, ports.brokerEpoch())) },
+      maxWaitMs: 0,
+      minBytes: 0,
+      maxBytes: READ_BYTES,
+      topics: [{ topicId, partitions: [{ partition: index, fetchOffset, partitionMaxBytes: READ_BYTES }] }],
+    }
+    const answer = (await open.link.fetch(request, version, TIMEOUT_MS)).responses[0]?.partitions[0]
+    open.idle = timers.after(IDLE_MS, () => this.#disconnect(brokerId))
+    if (answer === undefined) return undefined
+    if (NO_COPY.has(answer.errorCode)) return { batches: [], resumesAt: answer.logStartOffset }
+    if (answer.errorCode !== ErrorCode.NONE) return undefined
+    return { batches: validPrefix(Buffer.from(answer.records ?? []), fetchOffset), resumesAt: -1 }
+  }
+
+  #disconnect(brokerId: number): void {
+    const open = this.#links.get(brokerId)
+    this.#links.delete(brokerId)
+    open?.idle?.cancel()
+    open?.link.close()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const brokerId of [...this.#links.keys()]) this.#disconnect(brokerId)
+  }
+}
+
+/** Returns the batches before the first invalid one. Apache Kafka and earlier releases send damage as it is. */
+function validPrefix(records: Buffer, offset: number): BatchView[] {
+  const valid: BatchView[] = []
+  try {
+    for (const batch of batches(records)) {
+      if (!batch.verifyCrc() || batch.lastOffset < offset) break
+      // Either of two batches that overlap may have the wrong base offset.
+      if (batch.baseOffset < (valid.at(-1)?.nextOffset ?? 0)) return valid.slice(0, -1)
+      valid.push(batch)
+    }
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error
+  }
+  return valid
+}

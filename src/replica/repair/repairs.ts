@@ -1,0 +1,163 @@
+import { ProtocolError } from '../../../protocol/errors.ts'
+import { DiskError, isBusy, isDiskFull } from '../../base/disk.ts'
+import type { Logger } from '../../base/logger.ts'
+import { TaskQueue } from '../../base/task-queue.ts'
+import type { Timer, Timers } from '../../base/time.ts'
+import type { DamagedRange } from '../../log/damage/log-damage.ts'
+import { isDeleted } from '../../log/topic-config.ts'
+import type { Partition } from '../partition.ts'
+import { PeerCopies } from './peer-copies.ts'
+import type { PeerReader } from './peer-reader.ts'
+
+export interface RepairsOptions {
+  /** Undefined if the broker has no connections to other brokers. */
+  readonly peers: PeerReader | undefined
+  readonly timers: Timers
+  readonly logger: Logger
+  /** Returns whether the metadata includes this broker's registration. Older metadata may name other replicas. */
+  isRegistered(): boolean
+  /** Asks the controller to elect one of these in-sync replicas. */
+  handOver(partition: Partition, successors: readonly number[]): void
+  /** Called after each attempt, whatever its result. */
+  attempted(partition: Partition): void
+}
+
+interface Job {
+  /** Runs until the next attempt. It is undefined while an attempt is queued or running. */
+  pause: Timer | undefined
+  pauseMs: number
+  /** The last obstacle that was logged. */
+  problem?: string
+  /** The ranges for which this broker has given up the leadership. Once is enough: the successor may be damaged too. */
+  readonly handedOver: Set<number>
+}
+
+const REPAIRS_AT_A_TIME = 2
+const FIRST_PAUSE_MS = 100
+const MAX_PAUSE_MS = 5000
+
+/** Repairs the known damage of this broker's replicas from other replicas, and keeps trying until none is left. */
+export class Repairs {
+  /** The number of ranges that were repaired. */
+  repaired = 0
+  readonly #options: RepairsOptions
+  readonly #jobs = new Map<Partition, Job>()
+  readonly #queue = new TaskQueue(REPAIRS_AT_A_TIME)
+  #isClosed = false
+
+  constructor(options: RepairsOptions) {
+    this.#options = options
+  }
+
+  /** Called when damage is found in a replica, or when a replica is opened with damage. */
+  add(partition: Partition): void {
+    if (this.#isClosed) return
+    const known = this.#jobs.get(partition)
+    const job = known ?? { pause: undefined, pauseMs: 0, handedOver: new Set() }
+    this.#jobs.set(partition, job)
+    job.pauseMs = 0
+    if (known === undefined || known.pause !== undefined) this.#schedule(partition, job)
+  }
+
+  /** Settles what needs no other replica, before a coordinator or a client reads the log. */
+  metadataChanged(): void {
+    if (this.#jobs.size === 0 || !this.#options.isRegistered()) return
+    for (const [partition, job] of this.#jobs) {
+      try {
+        if (partition.isLeader && partition.replicas.length === 1) this.#settleAlone(partition)
+      } catch (error) {
+        this.#failed(partition, job, error)
+      }
+    }
+  }
+
+  #settleAlone({ log }: Partition): void {
+    log.repair.acceptCompactedGaps()
+    // Operators remove the oldest segments to free a disk. Readers of those offsets get OFFSET_OUT_OF_RANGE.
+    const [oldest, next] = log.segments
+    if (!isDeleted(log.config) || oldest!.sizeBytes > 0 || !oldest!.hasDamagedOffsets) return
+    if (!log.advanceLogStart(next!.baseOffset)) return
+    const fields = { dir: log.dir, logStartOffset: log.logStartOffset }
+    this.#options.logger.warn('the oldest segments of the only replica are gone; the log begins after them', fields)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const { pause } of this.#jobs.values()) pause?.cancel()
+    this.#jobs.clear()
+  }
+
+  #schedule(partition: Partition, job: Job): void {
+    job.pause?.cancel()
+    job.pause = this.#options.timers.after(job.pauseMs, () => {
+      job.pause = undefined
+      this.#queue.add(() => this.#run(partition, job))
+    })
+  }
+
+  async #run(partition: Partition, job: Job): Promise<void> {
+    const isOver = () => this.#isClosed || partition.log.isClosed
+    job.pauseMs = Math.max(job.pauseMs, FIRST_PAUSE_MS)
+    if (!isOver() && this.#options.isRegistered()) {
+      job.pauseMs = Math.min(2 * job.pauseMs, MAX_PAUSE_MS)
+      await this.#attempt(partition, job).catch((error: unknown) => this.#failed(partition, job, error))
+      if (!isOver()) this.#options.attempted(partition)
+    }
+    if (isOver() || (partition.log.damage.ranges.length === 0 && !partition.awaitsRepair)) this.#jobs.delete(partition)
+    else this.#schedule(partition, job)
+  }
+
+  async #attempt(partition: Partition, job: Job): Promise<void> {
+    const { peers, logger } = this.#options
+    const { log, topic, index } = partition
+    const copies = peers && new PeerCopies(partition, peers)
+    const ranges: DamagedRange[] = []
+    for (const range of log.damage.ranges) if (await copies?.hasPartOf(range)) ranges.push(range)
+    if (this.#isClosed || log.isClosed) return
+    if (copies === undefined || ranges.length === 0) {
+      if (partition.isLeader && !copies?.silent.size) log.repair.acceptCompactedGaps()
+      this.#reportNoCopy(partition, job, copies)
+      return
+    }
+    this.#maybeHandOver(partition, job, ranges, copies)
+    // A move to another log directory has copied segments that the repair of a compacted log replaces.
+    await log.repair.run(copies, ranges).finally(() => copies.readReference && partition.future?.truncated(0))
+    for (const { start, end, mayBeCompacted } of ranges) {
+      if (mayBeCompacted || log.damage.ranges.some((left) => left.start < end && start < left.end)) continue
+      this.repaired++
+      const from = [...copies.suppliers].join()
+      const fields = { topic, partition: index, firstOffset: start, lastOffset: end - 1, from }
+      logger.warn('repaired damaged records from another replica', fields)
+    }
+  }
+
+  #maybeHandOver(partition: Partition, job: Job, ranges: readonly DamagedRange[], copies: PeerCopies): void {
+    const successors = partition.isr.filter((id) => copies.suppliers.has(id))
+    if (!partition.isLeader || successors.length === 0 || ranges.every(({ start }) => job.handedOver.has(start))) return
+    for (const { start } of ranges) job.handedOver.add(start)
+    this.#options.handOver(partition, successors)
+  }
+
+  #reportNoCopy(partition: Partition, job: Job, copies: PeerCopies | undefined): void {
+    if (partition.log.damage.ranges.every(({ mayBeCompacted }) => mayBeCompacted)) return
+    const answered = this.#options.peers?.of(partition).filter((id) => !copies?.silent.has(id)) ?? []
+    const absent = partition.replicas.length - 1 - answered.length
+    const problem =
+      absent > 0
+        ? `no replica that answers has them; waiting for ${absent} more`
+        : 'no replica has them; to give them up, stop this node and run odradek storage accept-loss'
+    this.#report(partition, job, problem)
+  }
+
+  #failed(partition: Partition, job: Job, error: unknown): void {
+    if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error
+    if (error instanceof DiskError && !isDiskFull(error) && !isBusy(error)) partition.log.fail(error)
+    else if (!this.#isClosed && !partition.log.isClosed) this.#report(partition, job, error.message)
+  }
+
+  #report({ topic, index }: Partition, job: Job, reason: string): void {
+    if (job.problem === reason) return
+    job.problem = reason
+    this.#options.logger.warn('damaged records are not repaired yet', { topic, partition: index, reason })
+  }
+}

@@ -1,0 +1,161 @@
+import t from 'tap'
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import { BatchView, batches } from '../../../protocol/records/batch.ts'
+import { buildMarker } from '../../../protocol/records/control.ts'
+import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
+import { type CopySource, pieceOf } from '../../../src/log/damage/copies.ts'
+import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
+import { batch, batchOf, DIR, LogWorld, NOW_MS } from '../world.ts'
+
+const CONFIG = { 'internal.segment.bytes': 512, 'index.interval.bytes': 200 }
+const BATCH_BYTES = 128
+const fileOf = (offset: number, suffix = '.log') => `${DIR}/${String(offset).padStart(20, '0')}${suffix}`
+
+/** Returns a log of twelve batches with one record each, in three segments. */
+async function filled() {
+  const w = new LogWorld(CONFIG)
+  for (let i = 0; i < 12; i++) w.append(batchOf(BATCH_BYTES, { timestamp: NOW_MS + i }), { leaderEpoch: 5 })
+  await w.log.flush()
+  w.forgetTail()
+  return { w, original: [...w.log.batches()].map((bytes) => BatchView.at(Buffer.from(bytes))) }
+}
+
+const sourceOf = (w: LogWorld, original: BatchView[]): CopySource => ({
+  read: async (offset, end) =>
+    pieceOf(
+      w.log,
+      original.filter((one) => one.lastOffset >= offset),
+      offset,
+      end,
+    )!,
+})
+
+function flip({ disk }: LogWorld, path: string, position: number, bit = 0): void {
+  disk.open(path).write(position, [Buffer.of(disk.readFile(path)[position]! ^ (1 << bit))])
+}
+
+/** Reads from each offset. Returns the offsets that are refused, and throws if a read returns anything wrong. */
+async function refused({ log }: LogWorld, original: BatchView[], order = [...original.keys()]): Promise<number[]> {
+  const offsets: number[] = []
+  for (const offset of order) {
+    try {
+      const { records } = await log.read({ offset, maxBytes: 200, upTo: original.length, minOneBatch: true })
+      const read = [...batches(Buffer.concat(records))]
+      if (read.length === 0 || read.some((one, i) => !one.bytes.equals(original[offset + i]!.bytes)))
+        throw new Error(`a read of offset ${offset} is wrong`)
+    } catch (error) {
+      if (!(error instanceof ProtocolError) || error.code !== ErrorCode.CORRUPT_MESSAGE) throw error
+      offsets.push(offset)
+    }
+  }
+  return offsets
+}
+
+t.test('a flipped bit in any field costs at most its batch, and a repair brings that back', async (t) => {
+  const wrong: string[] = []
+  const starts = {
+    running: () => {},
+    clean: (w: LogWorld) => w.reopenClean(),
+    unclean: (w: LogWorld) => w.reopenUnclean({ recoveryPoint: 1 }),
+  }
+  const bits = [0, 7, 8, 11, 12, 15, 16, 17, 22, 26, 60, 100].flatMap((byte) =>
+    [0, 1, 7].map((bit) => [byte, bit] as const),
+  )
+  for (const [name, start] of Object.entries(starts)) {
+    for (const offset of [0, 5, 6, 7, 10]) {
+      for (const [byte, bit] of bits) {
+        const { w, original } = await filled()
+        flip(w, fileOf(offset - (offset % 4)), (offset % 4) * BATCH_BYTES + byte, bit)
+        await start(w)
+        const order = bit === 1 ? [...original.keys()].reverse() : undefined
+        const before = await refused(w, original, order).catch(String)
+        await w.log.repair.run(sourceOf(w, original), w.log.damage.ranges)
+        w.reopenUnclean()
+        const after = await refused(w, original).catch(String)
+        // A wrong leader epoch is corrected without a copy.
+        const expected = byte === 12 || byte === 15 ? '' : String(offset)
+        if (String(before) !== expected || after.length > 0)
+          wrong.push(`${name} ${offset} ${byte}.${bit}: ${before}; ${after}`)
+      }
+    }
+  }
+  t.same(wrong, [])
+})
+
+t.test('a kill at any step of a repair loses no intact batch', async (t) => {
+  const { w, original } = await filled()
+  flip(w, fileOf(4), BATCH_BYTES + 100)
+  await refused(w, original)
+  const disks: MemoryDisk[] = []
+  w.disk.observer = () => disks.push(w.disk.copy())
+  await w.log.repair.run(sourceOf(w, original), w.log.damage.ranges)
+  const results = new Set<string>()
+  for (const disk of disks)
+    results.add(String(await refused(new LogWorld(CONFIG, { disk, recoveryPoint: 11 }), original)))
+  t.same([...results], ['5', ''])
+})
+
+t.test('lost oldest segments are a hole, and come back in segments of the usual size', async (t) => {
+  const { w, original } = await filled()
+  await w.log.close()
+  for (const offset of [0, 4]) w.disk.remove(fileOf(offset))
+  t.match(w.open({ clean: true }), { logStartOffset: 0, holes: [{ from: 0, to: 8 }] })
+  const read = (offset: number) => sourceOf(w, original).read(offset, offset + 1)
+  await w.log.repair.run({ read }, w.log.damage.ranges)
+  t.same(
+    w.reopenUnclean().segments.map(({ baseOffset }) => baseOffset),
+    [0, 4, 8],
+  )
+  t.same(await refused(w, original), [])
+})
+
+t.test('a batch inside the value of a torn write does not become a part of the log', async (t) => {
+  const { w } = await filled()
+  const torn = batchOf(1000, { baseOffset: 12, leaderEpoch: 5 }).subarray(0, 600)
+  batchOf(BATCH_BYTES, { baseOffset: 13, leaderEpoch: 5 }).copy(torn, 100)
+  w.disk.open(fileOf(8)).write(4 * BATCH_BYTES, [torn])
+  t.match(w.reopenUnclean(), { logEndOffset: 12, wasIncomplete: false })
+})
+
+t.test('a flipped base offset in the last batch does not move the end of the log forward', async (t) => {
+  const { w } = await filled()
+  flip(w, fileOf(8), 3 * BATCH_BYTES + 6)
+  t.match(w.reopenUnclean(), { logEndOffset: 11, wasIncomplete: true })
+  t.match(w.environment.setAside.list(), [{ start: 11, reason: 'damaged', bytes: BATCH_BYTES }])
+})
+
+t.test('a transaction whose abort marker is damaged is never read as committed', async (t) => {
+  const w = new LogWorld()
+  const producer = { producerId: 1, producerEpoch: 0 }
+  const { sizeBytes } = w.append(batch({ ...producer, baseSequence: 0, isTransactional: true }))
+  w.append(buildMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: NOW_MS }), {
+    origin: 'coordinator',
+  })
+  w.append(batch())
+  const original = [...w.log.batches()].map((bytes) => BatchView.at(Buffer.from(bytes)))
+  flip(w, fileOf(0), sizeBytes + 70)
+  w.reopenUnclean({ highWatermark: 3 })
+  const read = async () => w.log.read({ offset: 0, maxBytes: 1000, upTo: 3, minOneBatch: true, isolated: true })
+  await t.rejects(read, { code: ErrorCode.CORRUPT_MESSAGE })
+  await w.log.repair.run(sourceOf(w, original), w.log.damage.ranges)
+  t.same((await read()).abortedTransactions, [{ producerId: 1, firstOffset: 0 }])
+  t.equal(w.log.lastStableOffset(), 3)
+})
+
+t.test('an accepted loss leaves an empty batch, and sets the damaged bytes aside', async (t) => {
+  const { w } = await filled()
+  flip(w, fileOf(8), 3 * BATCH_BYTES + 100)
+  await w.log.repair.examineAll()
+  t.match(w.reopenUnclean(), { logEndOffset: 12, holeOffset: 11 }, 'known damage at the end is no torn write')
+  await acceptLoss(w.log)
+  t.match(BatchView.at([...w.reopenUnclean().batches()][11]!), { baseOffset: 11, recordCount: 0 })
+  t.match(w.environment.setAside.list(), [{ start: 11, end: 12, bytes: BATCH_BYTES }])
+})
+
+t.test('a damaged time index does not make retention remove a segment', async (t) => {
+  const { w } = await filled()
+  await w.log.close()
+  const index = w.disk.open(fileOf(0, '.timeindex'))
+  index.write(index.size() - 10, [Buffer.of(0)])
+  t.equal(w.open({ clean: true, highWatermark: 12 }).applyRetention(), 0)
+})

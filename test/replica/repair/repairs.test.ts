@@ -1,0 +1,66 @@
+import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
+
+/** Returns a cluster whose partition has six batches of one record, none of them in memory. */
+async function filled(): Promise<Cluster> {
+  const c = await clusterWithTopic()
+  for (const value of 'abcdef') void c.append([value])
+  await c.run(ROUNDS_MS)
+  for (const node of c.nodes) node.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+  return c
+}
+
+function zero(c: Cluster, id: number, start: number, end: number): void {
+  const { path, sizeBytes } = c.node(id).partition().log.segments[0]!
+  c.node(id)
+    .disk.open(path)
+    .write((start * sizeBytes) / 6, [Buffer.alloc(((end - start) * sizeBytes) / 6)])
+}
+
+t.test('replicas whose damage overlaps repair each other, even if the controller refuses the hand-over', async (t) => {
+  const c = await filled()
+  const whole = c.bytes(1)
+  zero(c, 1, 1, 5)
+  zero(c, 2, 0, 3)
+  zero(c, 3, 3, 6)
+  c.nextErrors.push({ partition: ErrorCode.INVALID_REQUEST })
+  t.equal((await c.read(c.node(1), 1)).errorCode, ErrorCode.CORRUPT_MESSAGE)
+  await c.run(10_000)
+  for (const id of [1, 2, 3]) t.same(c.bytes(id), whole)
+  t.same(
+    c.alterRequests.at(-1)!.topics[0]!.partitions[0]!.newIsrWithEpochs!.map(({ brokerId }) => brokerId),
+    [3],
+  )
+})
+
+t.test('a repair waits for the only replica that has the range', async (t) => {
+  const c = await filled()
+  for (const id of [1, 2]) zero(c, id, 2, 3)
+  await c.node(3).stop()
+  await c.read(c.node(1), 0)
+  await c.run(ROUNDS_MS)
+  t.equal((await c.read(c.node(1), 2)).errorCode, ErrorCode.CORRUPT_MESSAGE)
+  t.equal((await c.read(c.node(1), 3)).errorCode, ErrorCode.NONE)
+  c.nextErrors.push({ partition: ErrorCode.INVALID_REQUEST })
+  await c.start(3)
+  await c.run(10_000)
+  for (const id of [1, 2]) t.same(c.bytes(id), c.bytes(3))
+})
+
+t.test('a follower copies a gap of its leader only if no other replica has records there', async (t) => {
+  for (const withGap of [[1], [1, 2]]) {
+    const c = await filled()
+    const whole = c.bytes(1)
+    const { path, sizeBytes } = c.node(1).partition().log.segments[0]!
+    for (const node of c.nodes) await node.stop()
+    const shortened = Buffer.concat([whole.subarray(0, sizeBytes / 3), whole.subarray(sizeBytes / 2)])
+    for (const id of withGap) c.node(id).disk.replaceFile(path, shortened)
+    c.node(3).disk.removeTree('/data/t-0')
+    c.change({ isr: [1, 2] })
+    for (const id of [1, 2, 3]) await c.start(id)
+    await c.run(10_000)
+    t.same(c.bytes(3), c.bytes(2))
+    t.equal(c.node(3).replicas.fetchers!.refused, 2 - withGap.length)
+  }
+})
