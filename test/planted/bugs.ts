@@ -688,7 +688,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'one-broker-without-leader-is-lost-quorum',
-    tests: ['test/tools/findings'],
+    tests: ['test/tools/findings', 'test/tools/findings/mistakes-cluster.long.test.ts'],
     patches: [
       {
         file: 'src/tools/findings/checks/nodes.ts',

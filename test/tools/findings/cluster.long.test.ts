@@ -4,7 +4,7 @@ import { clientRequests, groupEvents, seenClients } from '../../../src/tools/cli
 import { examine } from '../../../src/tools/findings/examine.ts'
 import { until } from '../../until.ts'
 import { clientOf } from '../instruments/setup.ts'
-import { connect, consume, kindsOf, onlyFinding } from './setup.ts'
+import { connect, consume, kindsOf, onlyFinding, producerOf, send, staysHealthy } from './setup.ts'
 
 t.test('health check results, clients and rebalances are collected from all nodes of a cluster', async (t) => {
   const cluster = await startCluster({ topics: { orders: { partitions: 3 } } })
@@ -50,4 +50,23 @@ t.test('health check results, clients and rebalances are collected from all node
   await cluster.node(3).stop()
   await until(async () => (await kindsOf(cluster)).length === 4)
   t.same(await kindsOf(cluster), ['partition-offline', 'too-few-in-sync', 'broker-down', 'min-insync-replicas'])
+})
+
+t.test('no problems are reported after a rolling restart of a cluster with a running application', async (t) => {
+  const cluster = await startCluster({ topics: { orders: 3 } })
+  const kafka = clientOf(cluster)
+  t.teardown(() => cluster.stop())
+  const [producer] = await Promise.all([producerOf(t, kafka), consume(t, kafka, 'orders')])
+  for (const id of [1, 2, 3]) {
+    await cluster.node(id).stop()
+    t.same(await kindsOf(cluster), ['broker-down'])
+    await cluster.node(id).start()
+    await send(producer, 'orders')
+  }
+  await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })
+  const client = await connect(t, cluster.node(1).port)
+  await until(async () =>
+    (await client.topics(null)).every(({ partitions }) => partitions.every(({ isrNodes }) => isrNodes.length === 3)),
+  )
+  await staysHealthy(t, cluster)
 })

@@ -1,19 +1,20 @@
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
-import t, { type Test } from 'tap'
-import { startCluster } from '../../../src/entry/library/start-cluster.ts'
+import t from 'tap'
 import { clientRequests, seenClients } from '../../../src/tools/client/observations.ts'
-import type { FindingsOptions, TestControls } from '../../../src/tools/instruments/controls.ts'
 import { until } from '../../until.ts'
-import { clientOf, start } from '../instruments/setup.ts'
-import { connect, consume, fetched, impatient, KEEP_SESSIONS, kindsOf, producerOf, send } from './setup.ts'
-
-/** Asserts that the broker's health checks report no problems, either now or 15 minutes later. */
-async function staysHealthy(t: Test, broker: TestControls, options: FindingsOptions = {}): Promise<void> {
-  t.same(await broker.findings(options), [])
-  await broker.clock.advance('15m', KEEP_SESSIONS)
-  t.same(await broker.findings(options), [])
-}
+import { start } from '../instruments/setup.ts'
+import {
+  connect,
+  consume,
+  fetched,
+  impatient,
+  KEEP_SESSIONS,
+  kindsOf,
+  producerOf,
+  send,
+  staysHealthy,
+} from './setup.ts'
 
 t.test(
   "the health checks find no problem with a correctly working producer and consumer group, and the broker's client list shows which topics they use",
@@ -142,25 +143,6 @@ t.test('a liveness probe that only opens and closes connections to a TLS port is
   const { broker } = await start(t, {}, { tls: true })
   for (let times = 0; times < 5; times++) await once(createConnection(broker.port, '127.0.0.1').end().resume(), 'close')
   await staysHealthy(t, broker)
-})
-
-t.test('no problems are reported after a rolling restart of a cluster with a running application', async (t) => {
-  const cluster = await startCluster({ topics: { orders: 3 } })
-  const kafka = clientOf(cluster)
-  t.teardown(() => cluster.stop())
-  const [producer] = await Promise.all([producerOf(t, kafka), consume(t, kafka, 'orders')])
-  for (const id of [1, 2, 3]) {
-    await cluster.node(id).stop()
-    t.same(await kindsOf(cluster), ['broker-down'])
-    await cluster.node(id).start()
-    await send(producer, 'orders')
-  }
-  await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })
-  const client = await connect(t, cluster.node(1).port)
-  await until(async () =>
-    (await client.topics(null)).every(({ partitions }) => partitions.every(({ isrNodes }) => isrNodes.length === 3)),
-  )
-  await staysHealthy(t, cluster)
 })
 
 t.test(

@@ -12,7 +12,7 @@ import type { Test } from 'tap'
 import { createSystem } from '../../../src/base/system/create-system.ts'
 import { Client } from '../../../src/tools/client/client.ts'
 import type { Finding, FindingKind } from '../../../src/tools/findings/finding.ts'
-import type { TestControls } from '../../../src/tools/instruments/controls.ts'
+import type { FindingsOptions, TestControls } from '../../../src/tools/instruments/controls.ts'
 import { runCommand } from '../../entry/cli/command.ts'
 import { until } from '../../until.ts'
 import { QUICK } from '../instruments/setup.ts'
@@ -97,3 +97,10 @@ export const impatient = ({ bootstrapServers }: { bootstrapServers: string }, co
     retry: { retries: 0 },
     ...config,
   })
+
+/** Asserts that the broker's health checks report no problems, either now or 15 minutes later. */
+export async function staysHealthy(t: Test, broker: TestControls, options: FindingsOptions = {}): Promise<void> {
+  t.same(await broker.findings(options), [])
+  await broker.clock.advance('15m', KEEP_SESSIONS)
+  t.same(await broker.findings(options), [])
+}
