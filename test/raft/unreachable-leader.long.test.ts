@@ -169,3 +169,20 @@ t.test('the range of the random delay before an election doubles with each attem
   t.same([0, 1, 2, 3].map(attemptSpreadMs), [150, 300, 600, 1200])
   t.ok(attemptSpreadMs(2000) < 10 ** 6)
 })
+
+t.test(
+  'a voter that cannot reach the leader and is denied a pre-vote asks again before the election timeout',
+  async (t) => {
+    const { sim, leader } = quorum()
+    const [refused] = followersOf(sim) as [TestNode]
+    sim.close(refused.id, leader.id)
+    const startsMs: number[] = []
+    const { observe } = sim
+    sim.observe = (node, ready) => {
+      if (ready.leadership?.role === 'prospective') startsMs.push(sim.time.monotonicMs())
+      observe.call(sim, node, ready)
+    }
+    sim.until('a second pre-vote', () => startsMs.length >= 2)
+    t.ok(startsMs[1]! - startsMs[0]! < CONFIG.electionTimeoutMs, `at ${startsMs}`)
+  },
+)

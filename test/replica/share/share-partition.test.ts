@@ -1,11 +1,12 @@
 import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { NO_STATE, type StateResult, stateResult } from '../../../protocol/share/state.ts'
+import { ACKNOWLEDGE_TYPE, NO_STATE, type StateResult, stateResult } from '../../../protocol/share/state.ts'
 import type { ShareSettings } from '../../../src/replica/share/ports.ts'
 import { SharePartition } from '../../../src/replica/share/share-partition.ts'
+import { ManualTime } from '../../../src/testing/manual-time.ts'
 
-const SETTINGS = { maxLocks: 100, start: 'earliest' } as ShareSettings
+const SETTINGS = { maxLocks: 100, start: 'earliest', lockMs: 1000, mayRenew: true } as ShareSettings
 const STORED = { ...NO_STATE, stateEpoch: 1, startOffset: 0 }
 
 /**
@@ -14,7 +15,11 @@ const STORED = { ...NO_STATE, stateEpoch: 1, startOffset: 0 }
  */
 async function load(stored: StateResult | Promise<StateResult>) {
   const seen = { warnings: [] as string[], wakes: 0, answerSummary: (_summary: StateResult) => {} }
+  const time = new ManualTime()
   const context = {
+    clock: time,
+    timers: time,
+    counters: { acknowledged: [] },
     states: {
       read: async () => stored,
       summarize: () => new Promise((resolve) => Object.assign(seen, { answerSummary: resolve })),
@@ -32,7 +37,7 @@ async function load(stored: StateResult | Promise<StateResult>) {
   }
   const share = new SharePartition(context as never, 'workers', partition as never, { onIdle() {}, runCount: () => 0 })
   await setImmediate()
-  return { share, seen }
+  return { share, seen, time }
 }
 
 t.test('a share partition that is still loading has metrics of zero, and delivers nothing', async (t) => {
@@ -63,3 +68,12 @@ t.test(
     t.equal(await verify(2), undefined)
   },
 )
+
+t.test('a lock that is renewed after the lock duration was lowered ends by the new duration', async (t) => {
+  const { share, time } = await load(STORED)
+  const range = { firstOffset: 0, lastOffset: 0 }
+  const demand = { memberId: 'a', maxRecords: 1, batchSize: 1, isStrict: false }
+  share.acquire(0, [{ ...range, isAborted: false }], demand, { ...SETTINGS, lockMs: 30_000 })
+  t.equal(await share.acknowledge('a', [{ ...range, acknowledgeTypes: [ACKNOWLEDGE_TYPE.RENEW] }]), undefined)
+  t.equal(time.nextMs! - time.monotonicMs(), SETTINGS.lockMs)
+})
