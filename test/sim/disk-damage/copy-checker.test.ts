@@ -1,0 +1,52 @@
+import t from 'tap'
+import { buildBatch } from '../../../protocol/records/build.ts'
+import { World } from '../world.ts'
+import { CopyChecker } from './copy-checker.ts'
+import { ReferenceLog } from './reference-log.ts'
+import { recordsIn } from './stored-records.ts'
+import { Undecidable } from './undecidable.ts'
+
+const DIR = '/data/events-0'
+const SEGMENT = `${DIR}/${'0'.repeat(20)}.log`
+const BATCH = buildBatch({ records: [{ timestamp: 1, key: null, value: Buffer.from('committed') }] })
+
+/** Returns a cluster in which one node has the only copy of a committed batch, behind damage. */
+function lastCopy() {
+  const world = new World(1)
+  const node = world.addNode(1, { 'log.dirs': '/data' })
+  node.disk.makeDir(DIR)
+  node.disk.replaceFile(SEGMENT, Buffer.concat([Buffer.alloc(7), BATCH]))
+  const log = new ReferenceLog('events-0')
+  log.add(recordsIn(BATCH)[0]!)
+  const undecidable = new Undecidable(world)
+  return { world, node, log, undecidable, checker: new CopyChecker(world, new Map([[log.name, log]]), undecidable) }
+}
+
+t.test('no byte of the last copy may be damaged, not even one outside of the checksum', async (t) => {
+  const { node, checker } = lastCopy()
+  const allowed = [...node.disk.peek(SEGMENT).keys()].filter((at) => {
+    const [disk, content] = [node.disk.copy(), node.disk.peek(SEGMENT)]
+    content[at]! ^= 1
+    disk.tamper(SEGMENT, content)
+    return checker.allows(node, disk)
+  })
+  t.same(allowed, [0, 1, 2, 3, 4, 5, 6])
+})
+
+t.test('a node that cuts the last copy violates the promise', async (t) => {
+  const { node, checker } = lastCopy()
+  node.disk.open(SEGMENT).truncate(0)
+  t.throws(() => checker.check(), { kind: 'the last intact copy is destroyed' })
+})
+
+t.test('the last copy may be set aside only in an undecidable case, and with a report', async (t) => {
+  const { world, node, log, undecidable, checker } = lastCopy()
+  node.disk.rename(DIR, `${DIR}.0-stray`)
+  t.notOk(undecidable.excuses(log, 0))
+  t.throws(() => checker.check(), { kind: 'the last intact copy is set aside without need' })
+  undecidable.add(log.records, 'the replica was away')
+  t.ok(undecidable.excuses(log, 0))
+  t.throws(() => checker.check(), { kind: 'the last intact copy is set aside without a report' })
+  world.onNodeLog(node, 'set aside records that may have been committed', { dir: DIR })
+  t.doesNotThrow(() => checker.check())
+})
