@@ -20,6 +20,30 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'empty-voters-found-a-cluster',
+    breaks: 'voters on empty disks elect no leader while a peer has a log',
+    simulatorFlags: ['--disk-damage'],
+    patches: [{ file: 'src/raft/standing.ts', find: "quorum.setStanding({ kind: 'forgetful' })", replace: 'void 0' }],
+  },
+  {
+    name: 'damaged-voter-votes',
+    breaks: 'a voter that has lost synced records does not vote until it has copied them again',
+    simulatorFlags: ['--disk-damage'],
+    patches: [
+      {
+        file: 'src/quorum/damage/start-repair.ts',
+        find: 'if (loss && isController) {',
+        replace: 'if (loss && !loss) {',
+      },
+    ],
+  },
+  {
+    name: 'less-complete-replica-leads',
+    breaks: 'the most complete replica leads if none is known to be clean',
+    simulatorFlags: ['--disk-damage'],
+    patches: [{ file: 'src/controller/most-complete.ts', find: 'return byLog || ', replace: 'return 0 * byLog || ' }],
+  },
+  {
     name: 'unopened-directory-forgotten',
     breaks:
       'replicas in a log directory that cannot be opened stay offline, and are not created anew in another directory',

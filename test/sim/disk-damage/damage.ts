@@ -90,8 +90,9 @@ export class Damage {
     const kind = random.pick(FILE_DAMAGE)
     const at = this.#position(node.disk.peek(path))
     const change = this.#fileChange(node, path, kind, at)
-    if (change && this.#apply(node, kind, `${path} at ${at} of ${node.disk.stat(path)!.size}`, change))
-      this.#world.count(`file: ${file}`)
+    if (!change || !this.#apply(node, kind, `${path} at ${at} of ${node.disk.stat(path)!.size}`, change)) return
+    this.#world.count(`file: ${file}`)
+    if (path.endsWith('.txnindex')) this.#logs.get(path.split('/').at(-2)!)?.mayLackAborts.add(node.host)
   }
 
   toTree(node: SimNode, kind: TreeDamage): void {

@@ -89,10 +89,12 @@ export class Reader {
     )
     this.position = offset + 1
     if (control !== undefined) return
-    if (this.log.isAborted(committed)) must(isAborted, 'an aborted record is read as committed', where)
-    else {
+    if (!this.log.isAborted(committed)) {
       must(!isAborted, 'a committed record is read as aborted', where)
       this.delivered.push(committed)
+    } else if (!isAborted) {
+      must(this.log.mayLackAborts.has(host), 'an aborted record is read as committed', where)
+      this.#world.count('outside the promise: aborted records read through a damaged transaction index')
     }
   }
 

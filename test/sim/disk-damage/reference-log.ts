@@ -7,6 +7,8 @@ export class ReferenceLog {
   readonly name: string
   /** In the order of their offsets. */
   readonly records: StoredRecord[] = []
+  /** The hosts on which a transaction index of this log was damaged. The promise does not cover lost aborts. */
+  readonly mayLackAborts = new Set<string>()
   readonly #byOffset = new Map<number, StoredRecord>()
   readonly #isCompacted: boolean
   /** The offset of each key's newest record outside of open and aborted transactions. */
