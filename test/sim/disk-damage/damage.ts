@@ -24,6 +24,8 @@ type TreeDamage = (typeof TREE_DAMAGE)[number]
 
 /** Blocks are as much smaller than real ones as the segments are. */
 const BLOCK_BYTES = [32, 128, 512]
+/** The metadata log reads around an error in the real unit of such errors. */
+const PAGE_BYTES = 4096
 
 const PROGRESS_FILE = `${DATA_DIR}/${METADATA_LOG}/quorum-progress`
 
@@ -124,7 +126,7 @@ export class Damage {
       const backup = this.#backups.get(node)!.findLast((disk) => disk.exists(path) && !disk.peek(path).equals(content))
       return backup && ((disk) => disk.tamper(path, backup.peek(path), backup.stat(path)!.size))
     }
-    const blockBytes = random.pick(BLOCK_BYTES)
+    const blockBytes = kind === 'read error' && path.includes(METADATA_LOG) ? PAGE_BYTES : random.pick(BLOCK_BYTES)
     const start = at - (at % blockBytes)
     const end = Math.min(content.length, start + blockBytes)
     if (kind === 'flipped bit') content[at]! ^= 1 << random.below(8)

@@ -35,6 +35,7 @@ const FLAGS = {
   'controller.quorum.request.timeout.ms': '1000',
   'controller.quorum.retry.backoff.ms': '100',
   'odradek.unclean.recovery.wait.ms': String(ELECTION_WAIT_MS),
+  'odradek.unclean.recovery.timeout.ms': String(2 * ELECTION_WAIT_MS),
 }
 
 export function planDamage(random: SeededRandom): DamagePlan {
