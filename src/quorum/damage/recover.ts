@@ -23,7 +23,7 @@ import { SnapshotStore } from '../snapshot-store.ts'
 import { isDamage, readIfPossible } from './metadata-damage.ts'
 import { ProgressStore } from './progress-store.ts'
 import { type Salvaged, salvage } from './salvage.ts'
-import { surveyLog } from './survey.ts'
+import { type Survey, surveyLog } from './survey.ts'
 
 /** The lost voters may have handed out epochs and producer ids that the survivor has not seen. These are skipped. */
 export const EPOCH_JUMP = 10_000
@@ -61,7 +61,9 @@ export function planRecovery(options: RecoveryOptions): RecoveryPlan {
   const { standing, synced, committed, election } = new ProgressStore(environment, logDir).current
   const cut = [...setAside.load(dir)].filter(({ topic, reason }) => topic === METADATA_TOPIC && reason === 'refetched')
   const sources = [logDir, ...(standing.kind === 'whole' ? [] : cut.map((entry) => entry.dir)), ...from]
-  const copies = sources.map((source) => surveyLog(disk, source, new ProgressStore(environment, source).current.synced))
+  const copies = sources.map((source) =>
+    surveyCopy(environment, source, from.includes(source) ? undefined : election?.epoch),
+  )
   const empty = sources.find(
     (source, at) => from.includes(source) && copies[at]!.runs.length + copies[at]!.snapshot.endOffset === 0,
   )
@@ -102,6 +104,15 @@ export function planRecovery(options: RecoveryOptions): RecoveryPlan {
     snapshot,
     voters: isStatic ? undefined : [own],
   }
+}
+
+/** A batch without intact neighbours may have a damaged epoch. It cannot be newer than the last election of its node. */
+function surveyCopy(environment: LogEnvironment, dir: string, lastEpoch: number | undefined): Survey {
+  const { synced, election } = new ProgressStore(environment, dir).current
+  const survey = surveyLog(environment.disk, dir, synced)
+  const limit = lastEpoch ?? election?.epoch ?? LAST_EPOCH
+  for (const run of survey.runs) run.isSuspect ||= run.epoch > limit && run.first.endOffset === run.endOffset
+  return survey
 }
 
 function storedEpoch({ environment, dir }: RecoveryOptions): number {

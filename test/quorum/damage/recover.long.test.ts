@@ -106,6 +106,18 @@ t.test('a single node loses only the damaged batch', async (t) => {
   }
 })
 
+t.test('a lone batch with a damaged epoch does not count as the newest metadata', async (t) => {
+  const { cluster, leader, second } = await running()
+  killAll(cluster)
+  leader.disk.tamper(SEGMENT, leader.disk.peek(SEGMENT).subarray(0, batchAt(leader.disk, 1)))
+  flip(leader.disk, SEGMENT, 12)
+  leader.disk.makeDir('/copy')
+  leader.disk.replaceFile(SEGMENT.replace(LOG_DIR, '/copy'), second.disk.peek(SEGMENT))
+  t.same(recover(cluster, leader, ['/copy']).missing, [])
+  leader.start()
+  t.equal((await cluster.elected()).names.join(''), 'abc')
+})
+
 t.test('two copies with different damage give the whole metadata, also after a start has cut one', async (t) => {
   const { cluster, leader, second } = await running()
   killAll(cluster)
