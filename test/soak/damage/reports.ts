@@ -13,7 +13,8 @@ const REPORT_WITHIN_MS = 30_000
 /** Voters that may elect a leader do so well within this time. */
 const ELECTION_MS = 5000
 
-const get = (node: SoakNode, path: string) => fetch(`http://127.0.0.1:${node.property(ADMIN_LISTENER)}${path}`)
+const metricsOf = async (node: SoakNode): Promise<string> =>
+  (await fetch(`http://127.0.0.1:${node.property(ADMIN_LISTENER)}/metrics`)).text()
 
 export function checkLogged({ checks }: DamagedCluster, node: SoakNode, file: string): Promise<void> {
   const look = async () => node.log.split('\n').some((line) => /damage/.test(line) && line.includes(basename(file)))
@@ -23,7 +24,7 @@ export function checkLogged({ checks }: DamagedCluster, node: SoakNode, file: st
 }
 
 export function checkMetric({ checks }: DamagedCluster, node: SoakNode, name: string): Promise<void> {
-  const look = async () => new RegExp(`^${name} (.*)$`, 'm').exec(await (await get(node, '/metrics')).text())?.[1] ?? ''
+  const look = async () => new RegExp(`^${name} (.*)$`, 'm').exec(await metricsOf(node))?.[1] ?? ''
   return checks.run(`${name} of node ${node.id} is above 0`, async () => {
     await until(REPORT_WITHIN_MS, 'it did not rise', look, (value) => Number(value) > 0, 500)
   })
@@ -43,15 +44,15 @@ export function checkFinding({ checks, nodes }: DamagedCluster, kind: FindingKin
 /** Checks that none of these voters becomes the leader of the quorum, although together they are a majority. */
 export function checkNoElection({ checks }: DamagedCluster, voters: readonly SoakNode[]): Promise<void> {
   const ids = voters.map(({ id }) => id)
-  const leaderOf = async (node: SoakNode) => {
+  const leads = async (node: SoakNode) => {
     expect(node.isRunning, () => `node ${node.id} has ended`)
-    return ((await (await get(node, '/health')).json()) as { controllerId: number }).controllerId
+    return (await metricsOf(node)).includes('current_state="leader"')
   }
-  const leaders = () => Promise.all(voters.map(leaderOf))
+  const leaders = () => Promise.all(voters.map(leads))
   return checks.run(`nodes ${ids.join(' and ')} elect no leader`, async () => {
     await until(WITHIN_MS, 'they did not answer', leaders, () => true)
     await sleep(ELECTION_MS)
-    const elected = (await leaders()).find((id, index) => id === ids[index])
+    const elected = ids[(await leaders()).indexOf(true)]
     expect(elected === undefined, () => `node ${elected} leads`)
   })
 }
