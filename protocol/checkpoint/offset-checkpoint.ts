@@ -20,6 +20,8 @@ export function encodeOffsetCheckpoint(entries: Iterable<OffsetCheckpointEntry>)
 /** No topic name has these characters. */
 const CHECKSUM_PREFIX = '#crc32c='
 
+export const hasChecksum = (text: string): boolean => text.includes(CHECKSUM_PREFIX)
+
 const checksumOf = (entries: readonly OffsetCheckpointEntry[]): string =>
   CHECKSUM_PREFIX +
   crc32c(Buffer.from(encodeOffsetCheckpoint(entries)))

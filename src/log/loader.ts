@@ -46,6 +46,7 @@ export interface LoadOptions {
   logStartOffset: number
   compactedTo: number
   highWatermark: number
+  isCompactedByOthers: boolean
   hasSnapshots: boolean
   producerIdExpirationMs: number
 }
@@ -294,7 +295,7 @@ class Loader {
     const { clean, compactedTo } = this.#options
     const listed = this.#names.has(DAMAGE_FILE) ? this.#damage.load() : []
     const hasList = this.#names.has(SEGMENT_GAP_FILE)
-    if (hasList && this.#gaps.load()) return listed
+    if (hasList && this.#gaps.load() && !this.#options.isCompactedByOthers) return listed
     // Logs from Apache Kafka and early releases do not list the gaps of compaction. If such a log was closed cleanly,
     // all gaps in its compacted range are trusted.
     if (clean && !hasList && listed.length === 0) this.#gaps.trustedTo = compactedTo
@@ -331,8 +332,9 @@ class Loader {
       if (!this.#names.has(path.basename(segment.offsetIndex.path))) continue
       const from = yield* inFile(segment.path, segment.findEndOffset())
       const to = this.#segments.next(segment)!.baseOffset
+      const mayEndInDamage = from < to && to <= this.#gaps.trustedTo && !segment.indexesFit
       segment.closeFile()
-      if (from > to || (from < to && !this.#gaps.explains({ from, to }, false)))
+      if (from > to || (from < to && !this.#gaps.explains({ from, to }, mayEndInDamage)))
         holes.push({ from: segment.baseOffset, to })
     }
     return holes

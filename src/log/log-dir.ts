@@ -7,6 +7,7 @@ import {
 import {
   decodeOffsetCheckpoint,
   encodeOffsetCheckpoint,
+  hasChecksum,
   withChecksum,
 } from '../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../protocol/errors.ts'
@@ -56,6 +57,8 @@ export class LogDir {
   readonly #waiting = new Map<Checkpoint, Promise<void>>()
   #isReleased = false
   readonly #intact = new Set<Checkpoint>()
+  /** True if Apache Kafka or an earlier release wrote the cleaner's checkpoint that `readCheckpoint` has found. */
+  isCompactedByOthers = false
   meta: MetaProperties | undefined
   /** True if the broker process that previously used this directory shut down cleanly. */
   readonly clean: boolean
@@ -184,6 +187,7 @@ export class LogDir {
       const text = this.#disk.readFile(file).toString()
       for (const entry of decodeOffsetCheckpoint(text)) offsets.set(partitionDirName(entry), entry.offset)
       if (text !== '') this.#intact.add(checkpoint)
+      if (checkpoint === 'compaction') this.isCompactedByOthers = !hasChecksum(text)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
       this.#logger.warn('cannot read a checkpoint file; treating it as empty', { file, reason: error.message })

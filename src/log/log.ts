@@ -63,6 +63,8 @@ export interface LogOptions {
   logStartOffset?: number
   highWatermark?: number
   compactedTo?: number
+  /** True if the last compaction may have been Apache Kafka's, which leaves the list of gaps outdated. */
+  isCompactedByOthers?: boolean
   /** True for the metadata log, whose snapshots tell whether its oldest segments are missed. */
   hasSnapshots?: boolean
   /** The value of `producer.id.expiration.ms`. The default is one day. */
@@ -143,6 +145,7 @@ export class Log {
       logStartOffset: options.logStartOffset ?? 0,
       compactedTo: options.compactedTo ?? 0,
       highWatermark: options.highWatermark ?? 0,
+      isCompactedByOthers: options.isCompactedByOthers ?? false,
       hasSnapshots: options.hasSnapshots ?? false,
       producerIdExpirationMs: options.producerIdExpirationMs ?? 86_400_000,
     })

@@ -69,7 +69,9 @@ export class Retention {
     const isExpired = (timestampMs: number) => ageMs(environment.clock, timestampMs) > limit
     const bytes = this.#remove(
       maxSegments,
-      (segment) => isExpired(segment.largestTimestampMs) && isExpired(newestTimestampMs(this.#log, segment)),
+      (segment) =>
+        (segment.hasDamagedOffsets || isExpired(segment.largestTimestampMs)) &&
+        isExpired(newestTimestampMs(this.#log, segment)),
     )
     this.#warnOfFutureTimestamp()
     return bytes

@@ -107,7 +107,7 @@ export function findLogs(dir: LogDir, options: FindOptions): LogOptions[] {
       clean: dir.clean,
       recoveryPoint: recoveryPoints.get(key) ?? 0,
       logStartOffset: logStarts.get(key) ?? 0,
-      ...(compactions.has(key) && { compactedTo: compactions.get(key)! }),
+      ...(compactions.has(key) && { compactedTo: compactions.get(key)!, isCompactedByOthers: dir.isCompactedByOthers }),
       ...(highWatermarks.has(key) && { highWatermark: highWatermarks.get(key)! }),
     })
   }

@@ -224,3 +224,10 @@ t.test('a truncation that removes one segment and fails to remove the next leave
   w.disk.hook = undefined
   t.match(w.reopenUnclean({ recoveryPoint: 9 }), { logEndOffset: 9, holeOffset: undefined })
 })
+
+t.test('gaps that Apache Kafka has left since the list of gaps was written are not reported as damage', async (t) => {
+  const w = await compactedWithoutList()
+  w.disk.replaceFile(`${DIR}/segment-gap-checkpoint`, '0\n0\n')
+  w.open({ clean: true, compactedTo: 9, isCompactedByOthers: true }).repair.acceptCompactedGaps()
+  t.same([w.log.damage.found, offsetsOf(w)], [0, [0, 1, 3, 4, 6, 7, 8, 9]])
+})

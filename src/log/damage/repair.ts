@@ -1,3 +1,4 @@
+import { DiskError } from '../../base/disk.ts'
 import type { Segment } from '../segment.ts'
 import type { CopySource } from './copies.ts'
 import type { DamagedRange } from './log-damage.ts'
@@ -43,6 +44,7 @@ export class Repair {
     log.ensureOnline()
     const damaged = new Set(ranges.flatMap(({ start }) => (log.damage.at(start) && log.segments.holding(start)) ?? []))
     if (damaged.size === 0) return
+    this.#ensureRoom(source.readReference === undefined ? [...damaged] : log.segments.all)
     const { active } = log.segments
     const mustClose = damaged.has(active) || log.producers.isPartial || source.readReference !== undefined
     if (mustClose && active.sizeBytes > 0) log.guard(() => roller.roll(log.logEndOffset))
@@ -55,6 +57,14 @@ export class Repair {
     }
     await flusher.flushNames()
     if (!log.isClosed) log.damageChanged()
+  }
+
+  /** A repair that filled the disk would make the appends of healthy logs fail. Replaced files stay for a while. */
+  #ensureRoom(segments: readonly Segment[]): void {
+    const { environment, dir } = this.#parts.log
+    const neededBytes = Math.ceil(1.25 * segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))
+    if (environment.disk.space(dir).usableBytes < neededBytes)
+      throw new DiskError('ENOSPC', `the disk of ${dir} has too little free space to write the segments anew`)
   }
 
   /**

@@ -8,6 +8,7 @@ import type { AbortedTxn } from '../indexes/txn-index.ts'
 import type { LogState } from '../log-state.ts'
 import type { LogTruncator } from '../log-truncator.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
+import { hasGaps } from '../purge.ts'
 import { type FilesReading, runFilesAsync, runFilesSync } from '../read/disk-reader.ts'
 import { readBatches } from '../read/log-read.ts'
 import { rebuildIndexes, replayProducers, replayTo, scratchProducers } from '../replay.ts'
@@ -50,6 +51,7 @@ export class SegmentRepair {
   #batchCount = 0
   #endOffset: number
   #endsInDamage = false
+  #hasReferenceGaps = false
 
   constructor(parts: RepairParts, old: Segment, source: CopySource, layoutVersion: number) {
     const { environment, dir, config } = parts.log
@@ -83,12 +85,14 @@ export class SegmentRepair {
       for (const stretch of this.#unreplaced) this.#setAside(stretch)
     } catch (error) {
       this.#discard()
+      if (!log.isClosed) log.damage.update(log.logStartOffset)
       this.#ensureUnchanged()
       if (error instanceof SuspectedDamage) await this.#parts.examiner.examine(this.#old)
       throw error
     }
     return log.guard(() => {
       this.#parts.truncator.replace([this.#old], this.#target)
+      if (this.#hasReferenceGaps) this.#setAsideOld(end)
       if (isWhole) this.#applyAborts(aborts, producers)
       const rest = isWhole ? undefined : this.#addSegmentForRest(end, producers)
       log.damage.update(log.logStartOffset)
@@ -145,7 +149,11 @@ export class SegmentRepair {
   async #readIntact(offset: number, segmentEnd: number): Promise<Piece> {
     const end = this.#old.damage.find(({ start }) => start > offset)?.start ?? segmentEnd
     const reference = await this.#source.readReference?.(offset, end)
-    if (reference !== undefined && !reference.batches.some(isFiller)) return reference
+    if (reference !== undefined && !reference.batches.some(isFiller)) {
+      this.#hasReferenceGaps ||=
+        hasGaps(reference.batches, offset) || reference.batches.at(-1)?.nextOffset !== reference.next
+      return reference
+    }
     this.#ensureUnchanged()
     const options = { offset, maxBytes: COPY_BYTES, upTo: end, minOneBatch: true }
     const slice = await this.#old.readAsync(readBatches(this.#log, this.#old, options))
@@ -231,6 +239,14 @@ export class SegmentRepair {
     // The repair of the new segment would otherwise replay all segments of the hole again.
     producers.writeSnapshot()
     return rest
+  }
+
+  /** A gap in the reference is compaction, unless that replica passes over its own damage as Apache Kafka may. */
+  #setAsideOld(end: number): void {
+    const { path: file, baseOffset, sizeBytes } = this.#old
+    const { environment, dir } = this.#log
+    if (sizeBytes > 0)
+      environment.setAside.keep(dir, { start: baseOffset, end, reason: 'refetched' }, [{ file, baseOffset }])
   }
 
   #setAside({ from, to, start, end }: Stretch): void {

@@ -124,6 +124,9 @@ export class LogReader {
     const log = this.#log
     const { slabs, readAhead } = log.environment
     const { truncations, damage } = segment
+    // The replay of a running repair may have found damage that the log does not list yet.
+    if (damage.some(({ start, end }) => end > Math.max(start, log.logStartOffset) && !log.damage.at(end - 1)))
+      log.damageChanged()
     this.#ensureIntact(options.offset, Math.max(options.offset, segment.baseOffset) + 1)
     const mark = segment.readMarks.take(options.offset)
     const wantsRange = acceptsRange !== undefined && mayBeRange(log, segment, options, acceptsRange)

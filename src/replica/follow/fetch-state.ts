@@ -1,6 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import { BatchView, wholeBatchSize } from '../../../protocol/records/batch.ts'
+import { BATCH_OVERHEAD, BatchView, wholeBatchSize } from '../../../protocol/records/batch.ts'
 import type { LeaderEpoch, Offset } from '../../base/brand.ts'
+import { filler, isFiller } from '../../log/damage/copies.ts'
 import type { Log } from '../../log/log.ts'
 import type { SetAsideReason } from '../../log/set-aside.ts'
 import type { Partition } from '../partition.ts'
@@ -87,7 +88,7 @@ export class FetchState<Target extends FetchTarget = Partition> {
       throw new ProtocolError(ErrorCode.UNKNOWN_SERVER_ERROR, reason)
     }
     this.#makeRoomFor(records)
-    const info = log.appendAsFollower(records, { leaderEpoch })
+    const info = log.appendAsFollower(restOfFiller(records, log.logEndOffset) ?? records, { leaderEpoch })
     if (info.firstOffset < 0) return false
     this.fetchOffset = log.logEndOffset
     this.lastFetchedEpoch = log.latestEpoch
@@ -111,4 +112,12 @@ export class FetchState<Target extends FetchTarget = Partition> {
   advanced(leaderHighWatermark: Offset): void {
     this.lag = Math.max(0, leaderHighWatermark - this.fetchOffset)
   }
+}
+
+/** A follower's log may end inside a range whose loss the leader has accepted. It keeps the records that it has. */
+function restOfFiller(records: Buffer, offset: number): Buffer | undefined {
+  if (wholeBatchSize(records, 0) !== BATCH_OVERHEAD) return undefined
+  const first = BatchView.at(records)
+  const isInside = first.baseOffset < offset && offset < first.nextOffset && isFiller(first) && first.verifyCrc()
+  return isInside ? filler(offset, first.nextOffset, first.partitionLeaderEpoch).bytes : undefined
 }

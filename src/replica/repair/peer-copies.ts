@@ -1,9 +1,10 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import { NO_LEADER_EPOCH } from '../../../protocol/records/batch.ts'
 import { type CopySource, isFiller, type Piece, pieceOf } from '../../log/damage/copies.ts'
 import type { DamagedRange } from '../../log/damage/log-damage.ts'
 import { isCompacted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
-import type { PeerReader } from './peer-reader.ts'
+import type { PeerCopy, PeerReader } from './peer-reader.ts'
 
 /** Finds copies of a partition's damaged offsets on the other replicas, for one attempt at a repair. */
 export class PeerCopies implements CopySource {
@@ -26,10 +27,10 @@ export class PeerCopies implements CopySource {
   }
 
   /** Returns whether some replica has a part of the range. */
-  async hasPartOf({ start, end }: DamagedRange): Promise<boolean> {
+  async hasPartOf({ start, end, mayBeCompacted }: DamagedRange): Promise<boolean> {
     for (let offset = start; offset < end; ) {
-      const { isMissing, next } = await this.read(offset, end)
-      if (!isMissing) return true
+      const { isMissing, batches, next } = await this.read(offset, end)
+      if (mayBeCompacted ? batches.length > 0 : !isMissing) return true
       offset = next
     }
     return false
@@ -58,11 +59,21 @@ export class PeerCopies implements CopySource {
 
   async #ask(brokerId: number, offset: number, end: number): Promise<{ piece: Piece | undefined; resumesAt: number }> {
     const copy = this.silent.has(brokerId) ? undefined : await this.#peers.read(brokerId, this.#partition, offset)
-    if (copy !== undefined) return { ...copy, piece: pieceOf(this.#partition.log, copy.batches, offset, end) }
+    if (copy !== undefined)
+      return { ...copy, piece: pieceOf(this.#partition.log, this.#ofOwnEpochs(brokerId, copy.batches), offset, end) }
     this.silent.add(brokerId)
     if (brokerId === this.#reference)
       throw new ProtocolError(ErrorCode.REPLICA_NOT_AVAILABLE, `broker ${brokerId} has stopped answering`)
     return { piece: undefined, resumesAt: -1 }
+  }
+
+  /** A replica outside the ISR may have led in an epoch whose records were never committed. */
+  #ofOwnEpochs(brokerId: number, batches: PeerCopy['batches']): PeerCopy['batches'] {
+    const { isr, log } = this.#partition
+    const own = new Set([NO_LEADER_EPOCH, ...log.epochs.entries.map(({ epoch }) => epoch)])
+    // The log knows no epochs for damage at its very beginning.
+    const foreign = batches.findIndex((one) => !own.has(one.partitionLeaderEpoch) && log.epochOf(one.baseOffset) >= 0)
+    return foreign < 0 || isr.includes(brokerId) ? batches : batches.slice(0, foreign)
   }
 
   /** Returns the part of a piece that no other replica can have in a more complete form. */

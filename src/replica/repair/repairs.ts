@@ -5,6 +5,7 @@ import { TaskQueue } from '../../base/task-queue.ts'
 import type { Timer, Timers } from '../../base/time.ts'
 import type { DamagedRange } from '../../log/damage/log-damage.ts'
 import { isDeleted } from '../../log/topic-config.ts'
+import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
 import { PeerCopies } from './peer-copies.ts'
 import type { PeerReader } from './peer-reader.ts'
@@ -115,7 +116,7 @@ export class Repairs {
     for (const range of log.damage.ranges) if (await copies?.hasPartOf(range)) ranges.push(range)
     if (this.#isClosed || log.isClosed) return
     if (copies === undefined || ranges.length === 0) {
-      if (partition.isLeader && !copies?.silent.size) log.repair.acceptCompactedGaps()
+      if (partition.leader !== NO_LEADER && !copies?.silent.size) log.repair.acceptCompactedGaps()
       this.#reportNoCopy(partition, job, copies)
       return
     }

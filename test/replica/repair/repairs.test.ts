@@ -1,5 +1,6 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { acceptLoss } from '../../../src/log/damage/accept-loss.ts'
 import { type Cluster, clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 
 /** Returns a cluster whose partition has six batches of one record, none of them in memory. */
@@ -63,4 +64,21 @@ t.test('a follower copies a gap of its leader only if no other replica has recor
     t.same(c.bytes(3), c.bytes(2))
     t.equal(c.node(3).replicas.fetchers!.refused, 2 - withGap.length)
   }
+})
+
+t.test('a follower whose log ends inside an accepted loss keeps its records and catches up', async (t) => {
+  const c = await filled()
+  const { path, sizeBytes } = c.node(3).partition().log.segments[0]!
+  for (const id of [2, 3]) await c.node(id).stop()
+  c.node(3)
+    .disk.open(path)
+    .truncate(sizeBytes / 2)
+  const kept = c.bytes(3)
+  zero(c, 1, 1, 5)
+  await c.read(c.node(1), 0)
+  await acceptLoss(c.node(1).partition().log)
+  await c.start(3)
+  await c.run(10_000)
+  t.equal(c.node(3).partition().log.logEndOffset, 6)
+  t.same(c.bytes(3).subarray(0, kept.length), kept)
 })
