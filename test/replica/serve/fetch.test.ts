@@ -426,12 +426,14 @@ t.test('a fetch waits for min_bytes also when its records are read from disk', a
 t.test(
   'if records are truncated and replaced during a disk read, the fetch does not return the replacements',
   async (t) => {
-    const w = await world()
+    const w = await world({ replicas: [1, 2], isr: [1] })
     await w.produce(batchOf(1000))
     forgetTails(w)
     const fetched = w.fetchOne({}, { maxWaitMs: 0 })
     const partition = w.partition('t', 0)
+    w.change('t', 0, { leader: 2 })
     partition.truncateTo(0)
+    w.change('t', 0, { leader: 1 })
     void w.append([{ records: batchOf(777) }])
     partition.log.write()
     const { errorCode, records } = await fetched
