@@ -11,7 +11,7 @@ import { decodeSnapshot, recordsOf } from '../snapshot.ts'
 import { type Run, readPart, type Survey } from './survey.ts'
 
 /** The offsets from `start` up to, but not including, `end`. */
-export interface OffsetRange {
+interface OffsetRange {
   readonly start: Offset
   readonly end: Offset
 }

@@ -22,6 +22,8 @@ function lastCopy() {
   return { world, node, log, undecidable, checker: new CopyChecker(world, new Map([[log.name, log]]), undecidable) }
 }
 
+const violation = (kind: string) => ({ name: 'Violation', kind })
+
 t.test('no byte of the last copy may be damaged, not even one outside of the checksum', async (t) => {
   const { node, checker } = lastCopy()
   const allowed = [...node.disk.peek(SEGMENT).keys()].filter((at) => {
@@ -36,17 +38,17 @@ t.test('no byte of the last copy may be damaged, not even one outside of the che
 t.test('a node that cuts the last copy violates the promise', async (t) => {
   const { node, checker } = lastCopy()
   node.disk.open(SEGMENT).truncate(0)
-  t.throws(() => checker.check(), { kind: 'the last intact copy is destroyed' })
+  t.throws(() => checker.check(), violation('the last intact copy is destroyed'))
 })
 
 t.test('the last copy may be set aside only in an undecidable case, and with a report', async (t) => {
   const { world, node, log, undecidable, checker } = lastCopy()
   node.disk.rename(DIR, `${DIR}.0-stray`)
   t.notOk(undecidable.excuses(log, 0))
-  t.throws(() => checker.check(), { kind: 'the last intact copy is set aside without need' })
+  t.throws(() => checker.check(), violation('the last intact copy is set aside without need'))
   undecidable.add(log.records, 'the replica was away')
   t.ok(undecidable.excuses(log, 0))
-  t.throws(() => checker.check(), { kind: 'the last intact copy is set aside without a report' })
+  t.throws(() => checker.check(), violation('the last intact copy is set aside without a report'))
   world.onNodeLog(node, 'set aside records that may have been committed', { dir: DIR })
   t.doesNotThrow(() => checker.check())
 })
