@@ -127,10 +127,10 @@ export class ReplicaManager {
   readonly traffic: ReplicationTraffic
   readonly fetchers: FetcherManager | undefined
   readonly moves: ReplicaMoves
-  readonly repairs: Repairs
   readonly onAppend: AppendListener | undefined
   readonly #logs: LogManager
   readonly #brokerId: number
+  readonly #repairs: Repairs
   readonly #peers: PeerReader | undefined
   readonly #hosted: HostedPartitions
   #image: MetadataImage = EMPTY_IMAGE
@@ -172,7 +172,7 @@ export class ReplicaManager {
       timers,
       topicConfig: options.topicConfig,
       changed: (partition) => this.changed(partition),
-      damaged: (partition) => this.repairs.add(partition),
+      damaged: (partition) => this.#repairs.add(partition),
       context: {
         brokerId,
         maxLagMs: config['replica.lag.time.max.ms'],
@@ -195,7 +195,7 @@ export class ReplicaManager {
     })
     const { replication: ports, logger } = options
     this.#peers = ports && new PeerReader({ brokerId, ports, timers, image: () => this.#image })
-    this.repairs = new Repairs({
+    this.#repairs = new Repairs({
       peers: this.#peers,
       timers,
       logger,
@@ -244,7 +244,7 @@ export class ReplicaManager {
     // Resume any moves between log directories before the code below truncates logs. A paused move would miss the
     // truncation, so the copy in the target directory would keep the removed records.
     this.#resumeMoves(changes)
-    this.repairs.metadataChanged()
+    this.#repairs.metadataChanged()
     for (const { topic, topicDeleted } of changes.deletes) if (topicDeleted) this.clientTraffic.topics.delete(topic)
     this.fetchers?.restart(restarted)
     if (this.#isLeaving) this.fetchers?.stop(this.#left(changes))
@@ -425,7 +425,7 @@ export class ReplicaManager {
   shutdown(): void {
     this.#hosted.close()
     this.fetchers?.close()
-    this.repairs.close()
+    this.#repairs.close()
     this.#peers?.close()
     this.moves.close()
     this.isr?.close()

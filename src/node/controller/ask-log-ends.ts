@@ -1,9 +1,10 @@
+import { ANY_REPLICA_ID } from '../../../protocol/api/01-fetch.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Leaderless, LogEnd } from '../../controller/most-complete.ts'
 import type { BrokerImage } from '../../metadata/image.ts'
 import type { Peer } from '../../net/peer.ts'
-import { DEBUGGING_REPLICA, SPECIAL_TIMESTAMP } from '../../replica/serve/list-offsets.ts'
+import { SPECIAL_TIMESTAMP } from '../../replica/serve/list-offsets.ts'
 import { type BrokerAccess, connectToBroker } from './connect-to-broker.ts'
 
 /** The only Fetch version with both topic names and diverging epochs. */
@@ -52,7 +53,7 @@ const nameOf = ({ topic, partition }: Leaderless): string => `${topic.name}-${pa
 async function beginSearches(peer: Peer, asked: readonly Leaderless[]): Promise<Map<string, Search>> {
   const timestamp = BigInt(SPECIAL_TIMESTAMP.LATEST)
   const { topics } = await peer.send(API_KEY.LIST_OFFSETS, {
-    replicaId: DEBUGGING_REPLICA,
+    replicaId: ANY_REPLICA_ID,
     topics: asked.map(({ topic, partition }) => ({
       name: topic.name,
       partitions: [{ partitionIndex: partition.index, currentLeaderEpoch: partition.leaderEpoch, timestamp }],

@@ -39,8 +39,6 @@ const MAX_PAUSE_MS = 5000
 
 /** Repairs the known damage of this broker's replicas from other replicas, and keeps trying until none is left. */
 export class Repairs {
-  /** The number of ranges that were repaired. */
-  repaired = 0
   readonly #options: RepairsOptions
   readonly #jobs = new Map<Partition, Job>()
   readonly #queue = new TaskQueue(REPAIRS_AT_A_TIME)
@@ -125,7 +123,6 @@ export class Repairs {
     await log.repair.run(copies, ranges).finally(() => copies.readReference && partition.future?.truncated(0))
     for (const { start, end, mayBeCompacted } of ranges) {
       if (mayBeCompacted || log.damage.ranges.some((left) => left.start < end && start < left.end)) continue
-      this.repaired++
       const from = [...copies.suppliers].join()
       const fields = { topic, partition: index, firstOffset: start, lastOffset: end - 1, from }
       logger.warn('repaired damaged records from another replica', fields)

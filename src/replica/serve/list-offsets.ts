@@ -1,3 +1,4 @@
+import { ANY_REPLICA_ID } from '../../../protocol/api/01-fetch.ts'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Int64 } from '../../../protocol/records/integers.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
@@ -27,8 +28,6 @@ const KNOWN_SINCE: Readonly<Record<number, number>> = { [-1]: 0, [-2]: 0, [-3]: 
  * instead (KIP-207).
  */
 const NOT_AVAILABLE_SINCE = 5
-/** Replica id of debugging tools, which may read any replica up to its log end. */
-export const DEBUGGING_REPLICA = -2
 
 interface Found {
   offset: Offset
@@ -98,7 +97,7 @@ function listOne(
   }
   const partition = manager.find({ topic: entry.topic, topicId: ZERO_UUID, partition: entry.partition })
   if (typeof partition === 'number') return refusal(entry, partition)
-  const code = partition.check(entry.currentLeaderEpoch, request.replicaId !== DEBUGGING_REPLICA)
+  const code = partition.check(entry.currentLeaderEpoch, request.replicaId !== ANY_REPLICA_ID)
   if (code !== ErrorCode.NONE) return refusal(entry, code)
   const answer = (found: Found) => resultOf(entry, ErrorCode.NONE, found)
   const failed = (error: unknown) => {

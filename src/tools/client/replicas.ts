@@ -1,4 +1,6 @@
 // Sends the requests that reassign replicas, elect leaders, and read the sizes and log end offsets of replicas.
+
+import { ANY_REPLICA_ID } from '../../../protocol/api/01-fetch.ts'
 import { ELECTION_TYPE } from '../../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -6,9 +8,6 @@ import { type Client, check, type Sender, type TopicMetadata } from './client.ts
 import { ISOLATION, OFFSET_OF } from './offsets.ts'
 import type { Outcome } from './outcomes.ts'
 import { nestedInTopics, partitionKey, partitionText, type TopicPartition } from './topic-partitions.ts'
-
-/** With this replica id, ListOffsets returns the log end offset of any replica, not only that of the leader. */
-const DEBUGGING_REPLICA = -2
 
 export interface ReplicaAssignment extends TopicPartition {
   /** The target replicas, or null to cancel the partition's reassignment. */
@@ -119,7 +118,7 @@ export function logEnds(client: Client, { name: topic, partitions }: TopicMetada
     const hosted = partitions.filter(({ replicaNodes }) => replicaNodes.includes(nodeId))
     if (hosted.length === 0) return []
     const { topics } = await (await client.broker(nodeId)).send(API_KEY.LIST_OFFSETS, {
-      replicaId: DEBUGGING_REPLICA,
+      replicaId: ANY_REPLICA_ID,
       isolationLevel: ISOLATION.READ_UNCOMMITTED,
       topics: [
         {

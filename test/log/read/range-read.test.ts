@@ -190,3 +190,22 @@ t.test('the files that are held open for sendfile take up at most half of the li
   a!.release()
   t.ok(files.lease('/c'))
 })
+
+t.test(
+  'a sequential read from the page cache ends before a broken header, and a repeated one before a wrong value',
+  async (t) => {
+    const fields = { 'base offset': 7, length: 11, magic: 16, 'offset delta': 26, 'record count': 60, value: 1000 }
+    for (const [field, byte] of Object.entries(fields)) {
+      const world = new World()
+      world.environment.files.use(`${DIR}/${SEGMENT}`, (file) => {
+        file.underlying.isCached = () => true
+        const position = 14 * BATCH_BYTES + byte
+        file.write(position, [Buffer.of(world.file(SEGMENT)[position]! ^ 1)])
+      })
+      await world.read(0)
+      if (field === 'value') t.equal((await world.range(10)).length, 10 * BATCH_BYTES)
+      t.equal((await world.read(10)).bytes, 4 * BATCH_BYTES, field)
+      await t.rejects(world.read(14), { code: ErrorCode.CORRUPT_MESSAGE })
+    }
+  },
+)
