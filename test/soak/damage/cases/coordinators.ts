@@ -101,6 +101,8 @@ export const COORDINATOR_CASES: readonly DamageCase[] = [
   {
     name: 'coordinators',
     about: 'a broker with damaged internal topics becomes their leader',
+    // A repair rolls the log. Compaction would then remove records that the comparison of the files expects.
+    config: { 'log.cleaner.enable': 'false' },
     portKeys: [REGISTRY_LISTENER],
     run,
   },
