@@ -61,13 +61,16 @@ export function choose(
   // A log outside of its assigned directory may win, but the missing directory may hold a newer one.
   const absent = replicas.filter((id) => !ends.has(id) || !isAcceptable(image, partition, id))
   const last = lastLeaderOf(partition)
-  // Each committed record was written by the last leader, and by min.insync.replicas replicas in all.
-  const isCovered = absent.length < minIsr || replicas.some((id) => id === last && !absent.includes(id))
   const unanswered = absent.filter((id) => isAcceptable(image, partition, id))
+  const mayAnswer = unanswered.length > 0 || absent.some((id) => image.cluster.brokers.has(id) && !isActive(image, id))
+  // An empty log beside one with records may be a replaced disk, which says nothing about what the absent replicas have.
+  const doubtsEmpty = mayAnswer && last !== undefined && [...ends.values()].some(({ endOffset }) => endOffset > 0)
+  const witnesses = replicas.filter((id) => !absent.includes(id) && !(doubtsEmpty && ends.get(id)!.endOffset === 0))
+  // Each committed record was written by the last leader, and by min.insync.replicas replicas in all.
+  const isCovered = replicas.length - witnesses.length < minIsr || witnesses.some((id) => id === last)
   // If the controller cannot ask the last leader, it falls back on the rule of Apache Kafka and trusts it.
   const trusted = isCovered ? undefined : unanswered.find((id) => id === last)
   const leader = trusted ?? byCompleteness(partition, ends)[0] ?? unanswered[0]
-  const mayAnswer = unanswered.length > 0 || absent.some((id) => image.cluster.brokers.has(id) && !isActive(image, id))
   const limitsMs = [config['odradek.unclean.recovery.timeout.ms']]
   if (isCovered || trusted !== undefined) limitsMs.push(mayAnswer ? config['odradek.unclean.recovery.wait.ms'] : 0)
   // After `storage recover` no last leader is known, and the other brokers run on new disks.

@@ -243,14 +243,16 @@ function elrFor(request: ChangeRequest, isr: readonly number[], replicas: readon
 /**
  * Returns the partition's new lastKnownElr list. Without a leader it holds the last leader, as in Apache Kafka. With a
  * leader it holds the replicas that may have had more at the election, until they are in sync: they report what they
- * truncate (ADR 25).
+ * truncate (ADR 25). The leader precedes them, because Apache Kafka and earlier releases would elect a single entry.
  */
 function lastKnownAfter(request: ChangeRequest, { isr, replicas }: TargetState, leader: number): readonly number[] {
   const { partition, elrEnabled, mayHaveMore = [] } = request
   if (!elrEnabled) return []
   const hadLeader = partition.leader !== NO_LEADER
   if (leader === NO_LEADER) return hadLeader ? [partition.leader] : partition.lastKnownElr
-  return (hadLeader ? partition.lastKnownElr : mayHaveMore).filter((id) => replicas.includes(id) && !isr.includes(id))
+  const listed = hadLeader ? partition.lastKnownElr.filter((id) => id !== partition.leader) : mayHaveMore
+  const others = listed.filter((id) => replicas.includes(id) && !isr.includes(id))
+  return others.length === 0 ? [] : [leader, ...others]
 }
 
 const same = <T>(one: readonly T[], other: readonly T[]): boolean =>

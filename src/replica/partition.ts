@@ -263,7 +263,8 @@ export class Partition {
     this.#isr = image.isr
     this.#elr = image.elr
     this.mayExceedLeader =
-      image.leaderRecoveryState === LEADER_RECOVERY.RECOVERING || image.lastKnownElr.includes(this.#context.brokerId)
+      image.leaderRecoveryState === LEADER_RECOVERY.RECOVERING ||
+      (image.leader !== this.#context.brokerId && image.lastKnownElr.includes(this.#context.brokerId))
     this.#directory = image.directories[image.replicas.indexOf(this.#context.brokerId)]
     if (image.leader === this.#context.brokerId) this.#becomeLeader(newEpoch, wasLeader)
     else this.#becomeFollower()

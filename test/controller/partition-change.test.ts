@@ -144,3 +144,12 @@ t.test('below metadata.version 17 a partition change record has no log directori
 t.test('a last known leader that is no longer a replica is not elected', async (t) => {
   t.equal(change({ isr: [], elr: [], lastKnownElr: [4], leader: -1 }, [4]), undefined)
 })
+
+t.test('the current leader precedes the replicas that may have more, until those are in sync', async (t) => {
+  const election = { election: 'UNCLEAN', favored: [1], mayHaveMore: [3] } as const
+  t.strictSame(change({ isr: [], leader: -1, lastKnownElr: [3] }, [1, 2], election)?.lastKnownElr, [1, 3])
+  const led = { isr: [1, 2], lastKnownElr: [1, 3] }
+  t.equal(change(led, [1, 2]), undefined)
+  t.strictSame(change(led, [2], { isr: [2] })?.lastKnownElr, [2, 3])
+  t.strictSame(change(led, [1, 2, 3], { isr: [1, 2, 3] })?.lastKnownElr, [])
+})

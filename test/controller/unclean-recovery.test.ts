@@ -83,3 +83,16 @@ t.test('brokers that run on new disks are awaited only if one of them was the la
   }
   t.strictSame([leaderAfter(), leaderAfter(2), leaderAfter(1)], [2, 2, -1])
 })
+
+t.test('an empty log does not shorten the wait for an absent replica', async (t) => {
+  const leaders = (away: number[], lastKnownElr: number[]) => {
+    const { report, leaderAt } = recovering(away, { 'min.insync.replicas': 2 }, { lastKnownElr })
+    report(1, { lastEpoch: -1, endOffset: 0 })
+    for (const id of [2, 3]) report(id)
+    return [0, 30_000, 300_000].map(leaderAt)
+  }
+  t.strictSame(leaders([3], [1]), [-1, -1, 2])
+  t.strictSame(leaders([3], [3]), [-1, -1, 2])
+  t.strictSame(leaders([], [1]), [2, 2, 2], 'no replica is absent')
+  t.strictSame(leaders([3], []), [-1, 2, 2], 'after storage recover')
+})
