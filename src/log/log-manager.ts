@@ -16,7 +16,6 @@ import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { RetiredLogs, whenNotBusy } from './retired-logs.ts'
-import type { SetAsideReason } from './set-aside.ts'
 import { loadStoredLogs } from './stored-logs.ts'
 import { TAIL_IDLE_MS } from './tail.ts'
 import { type TopicConfig, topicConfig } from './topic-config.ts'
@@ -139,7 +138,7 @@ export class LogManager {
       environment: this.environment,
       tasks: this.#tasks,
       // The copy may have been damaged since it was written, for example while the move was interrupted.
-      beforeRemoval: (replaced) => this.setAside(replaced, 'reassigned'),
+      beforeRemoval: (replaced) => this.setAside(replaced),
       deleteDelayMs: () => options.config['log.segment.delete.delay.ms'],
       onFailure: (dir, error) => this.failDir(dir, error),
     })
@@ -375,9 +374,9 @@ export class LogManager {
   }
 
   /** Sets aside all records of a log that is about to be removed. */
-  setAside(log: Log, reason: SetAsideReason): void {
+  setAside(log: Log): void {
     if (log.isClosed || log.logStartOffset === log.logEndOffset) return
-    this.#guardDir(log.dir, () => log.truncateFullyAndStartAt(0, reason))
+    this.#guardDir(log.dir, () => log.moveAside())
   }
 
   #delete(from: Map<string, Log>, name: string): void {

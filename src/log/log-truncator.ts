@@ -60,10 +60,7 @@ export class LogTruncator {
   startAt(offset: number, keepAs?: SetAsideReason): void {
     const log = this.#log
     log.layoutVersion++
-    if (keepAs !== undefined) {
-      log.writeQueued()
-      this.#setAside(log.logStartOffset, log.segments.all, keepAs)
-    }
+    if (keepAs !== undefined) this.moveAside(keepAs)
     log.queue.clear()
     log.tail.clear()
     this.#remove(log.segments.all)
@@ -77,6 +74,14 @@ export class LogTruncator {
     log.producers.clear(offset)
     log.logStartOffset = offset
     this.#afterTruncation(offset)
+  }
+
+  /** Moves all segment files out of the log. */
+  moveAside(reason: SetAsideReason): void {
+    const log = this.#log
+    log.layoutVersion++
+    log.writeQueued()
+    this.#setAside(log.logStartOffset, log.segments.all, reason)
   }
 
   /**

@@ -623,6 +623,12 @@ export class Log {
     this.#state.guard(() => this.#truncator.startAt(offset, keepAs))
   }
 
+  /** Sets aside the segments of a replica that has moved, without syncs. The caller must then abandon the log. */
+  moveAside(): void {
+    this.#state.ensureOnline()
+    this.#state.guard(() => this.#truncator.moveAside('reassigned'))
+  }
+
   /**
    * Raises the log start offset, for DeleteRecords or to follow the leader. Records below it are no longer served, and
    * the next retention check deletes their segments. Returns false if the log starts there already.

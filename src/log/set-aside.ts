@@ -99,7 +99,7 @@ export class SetAside {
   }
 
   /**
-   * Saves files of the log in `partitionDir` durably, in the given order, and logs one line. The caller then removes
+   * Saves files of the log in `partitionDir`, in the given order, and logs one line. The caller then removes
    * whatever is left of them: on a full disk, files may be neither moved nor copied.
    *
    * @returns the directory that holds the files, or undefined if the disk is full
@@ -115,7 +115,8 @@ export class SetAside {
     )
     const fields = { topic: of.topic, partition: of.partition, start, end, reason, dir }
     try {
-      this.#store(dir, files)
+      // Thousands of replicas can move away at once, and their records have other copies.
+      this.#store(dir, files, { sync: reason !== 'reassigned' })
       if (IS_LOSS[reason]) this.#logger.error('set aside records that may have been committed', fields)
       else this.#logger.info('set aside records as a precaution', fields)
       return dir
@@ -135,19 +136,18 @@ export class SetAside {
     }
   }
 
-  #store(dir: string, files: readonly CutFile[]): void {
+  #store(dir: string, files: readonly CutFile[], { sync }: { sync: boolean }): void {
     const disk = this.#disk
     const root = path.dirname(dir)
     disk.makeDir(dir)
-    disk.syncDir(path.dirname(root))
-    disk.syncDir(root)
+    if (sync) for (const parent of [path.dirname(root), root]) disk.syncDir(parent)
     for (const { file, baseOffset, name, copy } of files) {
       const target = name ? fileIn(dir, name) : segmentFile(dir, baseOffset, LOG_SUFFIX)
       if (!disk.exists(file)) continue
       if (copy === undefined) disk.rename(file, target)
       else copyRange(disk, file, target, copy)
     }
-    disk.syncDir(dir)
+    if (sync) disk.syncDir(dir)
   }
 
   #read(dir: string): SetAsideEntry | undefined {
@@ -195,7 +195,7 @@ export class SetAside {
       if (!this.#disk.exists(entry.dir)) entries.delete(entry)
       else if (entry.createdMs <= oldestMs) this.#remove(entry, entries)
     }
-    const ordered = [...entries].sort((a, b) => Number(a.isLoss) - Number(b.isLoss) || a.createdMs - b.createdMs)
+    const ordered = [...entries].sort((a, b) => worthOf(a) - worthOf(b) || a.createdMs - b.createdMs)
     const bytes = ordered.reduce((sum, entry) => sum + entry.bytes, 0)
     // Half of the space that the logs do not use stays free for them.
     const roomBytes = (bytes + this.#disk.space(logDir).usableBytes) / 2
@@ -217,7 +217,7 @@ export class SetAside {
       this.#disk.remove(file)
       entry.bytes -= size
     }
-    if (entry.isLoss) {
+    if (entry.isLoss || isMetadata(entry)) {
       const cause = 'they exceed odradek.set.aside.retention.bytes or half of the free space'
       this.#logger.warn(`removed records that were set aside: ${cause}`, { dir, bytesLeft: entry.bytes })
     }
@@ -227,8 +227,18 @@ export class SetAside {
   #remove(entry: SetAsideEntry, entries: Set<SetAsideEntry>): void {
     this.#disk.removeTree(entry.dir)
     entries.delete(entry)
-    if (entry.isLoss) this.#logger.warn('removed old records that were set aside', { dir: entry.dir })
+    if (entry.isLoss || (isMetadata(entry) && entry.bytes > 0))
+      this.#logger.warn('removed old records that were set aside', { dir: entry.dir })
   }
+}
+
+const isMetadata = ({ topic }: SetAsideEntry): boolean => topic === '__cluster_metadata'
+
+/** Entries of lower worth are removed first. */
+function worthOf(entry: SetAsideEntry): number {
+  if (isMetadata(entry)) return 3
+  if (entry.isLoss) return 2
+  return entry.reason === 'reassigned' ? 0 : 1
 }
 
 function copyRange(disk: Disk, file: string, target: string, { from, to }: { from: number; to: number }): void {

@@ -72,3 +72,32 @@ t.test('an entry that the operator has removed is no longer listed', async (t) =
   environment.setAside.expire()
   t.strictSame(environment.setAside.list(), [])
 })
+
+t.test('a replica that has moved is set aside without syncs', async (t) => {
+  const world = await filled()
+  const kinds = new Set<string>()
+  world.disk.hook = ({ kind }) => void kinds.add(kind)
+  world.log.moveAside()
+  world.log.abandon()
+  t.ok(kinds.has('rename'))
+  t.notMatch([...kinds].join(), /sync/i)
+  t.strictSame(stored(world), [[0, 1, 2, 3, 4, 5, 6, 7, 8]])
+})
+
+t.test('moved replicas are removed first, and metadata last and with a warning', async (t) => {
+  const { disk, time } = new LogWorld()
+  const warnings: string[] = []
+  const setAside = new SetAside(disk, time, { ...silentLogger, warn: (line) => warnings.push(line) })
+  for (const reason of ['refetched', 'diverged', 'outdated', 'reassigned'] as const) {
+    const dir = reason === 'refetched' ? '/data/__cluster_metadata-0' : '/data/t-0'
+    disk.replaceFile('/data/cut', Buffer.alloc(1), { sync: false })
+    setAside.keep(dir, { start: 0, end: 1, reason }, [{ file: '/data/cut', baseOffset: 0 }])
+  }
+  const left = [3, 2, 1, 0].map((limit) => {
+    setAside.limits = { ...setAside.limits, 'odradek.set.aside.retention.bytes': limit }
+    setAside.expire()
+    return setAside.list().flatMap(({ reason, bytes }) => (bytes > 0 ? reason : []))
+  })
+  t.strictSame(left, [['refetched', 'diverged', 'outdated'], ['refetched', 'diverged'], ['refetched'], []])
+  t.equal(warnings.length, 2)
+})

@@ -35,6 +35,7 @@ interface Records {
  * records by this is marked as forgetful before any file changes (ADR 24).
  *
  * @throws QuorumError if records are lost that no other node can have. Nothing has changed then.
+ * @throws QuorumError if a forgetful controller has no space to set records aside
  */
 export function repairAtStart(dir: string, options: RepairOptions, { progress, damage }: Records): void {
   const { environment, isController, hasOtherControllers, hasPartitions } = options
@@ -56,7 +57,9 @@ export function repairAtStart(dir: string, options: RepairOptions, { progress, d
   } else if (isBlank && hasPeers) progress.assume({ standing: { kind: 'new' } })
   else if (standing.kind === 'new') progress.assume({ standing: WHOLE })
   adjustProgress(progress, diagnosis, hasPartitions === true)
-  cut(environment, dir, survey, diagnosis)
+  // The standing decides, because at the next start the same damage looks like a torn write.
+  const mustKeep = isController && progress.current.standing.kind === 'forgetful'
+  cut(environment, dir, survey, { ...diagnosis, mustKeep })
   removeDerived(environment.disk, dir)
 }
 
@@ -90,8 +93,13 @@ function ensureNothingLost(loss: MetadataDamage | undefined, { abstention, curre
 }
 
 /** Reduces the files to the runs that are kept. A crash at any step leaves those runs in the directory. */
-function cut({ disk, setAside }: LogEnvironment, dir: string, survey: Survey, diagnosis: Diagnosis): void {
-  const { end, loss, covered } = diagnosis
+function cut(
+  { disk, setAside }: LogEnvironment,
+  dir: string,
+  survey: Survey,
+  diagnosis: Diagnosis & { mustKeep: boolean },
+): void {
+  const { end, loss, covered, mustKeep } = diagnosis
   const segments = survey.segments.toReversed().flatMap((segment) => separate(disk, segment, diagnosis) ?? [])
   const snapshots = survey.damagedSnapshots.map(({ file }) => ({ file, baseOffset: 0, name: path.basename(file) }))
   const files: CutFile[] = [...snapshots, ...segments]
@@ -99,8 +107,12 @@ function cut({ disk, setAside }: LogEnvironment, dir: string, survey: Survey, di
   const start = Math.min(end.endOffset, ...files.flatMap(({ baseOffset, copy }) => (copy ? [] : baseOffset)))
   const reason = loss ? 'refetched' : covered || snapshots.length > 0 ? 'outdated' : 'unconfirmed'
   const filled = files.filter(({ file }) => disk.stat(file)!.size > 0)
-  if (filled.length > 0)
-    setAside.keep(dir, { start, end: Math.max(start, survey.runs.at(-1)?.endOffset ?? 0), reason }, filled)
+  const records = { start, end: Math.max(start, survey.runs.at(-1)?.endOffset ?? 0), reason } as const
+  const isKept = filled.length === 0 || setAside.keep(dir, records, filled) !== undefined
+  if (mustKeep && !isKept)
+    throw new QuorumError(
+      `cannot set aside the damaged part of ${dir}: the disk is full. Free some space and start again.`,
+    )
   for (const { file, copy } of files) {
     if (copy) shorten(disk, file, copy.from)
     else disk.remove(file)

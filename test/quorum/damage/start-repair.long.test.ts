@@ -1,4 +1,6 @@
 import t from 'tap'
+import { DiskError } from '../../../src/base/disk.ts'
+import { SET_ASIDE_DIR } from '../../../src/log/set-aside.ts'
 import { CommittedBatches } from '../../../src/quorum/committed-batches.ts'
 import { restoreElection } from '../../../src/quorum/damage/restore-election.ts'
 import { MetadataLog } from '../../../src/quorum/metadata-log.ts'
@@ -159,4 +161,16 @@ t.test('the only controller refuses a log with lost records and changes nothing,
     () => open(disk, { hasOtherControllers: false, hasPartitions: true }),
     /empty, although the node has partitions/,
   )
+})
+
+t.test('a voter with a full disk refuses to cut its damaged log, at every start', async (t) => {
+  const { files, open } = await stopped({ snapshots: false })
+  const disk = diskWith(files)
+  flip(disk, SEGMENT, batchAt(disk, 2) + 30)
+  const before = disk.peek(SEGMENT)
+  disk.hook = ({ path }) => (path.includes(SET_ASIDE_DIR) ? new DiskError('ENOSPC', 'no space') : undefined)
+  for (let start = 0; start < 2; start++) t.throws(() => open(disk), /the disk is full/)
+  t.ok(disk.peek(SEGMENT).equals(before))
+  disk.hook = undefined
+  t.ok(open(disk).abstains)
 })
