@@ -132,13 +132,26 @@ t.test('a running broker stops if its only controller comes back empty, in an ea
   t.match(broker.failure, { message: /node 1 leads epoch 1, although records of epoch 2 were committed/ })
 })
 
+t.test('a leader that reads a flipped epoch corrects it in place and keeps leading', async (t) => {
+  const { cluster } = await running()
+  killAll(cluster)
+  await healed(cluster)
+  const leader = cluster.leader!
+  const { disk, claimed } = leader
+  const intact = disk.peek(SEGMENT).subarray(0, batchAt(disk, 3))
+  DAMAGE['a flipped epoch']!(disk, SEGMENT, batchAt(disk, 2))
+  wipe(cluster.nodes.find((node) => node !== leader)!)
+  t.equal(await healed(cluster), 'abc')
+  t.same([disk.peek(SEGMENT).subarray(0, intact.length), leader.claimed], [intact, claimed])
+})
+
 for (const snapshots of [false, true]) {
   t.test(
     `a leader that reads a damaged ${snapshots ? 'snapshot' : 'segment'} reports it, repairs it and hands over`,
     async (t) => {
       const kinds = snapshots
         ? ['a flipped value', 'a cut', 'a lost file', 'a read error']
-        : ['zeros', 'a flipped offset', 'a flipped epoch', 'a cut']
+        : ['zeros', 'a flipped offset', 'a cut']
       for (const kind of kinds) {
         const { cluster } = await running({ config: snapshots ? SNAPSHOT_EACH_BATCH : {} })
         // After a restart, the batches are no longer in memory.
