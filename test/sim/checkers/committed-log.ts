@@ -66,6 +66,8 @@ export class CommittedLog {
       'a replica lacks committed records',
       () => `${this.name}: ${replica} ends at ${log.writtenEndOffset}, but records up to ${committed} are committed`,
     )
+    // A log with a known hole refuses reads there. It is compared once it has been repaired.
+    if (log.holeOffset !== undefined) return
     if (this.compacted) {
       this.compacted.verify(replica, log, committed)
       return

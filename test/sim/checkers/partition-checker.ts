@@ -97,6 +97,11 @@ export class PartitionChecker implements Checker {
         `${topic}-${index}: ${node.host} leads in epoch ${leaderEpoch} and ends at ${log.writtenEndOffset}, ` +
         `but records up to ${end} were committed before`,
     )
+    must(
+      log.damage.ranges.every(({ start, mayBeCompacted }) => start >= end || mayBeCompacted),
+      'a leader lacks committed records',
+      () => `${topic}-${index}: ${node.host} leads in epoch ${leaderEpoch} with a hole at ${log.holeOffset}`,
+    )
     committed.verify(node.host, log, end)
   }
 

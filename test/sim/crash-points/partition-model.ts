@@ -1,3 +1,4 @@
+import { ProtocolError } from '../../../protocol/errors.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import { parseMarker } from '../../../protocol/records/control.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
@@ -74,7 +75,19 @@ function readAll(log: Log): Map<number, string> {
   return found
 }
 
-const batchesOf = (log: Log): BatchView[] => [...log.batches()].flatMap((buffer) => [...batches(buffer)])
+/** Reads around the holes that the log reports. A power failure can leave them among unflushed segments. */
+function batchesOf(log: Log): BatchView[] {
+  const found: BatchView[] = []
+  const starts = [log.logStartOffset, ...log.damage.ranges.map(({ end }) => end)]
+  for (const [index, from] of starts.entries()) {
+    try {
+      for (const buffer of log.batches(from)) found.push(...batches(buffer))
+    } catch (error) {
+      if (index === starts.length - 1 || !(error instanceof ProtocolError)) throw error
+    }
+  }
+  return found
+}
 
 /**
  * Checks that the transaction indexes cover all aborted batches. An aborted batch that is missing from the indexes
