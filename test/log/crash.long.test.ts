@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import { batches } from '../../protocol/records/batch.ts'
 import { buildMarker } from '../../protocol/records/control.ts'
 import { DiskError } from '../../src/base/disk.ts'
+import { acceptLoss } from '../../src/log/damage/accept-loss.ts'
 import type { Log } from '../../src/log/log.ts'
 import { eachBatch } from '../../src/log/read/disk-reader.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
@@ -195,6 +196,8 @@ t.test('a power failure loses nothing below the recovery point', async (t) => {
     disk.hook = undefined
     disk.crash('synced')
     const again = new LogWorld(SMALL, { disk, recoveryPoint })
+    // A later segment may have reached the disk without the end of the one before it.
+    await acceptLoss(again.log)
     const found = new Map([...again.log.batches()].map((bytes) => [bytes.readUInt32BE(4), bytes] as const))
     for (const [offset, bytes] of trace.appended) {
       if (offset < recoveryPoint && !found.get(offset)?.equals(bytes)) t.fail(`operation ${at}: ${offset} is lost`)

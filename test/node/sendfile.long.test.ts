@@ -166,12 +166,11 @@ t.test(
 )
 
 t.test(
-  'if another program has truncated a segment file, the broker closes the connection during the first Fetch, and the next Fetch gets the batches that remain in the file',
+  'if another program has truncated a segment file, a Fetch gets the batches that remain in the file',
   withSendfile,
   async (t) => {
-    const { wire, connect, dataDir } = await start(t, 5)
+    const { wire, dataDir } = await start(t, 5)
     truncateSync(join(dataDir, 't-0', '00000000000000000000.log'), 350_000)
-    await t.rejects(fetchAll(wire))
-    t.equal(await fetchAll(await connect()), 3)
+    t.equal(await fetchAll(wire), 3)
   },
 )
