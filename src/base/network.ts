@@ -159,3 +159,6 @@ export class NetworkError extends ExpectedError {
     this.holder = holder
   }
 }
+
+/** The peer has accepted the connection, but has not completed the TLS handshake in time. */
+export class HandshakeTimeout extends NetworkError {}

@@ -181,6 +181,10 @@ export class Node {
     ensureDirSupported(this.#system.disk, metadataDir)
     if (!this.#setup.dataDirs.includes(metadataDir))
       this.#separateDir = new SeparateMetadataDir(this.#system, metadataDir, this.#logger)
+    // Log recovery can take long, and empty voters found a new cluster if this port refuses connections (ADR 24).
+    const bound = this.#bindControllers(this.#listeners)
+    // A failure is thrown last, because a locked directory explains more than a port in use.
+    await Promise.allSettled([bound])
     this.#logs = await this.#openLogs()
     this.#admin = await (this.#setup.hooks?.openAdmin ?? openAdmin)({
       config: this.#live.values,
@@ -191,12 +195,16 @@ export class Node {
       status: () => (this.#stopping || this.#isBrokerStopped ? 'stopping' : this.#servesClients ? 'ok' : 'starting'),
     })
     this.#registry = await this.#openRegistry()
-    if (this.#listeners.controllers.length === 0) return
+    await bound
+  }
+
+  async #bindControllers({ controllers }: NodeListeners): Promise<void> {
+    if (controllers.length === 0) return
     this.#controllerServer = new NetServer({
       system: this.#system,
       logger: this.#logger.child({}, 'odradek.net'),
       config: this.#setup.config.values,
-      listeners: this.#listeners.controllers,
+      listeners: controllers,
       hostName: hostname(),
       principal: ANONYMOUS,
       dispatch: (request) => this.#controllerDispatch!(request),

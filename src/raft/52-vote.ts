@@ -144,6 +144,7 @@ function retryEarly(quorum: QuorumState, role: Prospective | Candidate): void {
  */
 export function handleVoteError(quorum: QuorumState, errorCode: number, from: Peer): boolean {
   if (quorum.role.name !== 'prospective') return false
+  if (errorCode === ErrorCode.REQUEST_TIMED_OUT && quorum.nowMs < quorum.role.awaitsSilentUntilMs) return false
   // A voter on an empty disk may also have lost the cluster id, so a node with another id may have the log.
   if (errorCode !== ErrorCode.INCONSISTENT_CLUSTER_ID) quorum.role.unheard.delete(from.id)
   if (errorCode !== ErrorCode.UNSUPPORTED_VERSION) return false

@@ -6,6 +6,9 @@ import { NO_NODE, type RoleState } from './role.ts'
 import type { Peer, ReplicaKey, VoterEndpoint } from './types.ts'
 import { matchesKey } from './voters.ts'
 
+/** How long a new voter waits for a node that accepts connections but is silent, as during its log recovery. */
+const SILENCE_MS = 30_000
+
 /**
  * The role of a voter that asks for pre-votes before it raises the epoch (KIP-996). Pre-votes prevent a node with a bad
  * connection from deposing a leader that the other nodes can reach. In this role, the node keeps the epoch, the leader
@@ -28,6 +31,7 @@ export class Prospective implements RoleState {
    * enough for that, because the remaining node may have the only log.
    */
   readonly unheard: Map<number, Peer>
+  readonly awaitsSilentUntilMs: number
   votedKey: ReplicaKey | undefined
   electionAtMs: number
 
@@ -40,6 +44,7 @@ export class Prospective implements RoleState {
     this.attempts = attemptAfter(before)
     this.election = new Election(quorum.electorate, quorum.local)
     this.unheard = new Map(quorum.standing.kind === 'new' ? knownPeers(quorum).map((peer) => [peer.id, peer]) : [])
+    this.awaitsSilentUntilMs = quorum.nowMs + SILENCE_MS
     this.electionAtMs = quorum.drawElectionAtMs()
   }
 

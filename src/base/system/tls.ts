@@ -8,6 +8,7 @@ import tls from 'node:tls'
 import type { Chunk } from '../chunks.ts'
 import {
   type Handshake,
+  HandshakeTimeout,
   type HostPort,
   NetworkError,
   type Socket,
@@ -100,7 +101,8 @@ export function connectTls({ host, port }: HostPort, timeoutMs: number, client: 
     socket.setNoDelay(true).setKeepAlive(true)
     let isConnected = false
     const timer = systemTimers.after(timeoutMs, () => {
-      socket.destroy(new NetworkError('ETIMEDOUT', `no connection to ${host}:${port} within ${timeoutMs} ms`))
+      const Timeout = isConnected ? HandshakeTimeout : NetworkError
+      socket.destroy(new Timeout('ETIMEDOUT', `no connection to ${host}:${port} within ${timeoutMs} ms`))
     })
     let refusal: NetworkError | undefined
     const failed = (error: Error) => {
