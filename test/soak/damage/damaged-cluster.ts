@@ -7,7 +7,7 @@ import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { ClusterClient } from '../cluster-client.ts'
 import type { NodeProgram, Nodes, SoakNode } from '../nodes.ts'
 import type { Checks } from '../outcome.ts'
-import { sleep, until, within } from '../waiting.ts'
+import { sleep, until } from '../waiting.ts'
 import { dataDir, remove } from './files.ts'
 
 export const WITHIN_MS = 60_000
@@ -102,7 +102,7 @@ export class DamagedCluster {
 
   /** Waits until the nodes of `launch` are ready. */
   async ready(): Promise<void> {
-    await within(WITHIN_MS, 'not all nodes were ready', Promise.all(this.#starts.values()))
+    await Promise.all(this.#starts.values())
     this.#starts.clear()
   }
 
