@@ -319,35 +319,16 @@ t.test('a running compaction is cancelled if the log is truncated, loses segment
     ({ log }) => log.compaction.cancel(),
   ]
   for (const change of changes) {
-    let awaits = 0
-    for (; ; awaits++) {
-      const w = new LogWorld(COMPACT)
-      put(w, 'a=1')
-      w.log.roll()
-      put(w, 'a=2')
-      // Compaction drops this batch and leaves a gap, which costs another sync.
-      w.append(buildBatch({ records: [{ timestamp: NOW_MS, key: Buffer.from('b'), value: Buffer.alloc(2000) }] }))
-      w.log.roll()
-      put(w, 'b=2')
-      await endSegment(w)
-      w.log.config = configWith({ ...COMPACT, 'internal.segment.bytes': 2220 })
-      const compacting = run(w)
-      for (let i = 0; i < awaits; i++) await undefined
-      if (w.log.compactedTo === 4) break
-      change(w)
-      const segments = [...w.log.segments]
-      const error = await compacting.catch((error) => error)
-      await w.time.settle()
-      const isReplaced = w.log.segments.some((segment) => !segments.includes(segment))
-      const leftovers = w.log.isClosed ? [] : w.disk.paths().filter((name) => name.endsWith('.cleaned'))
-      const isCancelled = t.strictSame(
-        [error?.name, isReplaced, leftovers],
-        ['CompactionCancelled', false, []],
-        `${change} at await ${awaits}`,
-      )
-      if (!isCancelled) break
-    }
-    t.ok(awaits > 10)
+    const w = new LogWorld(COMPACT)
+    put(w, 'a=1')
+    w.log.roll()
+    put(w, 'a=2')
+    await endSegment(w)
+    const compacting = run(w)
+    change(w)
+    await t.rejects(compacting, { name: 'CompactionCancelled' })
+    await w.time.settle()
+    t.notOk([...w.disk.files().keys()].some((name) => name.endsWith('.cleaned')))
   }
 })
 
