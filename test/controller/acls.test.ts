@@ -156,3 +156,16 @@ t.test('DeleteAcls is refused if its filters would scan or match too many ACLs i
   const byPrincipal = Array(5000).fill(all({ principalFilter: 'User:other' }))
   t.same(deleteAcls(after, { filters: byPrincipal }).records, [])
 })
+
+t.test('exact filters delete the ACLs of 1,500 users on one topic within the limit of comparisons', async (t) => {
+  const principals = Array.from({ length: 1500 }, (_, index) => `User:${index}`)
+  const { after } = create(principals.map((principal) => allow({ principal })))
+  const exact = { resourceTypeFilter: TOPIC, resourceNameFilter: 't', patternTypeFilter: LITERAL, hostFilter: '*' }
+  t.equal(
+    remove(
+      principals.map((principalFilter) => all({ ...exact, principalFilter })),
+      after,
+    ).count,
+    1500,
+  )
+})

@@ -71,6 +71,7 @@ t.test(
     t.equal(code({ user: '' }, rate), INVALID_REQUEST)
     t.equal(code({ group: 'g' }, rate), INVALID_REQUEST)
     t.equal(code({ ip: '::1', user: 'u' }, rate), INVALID_REQUEST)
+    t.equal(code({ ip: '::1', user: 'u' }, { connection_creation_rate: 1 }), INVALID_REQUEST)
     const twoUsers = {
       ...entry({ user: 'a' }, rate),
       entity: ['a', 'b'].map((name) => ({ entityType: 'user', entityName: name })),

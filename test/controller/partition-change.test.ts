@@ -153,3 +153,8 @@ t.test('the current leader precedes the replicas that may have more, until those
   t.strictSame(change(led, [2], { isr: [2] })?.lastKnownElr, [2, 3])
   t.strictSame(change(led, [1, 2, 3], { isr: [1, 2, 3] })?.lastKnownElr, [])
 })
+
+t.test('without ELR, the last member stays in the ISR when it goes offline, whichever replica it is', async (t) => {
+  for (const leader of [1, 2, 3])
+    t.strictSame(change({ isr: [leader], leader }, [], { isr: [], elrEnabled: false }), { leader: -1 })
+})

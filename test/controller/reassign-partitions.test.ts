@@ -147,3 +147,8 @@ t.test('a second reassignment of the same partition in one request is refused', 
   ])
   t.strictSame(partitionIn(replayed(image, records)), partitionIn(reassign(image, [3, 1]).after))
 })
+
+t.test('a reassignment that is sent again still waits for its new replica', async (t) => {
+  const { after } = reassign(reassign(image, [3, 1]).after, [3, 1])
+  t.match(partitionIn(after), { replicas: [3, 1, 2], adding: [3], removing: [2] })
+})

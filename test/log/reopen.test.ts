@@ -101,3 +101,13 @@ t.test('a copy that replaces a log inherits its offsets, and a leader epoch that
   copy.inherit(log)
   t.strictSame([copy.logStartOffset, copy.highWatermark, copy.epochs.entries], [1, 2, log.epochs.entries])
 })
+
+t.test('a recovery writes the snapshots that are missing at the starts of segments', async (t) => {
+  const w = withProducer()
+  w.log.roll()
+  w.append(batch())
+  await w.log.flush()
+  for (const path of w.disk.paths()) if (path.endsWith('.snapshot')) w.disk.remove(path)
+  w.reopenUnclean({ recoveryPoint: 0 })
+  t.strictSame(snapshotsOf(w), [3, 4])
+})

@@ -20,5 +20,6 @@ t.test("whatever a client can enlarge in a group's record enlarges the estimate 
     const bytesAt = (size: number) =>
       bytesOfRecord({ type: 'consumer', groupId: 'g', memberId: 'a', value: {}, ...of(size) } as never)
     t.ok(bytesAt(1001) - bytesAt(1) >= 1000, name)
+    if (name === 'classic metadata') t.equal(bytesAt(1001) - bytesAt(1), 1000, 'bytes count as they are')
   }
 })

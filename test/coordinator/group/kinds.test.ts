@@ -98,3 +98,12 @@ t.test(
     }
   },
 )
+
+t.test('the history of a share group names the member whose join began a rebalance', async (t) => {
+  const g = await Harness.start()
+  await shareBeat(g, 'a', 0)
+  t.match(g.events, [
+    { event: 'join', reason: 'member a joined' },
+    { event: 'rebalance', reason: 'member a joined' },
+  ])
+})

@@ -67,3 +67,17 @@ t.test('an offset committed after a restart wins over that of an older open tran
   const fetched = await g.now(g.fetch(7, { groupId: 'g', topics: null }))
   t.match(fetched, { topics: [{ partitions: [{ committedOffset: 9 }] }] })
 })
+
+t.test('a settled member that switches to a regular expression without matches starts a group epoch', async (t) => {
+  const g = await Harness.start({ config: { 'group.consumer.assignment.interval.ms': 0 } })
+  let epoch = 0
+  const beat = async (subscribedTopicRegex: string) => {
+    epoch = (await g.now(g.beat('a', epoch, { subscribedTopicNames: null, subscribedTopicRegex })))!.memberEpoch
+    await g.time.run(11_000)
+  }
+  await beat('orders')
+  await beat('orders')
+  const { groupEpoch } = g.coordinator.consumers.describe('g')
+  await beat('nothing')
+  t.equal(g.coordinator.consumers.describe('g').groupEpoch, groupEpoch + 1)
+})

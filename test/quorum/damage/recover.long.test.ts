@@ -166,3 +166,13 @@ t.test(
     }
   },
 )
+
+t.test('a recovery that would use up the epochs is refused', async (t) => {
+  const { cluster, leader } = await running()
+  killAll(cluster)
+  const file = `${LOG_DIR}/quorum-state`
+  const state = { ...JSON.parse(String(leader.disk.peek(file))), leaderEpoch: 2 ** 31 - 5 }
+  leader.disk.tamper(file, Buffer.from(JSON.stringify(state)))
+  for (const path of filesOf(leader.disk).keys()) if (path.includes('progress')) leader.disk.lose(path)
+  t.throws(() => recover(cluster, leader), /too close to the last possible epoch/)
+})

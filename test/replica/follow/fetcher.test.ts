@@ -59,3 +59,20 @@ t.test('a follower that is out of range gives up if its epoch is fenced, and ret
     t.equal(Math.min(asked, 2), errorCode === ErrorCode.FENCED_LEADER_EPOCH ? 1 : 2)
   }
 })
+
+t.test('an empty follower that gets only the first bytes of a batch fetches it again', async (t) => {
+  const c = await clusterWithTopic()
+  const link = [...c.node(2).links][0]!
+  const { fetch } = link
+  let cuts = 0
+  link.fetch = async (...args) => {
+    const response = await fetch(...args)
+    const answer = response.responses[0]?.partitions[0]
+    if (answer?.records?.length && cuts++ === 0) Object.assign(answer, { records: answer.records.subarray(0, 5) })
+    return response
+  }
+  await c.run(ROUNDS_MS)
+  await c.settled(c.append(['x'], { acks: 1 }))
+  await c.run(10_000)
+  t.strictSame([cuts, c.bytes(2)], [2, c.bytes(1)])
+})

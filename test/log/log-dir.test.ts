@@ -1,0 +1,32 @@
+import t from 'tap'
+import { silentLogger } from '../../src/base/logger.ts'
+import { parseDirName } from '../../src/log/file-names.ts'
+import { LogDir } from '../../src/log/log-dir.ts'
+import { MemoryDisk } from '../../src/testing/memory-disk.ts'
+
+const PARTITION = { topic: 't', partition: 0 }
+
+t.test('a checkpoint that is written at once wins over a write in the background, at any await', async (t) => {
+  for (let awaits = 1, isWritten = false; !isWritten; awaits++) {
+    const dir = new LogDir(new MemoryDisk(), '/data', silentLogger)
+    const writing = dir
+      .writeCheckpoint('recoveryPoint', () => [{ ...PARTITION, offset: 9 }])
+      .then(() => {
+        isWritten = true
+      })
+    for (let i = 0; i < awaits; i++) await undefined
+    const wasWritten: boolean = isWritten
+    dir.writeCheckpointNow('recoveryPoint', [{ ...PARTITION, offset: 2 }])
+    await writing
+    isWritten = wasWritten
+    t.strictSame(
+      [dir.highestStored('recoveryPoint', PARTITION), dir.readCheckpoint('recoveryPoint').get('t-0')],
+      [2, 2],
+    )
+  }
+})
+
+t.test('a directory is a partition only if its name has a topic and a number', async (t) => {
+  for (const name of ['-0', '0', 't-', 't', 't-x']) t.equal(parseDirName(name), undefined, name)
+  t.strictSame(parseDirName('--0'), { topic: '-', partition: 0, kind: 'log' })
+})
