@@ -13,11 +13,12 @@ t.test("a wrong position in an offset index does not change where its segment's 
     w.log.roll()
     w.append(batchOf(100))
     const path = w.log.segments[0]!.path.replace(/log$/, 'index')
-    await w.log.close()
+    const segment = (await w.reopenClean()).segments[0]!
     const index = w.disk.readFile(path)
     index.writeInt32BE(position, index.length - 4)
     w.disk.replaceFile(path, index)
-    const log = w.open({ clean: true })
+    t.equal(segment.readSync(segment.findEndOffset()), 4, `position ${position}`)
+    const log = await w.reopenClean()
     t.strictSame([log.holeOffset, log.logEndOffset], [undefined, 5], `position ${position}`)
   }
 })
