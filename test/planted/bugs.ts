@@ -20,6 +20,23 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     ],
   },
   {
+    name: 'damage-read-as-segment-end',
+    breaks: 'a reader gets an error at damage, and is not led on to the next segment',
+    simulatorFlags: ['--disk-damage'],
+    patches: [
+      {
+        file: 'src/log/read/log-reader.ts',
+        find: 'this.#ensureIntact(options.offset, Math.max(options.offset, segment.baseOffset) + 1)',
+        replace: 'if (log.damage.at(Math.max(options.offset, segment.baseOffset))) return undefined',
+      },
+      {
+        file: 'src/log/read/log-reader.ts',
+        find: 'this.#ensureIntact(options.offset, segments.next(segment)?.baseOffset ?? options.upTo)',
+        replace: '',
+      },
+    ],
+  },
+  {
     name: 'empty-voters-found-a-cluster',
     breaks: 'voters on empty disks elect no leader while a peer has a log',
     simulatorFlags: ['--disk-damage'],
