@@ -11,6 +11,7 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import { type Disk, DiskError } from '../base/disk.ts'
 import {
   CLEANED_SUFFIX,
+  DAMAGE_FILE,
   DELETED_SUFFIX,
   LEADER_EPOCH_FILE,
   LOG_SUFFIX,
@@ -43,7 +44,7 @@ const LEFTOVERS: readonly [suffix: string, what: string][] = [
 ]
 
 /** Files that may be in a log's directory although they belong to no segment. */
-const OTHERS = /^(quorum-state|quorum-state\.tmp|.*\.checkpoint(\.part)?|\.lock|.*\.tmp)$/
+const OTHERS = /^(quorum-(state|progress|abstain)|.*\.checkpoint(\.part)?|\.lock|.*\.tmp)$/
 
 /** Checks all files of one log without changing them. The log must not be in use. */
 export function* findProblems(disk: Disk, dir: string): Generator<Problem> {
@@ -82,6 +83,7 @@ const filesIn = (disk: Disk, dir: string): string[] =>
 const unreadable = (error: DiskError): string => `it cannot be read: ${error.message}`
 
 function problemOfName(name: string, names: readonly string[]): string | undefined {
+  if (name === DAMAGE_FILE) return 'it lists damage that is not repaired yet; keep it'
   const leftover = LEFTOVERS.find(([suffix]) => name.endsWith(suffix))
   if (leftover !== undefined) return leftover[1]
   const offset = offsetOfFile(name)

@@ -4,6 +4,7 @@ import type { CommandModule } from 'yargs'
 import { DiskError } from '../../../base/disk.ts'
 import { createSystemDisk } from '../../../base/system/disk.ts'
 import { findProblems, findSharedProblems } from '../../../log/find-problems.ts'
+import { SET_ASIDE_DIR } from '../../../log/set-aside.ts'
 import { CommandError } from '../common/command-error.ts'
 import { dumpFile, isKnownFile } from './dump-file.ts'
 
@@ -103,13 +104,15 @@ function filesBelow(path: string, problems: string[]): string[] {
   return (names ?? []).flatMap((name) => (name === undefined ? [path] : filesBelow(join(path, name), problems)))
 }
 
-/** Returns the given directory and those below it. */
+/** Returns the given directory and those below it. Records that are set aside are no log, and are left out. */
 function directoriesBelow(path: string, problems: string[]): string[] {
   const entries = attempt(path, problems, () => {
     if (!statSync(path).isDirectory()) throw new CommandError(`--verify needs a directory, but ${path} is a file.`)
     return readdirSync(path, { withFileTypes: true })
   })
   if (entries === undefined) return []
-  const below = entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(path, name))
+  const below = entries
+    .filter((entry) => entry.isDirectory() && entry.name !== SET_ASIDE_DIR)
+    .map(({ name }) => join(path, name))
   return [path, ...below.flatMap((directory) => directoriesBelow(directory, problems))]
 }
