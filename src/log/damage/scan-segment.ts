@@ -90,6 +90,9 @@ class OffsetOrder {
   #confirm(following: BatchView | undefined): void {
     if (this.#pending === undefined) return
     const { batch, position } = this.#pending
+    // Damage that seems to hold no offsets may have zeroed the base offset behind it. A gap then follows that batch.
+    const isBeforeGap = (following?.baseOffset ?? this.#bounds.endOffset ?? 0) > batch.nextOffset
+    if (position > this.#endPosition && batch.baseOffset === this.#endOffset && isBeforeGap) return
     if (position > this.#endPosition)
       this.#stretches.push({ from: this.#endPosition, to: position, start: this.#endOffset, end: batch.baseOffset })
     else if (batch.baseOffset > this.#endOffset) this.#hasGaps = true

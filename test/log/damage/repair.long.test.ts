@@ -159,3 +159,9 @@ t.test('a damaged time index does not make retention remove a segment', async (t
   index.write(index.size() - 10, [Buffer.of(0)])
   t.equal(w.open({ clean: true, highWatermark: 12 }).applyRetention(), 0)
 })
+
+t.test('zeros that end in the base offset of the second batch do not move that batch to offset 0', async (t) => {
+  const { w, original } = await filled()
+  w.disk.open(fileOf(0)).write(100, [Buffer.alloc(BATCH_BYTES + 8 - 100)])
+  t.same(await refused(w, original), [0, 1])
+})
