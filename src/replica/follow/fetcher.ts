@@ -489,7 +489,9 @@ export class Fetcher {
     const range = await leaderRange(this.#link, partition, { brokerId, metadataVersion: metadataVersion() })
     if (!this.#isCurrent(state)) return
     if (typeof range === 'object') {
-      this.#truncate(state, truncationOutOfRange(partition.log, range))
+      // The checksum omits a batch's leader epoch. One above the leader's is damage, and no fetch would ever pass it.
+      const to = partition.log.epochs.entries.find(({ epoch }) => epoch > state.leaderEpoch)?.startOffset
+      this.#truncate(state, to === undefined ? truncationOutOfRange(partition.log, range) : { kind: 'cut', to })
       state.advanced(range.end)
     } else if (reactionTo(range, partition.leaderEpoch === state.leaderEpoch) === 'fail') {
       this.#fail(partition, new ProtocolError(range))

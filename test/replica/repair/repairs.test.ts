@@ -82,3 +82,15 @@ t.test('a follower whose log ends inside an accepted loss keeps its records and 
   t.equal(c.node(3).partition().log.logEndOffset, 6)
   t.same(c.bytes(3).subarray(0, kept.length), kept)
 })
+
+t.test('a follower fetches its last batch again if that has an epoch above the one of its leader', async (t) => {
+  const c = await filled()
+  const { path, sizeBytes } = c.node(3).partition().log.segments[0]!
+  c.kill(3)
+  c.node(3)
+    .disk.open(path)
+    .write((5 * sizeBytes) / 6 + 12, [Buffer.of(1)])
+  await c.start(3)
+  await c.run(ROUNDS_MS)
+  t.same(c.bytes(3), c.bytes(1))
+})
