@@ -44,7 +44,8 @@ t.test('an empty voter that has a majority founds a cluster only if the last vot
   })
   for (const [last, role, standing] of [
     [answer(true), 'candidate', 'new'],
-    [ErrorCode.REQUEST_TIMED_OUT, 'candidate', 'new'],
+    [ErrorCode.BROKER_NOT_AVAILABLE, 'candidate', 'new'],
+    [ErrorCode.REQUEST_TIMED_OUT, 'prospective', 'new'],
     [answer(false), 'unattached', 'forgetful'],
     [answer(false, ErrorCode.INCONSISTENT_CLUSTER_ID), 'prospective', 'new'],
   ] as const) {
