@@ -9,6 +9,8 @@ export const SNAPSHOT_SUFFIX = '.snapshot'
 export const DELETED_SUFFIX = '.deleted'
 export const CLEANED_SUFFIX = '.cleaned'
 export const SWAP_SUFFIX = '.swap'
+/** The readable part of a segment with a bad block. It takes the segment's name once that is set aside. */
+export const SALVAGED_SUFFIX = '.salvaged'
 export const LEADER_EPOCH_FILE = 'leader-epoch-checkpoint'
 export const PARTITION_METADATA_FILE = 'partition.metadata'
 /** Lists the offset gaps left by compaction (see `SegmentGaps`). Apache Kafka ignores this file and the next one. */

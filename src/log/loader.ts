@@ -19,6 +19,7 @@ import {
   offsetOfFile,
   PARTITION_METADATA_FILE,
   REMOTE_RANGE_FILE,
+  SALVAGED_SUFFIX,
   SEGMENT_GAP_FILE,
   SEGMENT_SUFFIXES,
   SWAP_SUFFIX,
@@ -124,6 +125,7 @@ class Loader {
     const checkpointedStart = this.#loadStart()
     if (this.#names.size === 0) this.#environment.disk.makeDir(this.#dir)
     const wasRemoving = this.#isHalfRemoved()
+    this.#finishSalvage()
     this.#finishReplacements()
     const epochsProblem = this.#names.has(LEADER_EPOCH_FILE) ? this.#epochs.load() : undefined
     if (!this.#options.hasSnapshots && (this.#isClean || !wasRemoving)) this.#markLostStart()
@@ -208,6 +210,20 @@ class Loader {
     return this.#isNew || this.#options.clean
   }
 
+  #finishSalvage(): void {
+    for (const name of [...this.#names].filter((name) => name.endsWith(SALVAGED_SUFFIX))) {
+      if (this.#names.has(name.slice(0, -SALVAGED_SUFFIX.length))) this.#remove(name)
+      else this.#dropSuffix(name, SALVAGED_SUFFIX)
+    }
+  }
+
+  #dropSuffix(name: string, suffix: string): void {
+    const target = name.slice(0, -suffix.length)
+    this.#environment.disk.rename(fileIn(this.#dir, name), fileIn(this.#dir, target))
+    this.#names.delete(name)
+    this.#names.add(target)
+  }
+
   /**
    * Completes or rolls back a compaction that a crash has interrupted. Compaction writes new segments as .cleaned files
    * and then renames those files to .swap. If all .cleaned files were renamed, the .swap files replace the old
@@ -230,12 +246,7 @@ class Loader {
     for (const name of cleaned) this.#remove(name)
     const complete = swaps.filter((name) => this.#names.has(name))
     if (!this.#removeReplaced(complete)) return
-    for (const name of complete) {
-      const target = name.slice(0, -SWAP_SUFFIX.length)
-      this.#environment.disk.rename(fileIn(this.#dir, name), fileIn(this.#dir, target))
-      this.#names.delete(name)
-      this.#names.add(target)
-    }
+    for (const name of complete) this.#dropSuffix(name, SWAP_SUFFIX)
   }
 
   /**

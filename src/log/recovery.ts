@@ -4,7 +4,7 @@ import { DiskError, isDiskFull } from '../base/disk.ts'
 import { copyRange } from './copy-range.ts'
 import type { LogParts } from './damage/check-segment.ts'
 import type { Scan } from './damage/scan-segment.ts'
-import { CLEANED_SUFFIX, SWAP_SUFFIX } from './file-names.ts'
+import { SALVAGED_SUFFIX } from './file-names.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LoadOptions } from './loader.ts'
 import type { ProducerState } from './producers/producer-state.ts'
@@ -163,20 +163,11 @@ export class Recovery {
     const { dir } = this.#options
     this.hasCutRecords = true
     segment.closeFile()
-    copyRange(disk, file, file + CLEANED_SUFFIX, { from: 0, to: endPosition })
-    disk.rename(file + CLEANED_SUFFIX, file + SWAP_SUFFIX)
+    copyRange(disk, file, file + SALVAGED_SUFFIX, { from: 0, to: endPosition })
     disk.syncDir(dir)
-    try {
-      setAside.keep(dir, { start: endOffset, end, reason: 'damaged' }, [{ file, baseOffset }])
-      if (disk.exists(file))
-        throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which has a bad block`)
-    } catch (error) {
-      // The next start would put the copy in the place of the only original.
-      if (disk.exists(file)) disk.remove(file + SWAP_SUFFIX)
-      disk.syncDir(dir)
-      throw error
-    }
-    disk.rename(file + SWAP_SUFFIX, file)
+    setAside.keep(dir, { start: endOffset, end, reason: 'damaged' }, [{ file, baseOffset }])
+    if (disk.exists(file)) throw new DiskError('ENOSPC', `there is no room to set aside ${file}, which has a bad block`)
+    disk.rename(file + SALVAGED_SUFFIX, file)
   }
 
   /** Removes the bytes after the last valid batch. */

@@ -136,7 +136,8 @@ t.test('a last segment with a bad block stays in place if it cannot be set aside
   w.disk.failReads(fileOf(8), { start: 0, end: 1 })
   w.disk.hook = ({ path }) => (path.includes('set-aside') ? new DiskError('ENOSPC', 'full') : undefined)
   t.throws(() => w.reopenUnclean(), /no room to set aside/)
-  t.same([w.disk.stat(fileOf(8))?.size, w.disk.exists(fileOf(8, '.log.swap'))], [4 * BATCH_BYTES, false])
+  w.disk.failReads(fileOf(8), undefined)
+  t.equal(w.open({ clean: false }).logEndOffset, 12)
 })
 
 t.test('a negative base offset does not keep a start from restoring the leader epochs', async (t) => {
@@ -163,6 +164,22 @@ t.test('a start that cannot read the end of a log keeps that file, which may be 
   w.disk.failReads(fileOf(0), { start: 4096, end: 4097 })
   t.match(w.reopenUnclean(), { logEndOffset: 1, wasIncomplete: true })
   t.ok(w.disk.peek(fileOf(0).replace(DIR, w.environment.setAside.list()[0]!.dir)).equals(whole))
+})
+
+t.test('a start that is killed at any step still keeps a file whose end it cannot read', async (t) => {
+  const w = new LogWorld()
+  for (let i = 0; i < 2; i++) w.append(batchOf(4096))
+  await w.log.flush()
+  const whole = w.disk.peek(fileOf(0))
+  w.disk.failReads(fileOf(0), { start: 4096, end: 4097 })
+  const killed: MemoryDisk[] = []
+  w.disk.hook = () => void killed.push(w.disk.copy())
+  w.reopenUnclean()
+  t.ok(killed.some((disk) => !disk.exists(fileOf(0))))
+  for (const disk of killed) {
+    const { logEndOffset } = new LogWorld({}, { disk }).log
+    t.same([logEndOffset, disk.paths().some((path) => disk.peek(path).equals(whole))], [1, true])
+  }
 })
 
 t.test('a disk that reads nothing takes the log offline, however small its segments are', async (t) => {

@@ -6,7 +6,7 @@ import type { ReferenceLog } from './reference-log.ts'
 import { Census, DATA_DIR, METADATA_LOG, type StoredRecord } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
 
-const HOLDS_RECORDS = /(\.log|\.log\.swap|\d\.checkpoint|-\d+)$/
+const HOLDS_RECORDS = /(\.log(\.swap|\.salvaged)?|\d\.checkpoint|-\d+)$/
 const ABSTAIN_FILE = `${DATA_DIR}/${METADATA_LOG}/quorum-abstain`
 const REPORT = /\baside\b/
 

@@ -7,7 +7,7 @@ import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 export const METADATA_LOG = '__cluster_metadata-0'
 export const DATA_DIR = '/data'
 
-const SEGMENT = /^\/(?:data|more)\/([^/]+-\d+)\/\d{20}\.log(\.swap)?$/
+const SEGMENT = /^\/(?:data|more)\/([^/]+-\d+)\/\d{20}\.log(\.swap|\.salvaged)?$/
 const SNAPSHOT = /\/(\d{20})-\d{10}\.checkpoint$/
 
 /** Returns the log that a node reads this file as a segment of; undefined for any other file. */
@@ -78,7 +78,7 @@ export class Census {
     const paths = disk.paths().filter((path) => path.includes(log) && !path.includes('-delete/'))
     return this.#inFiles(
       disk,
-      paths.filter((path) => /\.log(\.swap)?$/.test(path) || SNAPSHOT.test(path)),
+      paths.filter((path) => /\.log(\.swap|\.salvaged)?$/.test(path) || SNAPSHOT.test(path)),
     )
   }
 
