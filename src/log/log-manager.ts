@@ -16,13 +16,14 @@ import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
 import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { RetiredLogs, whenNotBusy } from './retired-logs.ts'
+import type { SetAsideReason } from './set-aside.ts'
 import { DirLimit } from './space/dir-limit.ts'
 import { writerOf } from './space/volume.ts'
 import type { Volumes } from './space/volumes.ts'
 import { loadStoredLogs } from './stored-logs.ts'
 import { TAIL_IDLE_MS } from './tail.ts'
 import { type TopicConfig, topicConfig } from './topic-config.ts'
-import { type AssignedReplica, hasDamagedId, recordedTopicIds } from './topic-ids.ts'
+import { type AssignedReplica, TopicIdRepair } from './topic-ids.ts'
 
 export type { DirInfo } from './log-dirs.ts'
 
@@ -110,6 +111,8 @@ export class LogManager {
   #defaults: TopicConfig | undefined
   #flushed: number | undefined
   #hasLostRecords = false
+  /** The logs that may belong either to an assigned topic, or to a deleted one of the same name. */
+  readonly #unidentified = new WeakSet<Log>()
   /** Until then topic-id-checkpoint is not rewritten, because it may have the only intact copy of an id. */
   #areIdsRepaired = false
   #isIdSavePlanned = false
@@ -386,9 +389,9 @@ export class LogManager {
   }
 
   /** Sets aside all records of a log that is about to be removed. */
-  setAside(log: Log): void {
+  setAside(log: Log, reason: SetAsideReason): void {
     if (log.isClosed || log.logStartOffset === log.logEndOffset) return
-    this.#guardDir(log.dir, () => log.moveAside())
+    this.#guardDir(log.dir, () => log.moveAside(reason))
   }
 
   #delete(from: Map<string, Log>, name: string): void {
@@ -488,29 +491,38 @@ export class LogManager {
     this.#removals.logRemoved()
   }
 
+  /** Restores lost topic ids from the node's own metadata, which is read only if a log needs it. */
+  restoreTopicIds(readStored: () => ReadonlyMap<string, string>): void {
+    const repair = new TopicIdRepair(this.#logger)
+    let stored: ReadonlyMap<string, string> | undefined
+    const storedIdOf = (topic: string) => {
+      stored ??= readStored()
+      return stored.get(topic)
+    }
+    this.#forEachOnline((log, dir) => repair.restore(log, dir, storedIdOf))
+  }
+
   /**
-   * Rewrites each damaged partition.metadata, whose log would otherwise be taken for a stray. Call it before the broker
-   * registers: a log that cannot be identified makes the last shutdown count as unclean.
+   * Compares the topic ids with the current metadata, and corrects damaged ones. Call it before the broker registers: a
+   * log that cannot be identified makes the last shutdown count as unclean.
    */
   repairTopicIds(assignedOf: (log: Log) => AssignedReplica | undefined): void {
-    for (const dir of this.#dirs.online) this.#guardDir(dir.path, () => this.#repairTopicIdsIn(dir, assignedOf))
+    const repair = new TopicIdRepair(this.#logger)
+    this.#forEachOnline((log, dir) => {
+      const assigned = assignedOf(log)
+      if (assigned === undefined || repair.identify(log, dir, assigned)) return
+      this.#hasLostRecords = true
+      if (!log.isFuture) this.#unidentified.add(log)
+    })
     this.#areIdsRepaired = true
     this.#saveTopicIdsSoon()
   }
 
-  #repairTopicIdsIn(dir: LogDir, assignedOf: (log: Log) => AssignedReplica | undefined): void {
-    let recorded: ReadonlyMap<string, string> | undefined
-    for (const log of this.#everyLog()) {
-      const assigned = assignedOf(log)
-      if (assigned === undefined || assigned.topicId === log.topicId || path.dirname(log.dir) !== dir.path) continue
-      recorded ??= recordedTopicIds(dir.linesOf('topicId'))
-      const id = recorded.get(partitionDirName(log))
-      if (hasDamagedId(log, id, assigned)) {
-        this.#logger.warn('partition.metadata was damaged or missing; restored the topic id', { dir: log.dir })
-        log.writeTopicId(assigned.topicId)
-      } else if (log.topicId === ZERO_UUID || id === assigned.topicId) {
-        this.#hasLostRecords = true
-      }
+  #forEachOnline(visit: (log: Log, dir: LogDir) => void): void {
+    for (const dir of this.#dirs.online) {
+      this.#guardDir(dir.path, () => {
+        for (const log of this.#everyLog()) if (path.dirname(log.dir) === dir.path) visit(log, dir)
+      })
     }
   }
 
@@ -563,6 +575,8 @@ export class LogManager {
   }
 
   #markStray(logs: readonly Log[]): void {
+    for (const log of logs)
+      if (log.failure === undefined && this.#unidentified.has(log)) this.setAside(log, 'unidentified')
     const working = logs.filter(({ failure }) => failure === undefined)
     if (working.length === 0) return
     const names = working.slice(0, MAX_NAMED).map(({ dir }) => dir)

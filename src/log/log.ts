@@ -654,10 +654,10 @@ export class Log {
     this.#state.guard(() => this.#truncator.startAt(offset, keepAs, history))
   }
 
-  /** Sets aside the segments of a replica that has moved, without syncs. The caller must then abandon the log. */
-  moveAside(): void {
+  /** Sets aside all segments. The caller must then abandon the log. */
+  moveAside(reason: SetAsideReason): void {
     this.#state.ensureOnline()
-    this.#state.guard(() => this.#truncator.moveAside('reassigned'))
+    this.#state.guard(() => this.#truncator.moveAside(reason))
   }
 
   /**

@@ -22,6 +22,8 @@ const IS_LOSS = {
   diverged: true,
   /** They are damaged, or cannot stay because of damage. */
   damaged: true,
+  /** Their log has lost its topic id, and may be that of a deleted topic of the same name. */
+  unidentified: true,
   /** The leader lacks them, and nothing suggests that they were committed. */
   unconfirmed: false,
   /** The replica copies them again. */
@@ -201,9 +203,9 @@ export class SetAside {
     const mayGo = (entry: SetAsideEntry) => !(isMetadata(entry) && this.lacksMetadata())
     for (const entry of entries) {
       if (!this.#disk.exists(entry.dir)) entries.delete(entry)
-      else if (entry.createdMs <= oldestMs && mayGo(entry)) this.#remove(entry, entries)
+      else if (entry.createdMs <= oldestMs && isLimited(entry) && mayGo(entry)) this.#remove(entry, entries)
     }
-    const ordered = [...entries].sort((a, b) => worthOf(a) - worthOf(b) || a.createdMs - b.createdMs)
+    const ordered = [...entries].filter(isLimited).sort((a, b) => worthOf(a) - worthOf(b) || a.createdMs - b.createdMs)
     const bytes = ordered.reduce((sum, entry) => sum + entry.bytes, 0)
     // Half of the space that the logs do not use stays free for them.
     const roomBytes = (bytes + this.#disk.space(logDir).usableBytes) / 2
@@ -241,6 +243,9 @@ export class SetAside {
 }
 
 const isMetadata = ({ topic }: SetAsideEntry): boolean => topic === '__cluster_metadata'
+
+/** A whole log stays until an operator removes it, as a stray partition does in Apache Kafka. */
+const isLimited = ({ reason }: SetAsideEntry): boolean => reason !== 'unidentified'
 
 /** Entries of lower worth are removed first. */
 function worthOf(entry: SetAsideEntry): number {

@@ -1,6 +1,6 @@
 import { decodePartitionMetadata, encodePartitionMetadata } from '../../protocol/checkpoint/partition-metadata.ts'
 import { DecodeError } from '../../protocol/errors.ts'
-import { isUuid, ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { Disk } from '../base/disk.ts'
 import { fileIn } from '../base/file-in.ts'
 import type { Logger } from '../base/logger.ts'
@@ -31,18 +31,11 @@ export class TopicIdFile {
 
   /** Loads the topic id from partition.metadata. The file must exist. */
   read(logger: Logger): void {
-    let text = ''
     try {
-      text = readOrDamage(this.#disk, this.#path).toString()
-      this.topicId = decodePartitionMetadata(text)
+      this.topicId = decodePartitionMetadata(readOrDamage(this.#disk, this.#path).toString())
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      // The id at the end may have survived, and its copy in the checkpoint may not.
-      const last = text.slice(-ZERO_UUID.length)
-      const isWhole = text.length === encodePartitionMetadata(ZERO_UUID).length && isUuid(last) && last !== ZERO_UUID
-      const remedy = isWhole ? 'keeping the id at its end' : 'treating it as missing'
-      logger.warn(`cannot read partition.metadata; ${remedy}`, { reason: error.message })
-      if (isWhole) this.write(last)
+      logger.warn('cannot read partition.metadata; treating it as missing', { reason: error.message })
     }
   }
 

@@ -1,5 +1,8 @@
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import type { Logger } from '../base/logger.ts'
+import { partitionDirName } from './file-names.ts'
 import type { Log } from './log.ts'
+import type { LogDir } from './log-dir.ts'
 
 /** Two random ids are this similar with a probability below 2^-80. */
 const MAX_DAMAGED_CHARACTERS = 4
@@ -11,12 +14,51 @@ export interface AssignedReplica {
 }
 
 /**
+ * Rewrites damaged partition.metadata files at a start, since their logs would otherwise be taken for those of deleted
+ * topics. A node has two more copies of each id: in topic-id-checkpoint, and in its metadata log (ADR 25).
+ */
+export class TopicIdRepair {
+  readonly #logger: Logger
+  readonly #recorded = new Map<LogDir, ReadonlyMap<string, string>>()
+
+  constructor(logger: Logger) {
+    this.#logger = logger
+  }
+
+  /** Gives a log with records, whose id is in neither file, the id that `storedIdOf` has for its topic. */
+  restore(log: Log, dir: LogDir, storedIdOf: (topic: string) => string | undefined): void {
+    if (log.topicId !== ZERO_UUID || log.logEndOffset === 0 || this.#recordedId(log, dir) !== undefined) return
+    const topicId = storedIdOf(log.topic)
+    if (topicId !== undefined) this.#write(log, topicId)
+  }
+
+  /** Returns false if it stays unknown whether the log belongs to the assigned topic. */
+  identify(log: Log, dir: LogDir, assigned: AssignedReplica): boolean {
+    if (log.topicId === assigned.topicId) return true
+    const recorded = this.#recordedId(log, dir)
+    if (!hasDamagedId(log, recorded, assigned)) return log.topicId !== ZERO_UUID && recorded !== assigned.topicId
+    this.#write(log, assigned.topicId)
+    return true
+  }
+
+  #recordedId(log: Log, dir: LogDir): string | undefined {
+    if (!this.#recorded.has(dir)) this.#recorded.set(dir, recordedTopicIds(dir.linesOf('topicId')))
+    return this.#recorded.get(dir)!.get(partitionDirName(log))
+  }
+
+  #write(log: Log, topicId: string): void {
+    this.#logger.warn('partition.metadata was damaged or missing; restored the topic id', { dir: log.dir })
+    log.writeTopicId(topicId)
+  }
+}
+
+/**
  * Returns whether a log with a wrong or missing topic id belongs to the assigned topic, and not to a deleted topic of
  * the same name.
  *
  * @param recorded the id that topic-id-checkpoint lists for the log
  */
-export function hasDamagedId({ topicId }: Log, recorded: string | undefined, assigned: AssignedReplica): boolean {
+function hasDamagedId({ topicId }: Log, recorded: string | undefined, assigned: AssignedReplica): boolean {
   const known = topicId === ZERO_UUID ? recorded : topicId
   // A topic cannot be created anew while the broker of its only replica is down.
   if (known === undefined) return assigned.isOnlyReplica
@@ -31,7 +73,7 @@ export const topicIdEntry = ({ topicId, topic, partition }: Log) => ({
 })
 
 /** Returns the ids in topic-id-checkpoint by `topic-partition`. No damage makes up a right id, so each line counts. */
-export function recordedTopicIds(lines: readonly string[]): Map<string, string> {
+function recordedTopicIds(lines: readonly string[]): Map<string, string> {
   const entries = lines.map((line) => /^([\w-]{22}):(\S+) (\d+) /.exec(line)).filter((entry) => entry !== null)
   return new Map(entries.map(([, id, topic, partition]) => [`${topic}-${partition}`, id!]))
 }

@@ -9,6 +9,7 @@ import { freshFeatureRecords } from '../controller/features.ts'
 import { LogManager } from '../log/log-manager.ts'
 import type { Volumes } from '../log/space/volumes.ts'
 import { NetServer, type OpenListener } from '../net/server.ts'
+import { storedTopicIds } from '../quorum/damage/stored-topic-ids.ts'
 import { ensureDirSupported } from '../quorum/directory-check.ts'
 import { ABSTENTION_REMEDY, MetadataQuorum } from '../quorum/metadata-quorum.ts'
 import { ANONYMOUS } from '../security/principal.ts'
@@ -459,6 +460,7 @@ export class Node {
     if (shared === undefined) logs.environment.setAside.load(dir)
     const directoryId =
       this.#separateDir?.identify(this.nodeId, clusterId, (cause) => this.#fatal(cause)) ?? shared!.id!
+    logs.restoreTopicIds(() => storedTopicIds(logs.environment.disk, dir))
     const config = this.#setup.config.values
     return MetadataQuorum.open({
       environment: {

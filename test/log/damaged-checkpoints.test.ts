@@ -86,12 +86,6 @@ t.test('a topic id is restored from a checkpoint that is damaged elsewhere', asy
   t.equal((await start(disk)).get('t', 0)!.topicId, TOPIC_ID)
 })
 
-t.test('a topic id is restored from its own file if that is damaged elsewhere', async (t) => {
-  const disk = await stopped('/a/topic-id-checkpoint')
-  disk.tamper(ID_FILE, disk.peek(ID_FILE).fill('x', 17, 18))
-  t.equal((await start(disk)).get('t', 0)!.topicId, TOPIC_ID)
-})
-
 t.test('a bad block in a file without records costs neither the start nor a record', async (t) => {
   const intact = await stopped()
   for (const path of intact.paths().filter((path) => !path.endsWith('.log'))) {

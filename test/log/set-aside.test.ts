@@ -77,7 +77,7 @@ t.test('a replica that has moved is set aside without syncs', async (t) => {
   const world = await filled()
   const kinds = new Set<string>()
   world.disk.hook = ({ kind }) => void kinds.add(kind)
-  world.log.moveAside()
+  world.log.moveAside('reassigned')
   world.log.abandon()
   t.ok(kinds.has('rename'))
   t.notMatch([...kinds].join(), /sync/i)

@@ -200,3 +200,59 @@ t.test('the only complete replica leads although its directory has a new id, and
   disk.replaceFile('/data/meta.properties', meta.replace(/directory\.id=.../, 'directory.id=new'))
   t.strictSame(await bootAndRead(c), VALUES)
 })
+
+function loseTopicIds(c: ScenarioCluster, id: number): void {
+  for (const file of ['t-0/partition.metadata', 'topic-id-checkpoint']) c.node(id).disk.lose(`/data/${file}`)
+}
+
+async function createAnew(c: ScenarioCluster): Promise<void> {
+  await c.ask(2, API_KEY.DELETE_TOPICS, { topicNames: ['t'], timeoutMs: 10_000 }, { version: 5 })
+  await c.createTopic('t', { replicas: [[2, 3, 1]] }, 2)
+  await write(c, ['new'])
+}
+
+t.test('the only complete replica leads although both files with its topic id are lost', async (t) => {
+  const c = await filled(t)
+  await kill(c)
+  for (const id of [2, 3]) cutTo(c, id, 1)
+  loseTopicIds(c, 1)
+  t.strictSame(await bootAndRead(c), VALUES)
+})
+
+t.test('a log without a topic id does not join a topic that was created anew in its absence', async (t) => {
+  const c = await filled(t)
+  await kill(c, [1])
+  loseTopicIds(c, 1)
+  await createAnew(c)
+  await bootAndRead(c, [1])
+  t.strictSame([valuesOf(c.node(1).disk.readFile(SEGMENT)), setAside(c, 1)], [['new'], []])
+})
+
+const UNIDENTIFIABLE: Record<string, (c: ScenarioCluster) => Promise<void>> = {
+  'no metadata': async (c) => {
+    await kill(c, [1])
+    c.node(1).disk.lose('/data/__cluster_metadata-0')
+  },
+  'two topics of its name in the metadata': async (c) => {
+    const former = c.node(1).disk.copy().unmount('/data/t-0')
+    await createAnew(c)
+    await kill(c, [1])
+    c.node(1).disk.lose('/data/t-0')
+    c.node(1).disk.mount('/data/t-0', former)
+  },
+}
+
+for (const [lack, cause] of Object.entries(UNIDENTIFIABLE)) {
+  t.test(`a log with no topic id and ${lack} is set aside as a loss, and outlasts the limits`, async (t) => {
+    const c = await filled(t)
+    await cause(c)
+    loseTopicIds(c, 1)
+    await bootAndRead(c, [1])
+    t.equal(c.bytes(1), c.bytes(2))
+    const kept = c.components(1).logs.environment.setAside
+    kept.limits = { 'odradek.set.aside.retention.bytes': 0, 'odradek.set.aside.retention.ms': 0 }
+    kept.expire()
+    t.match(kept.list(), [{ start: 0, end: 3, reason: 'unidentified', isLoss: true }])
+    t.strictSame(valuesOf(c.node(1).disk.readFile(SEGMENT.replace('/data/t-0', kept.list()[0]!.dir))), VALUES)
+  })
+}

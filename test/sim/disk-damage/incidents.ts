@@ -2,11 +2,13 @@ import type { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
 import type { Damage } from './damage.ts'
-import { ELECTION_WAIT_MS } from './plan.ts'
+import { ELECTION_WAIT_MS, PLAIN_TOPIC } from './plan.ts'
 import { SICK_NODE_INCIDENTS } from './sick-nodes.ts'
-import { logOfSegment, METADATA_LOG } from './stored-records.ts'
+import { DATA_DIR, logOfSegment, METADATA_LOG } from './stored-records.ts'
 
 const STOP_LIMIT_MS = 1500
+/** Matches the checkpoints of a log directory, and all files of the plain topic that hold no records. */
+const SIDE_FILE = new RegExp(`^${DATA_DIR}/([^/]+-checkpoint|${PLAIN_TOPIC}-0/(?!\\d+\\.log).+)$`)
 
 export interface Scene {
   readonly world: World
@@ -59,6 +61,18 @@ export const INCIDENTS: Readonly<Record<string, (scene: Scene) => Promise<void>>
     }
     await world.sleep(1000 + random.below(1000))
     await start(scene, complete)
+  },
+
+  'the files beside the last copy': async (scene) => {
+    const { random, damage } = scene
+    const [keeper, ...others] = scene.nodes
+    for (const node of scene.nodes) await takeDown(scene, node)
+    const segments = keeper.disk.paths().filter((path) => logOfSegment(path) === `${PLAIN_TOPIC}-0`)
+    const segment = segments[random.below(segments.length || 1)]
+    for (const node of others) damage.toFile(node, (path) => path === segment)
+    for (const file of keeper.disk.paths().filter((path) => SIDE_FILE.test(path)))
+      if (random.below(4) > 0) damage.toFile(keeper, (path) => path === file)
+    for (const node of scene.nodes) await start(scene, node)
   },
 
   'lost disks': async (scene) => {
