@@ -151,7 +151,7 @@ export class LogManager {
       environment: this.environment,
       tasks: this.#tasks,
       // The copy may have been damaged since it was written, for example while the move was interrupted.
-      beforeRemoval: (replaced) => this.setAside(replaced),
+      beforeRemoval: (replaced) => this.setAside(replaced, 'reassigned'),
       deleteDelayMs: () => options.config['log.segment.delete.delay.ms'],
       onFailure: (dir, error) => this.failDir(dir, error),
     })
