@@ -1,15 +1,29 @@
+import { once } from 'node:events'
+import { createServer, type Socket } from 'node:net'
 import t from 'tap'
 import { startCluster } from '../../../src/entry/library/start-cluster.ts'
 import { until } from '../../until.ts'
 import { runCommand } from './command.ts'
+
+/** Accepts connections and never answers, like a frozen process. Returns a function that frees the port. */
+async function hangAt(port: number): Promise<() => Promise<unknown>> {
+  const sockets: Socket[] = []
+  const server = createServer((socket) => sockets.push(socket.on('error', () => {})))
+  await once(server.listen(port, '127.0.0.1'), 'listening')
+  return () => {
+    for (const socket of sockets) socket.destroy()
+    return once(server.close(), 'close')
+  }
+}
 
 t.test(
   'without a quorum, commands say so and print what is known, and a change waits for the next controller',
   async (t) => {
     const cluster = await startCluster({ topics: { orders: 1 } })
     t.teardown(() => cluster.stop())
+    // A command that only gave up after a third of its time limit would outlast the test.
     const run = (...args: string[]) =>
-      runCommand([...args, '-b', `127.0.0.1:${cluster.node(3).port}`, '--timeout', '2m'])
+      runCommand([...args, '-b', `127.0.0.1:${cluster.node(3).port}`, '--timeout', '2h'])
     // A survivor that leads the quorum would answer for a few more seconds.
     await Promise.all([1, 2].map((id) => cluster.node(id).kill()))
     await until(async () => (await run('quorum', 'status')).code === 1)
@@ -24,6 +38,9 @@ t.test(
     t.match(topics, { code: 1, stderr, stdout: /Topic: orders\tPartition: 0.*NotAnswering: [12],[12]/ })
     t.match(brokers, { code: 1, stderr, stdout: /Controller: none.* down\n.* down\n.* active\n/s })
     t.match(await run('groups', 'list'), { code: 1, stderr })
+    const frozen = await Promise.all([1, 2].map((id) => hangAt(cluster.node(id).port)))
+    t.match(await run('quorum', 'status'), { code: 1, stdout: /NotAnswering: +\[{"id": 1}, {"id": 2}]/ })
+    await Promise.all(frozen.map((free) => free()))
     await Promise.all([1, 2].map((id) => cluster.node(id).start()))
     t.match(await creation, { code: 0 })
   },

@@ -16,7 +16,7 @@ const LOOK_MS = 1500
 /** The pause between two looks doubles, so that a command that is slow for another reason costs the cluster little. */
 const PAUSE_MS = { first: 500, most: 8000 }
 
-export interface Outage extends Pick<ClusterState, 'voters' | 'down' | 'silent'> {
+export interface Outage extends Pick<ClusterState, 'voters' | 'brokers' | 'down' | 'silent'> {
   readonly text: string
 }
 
@@ -88,8 +88,11 @@ export class ControllerWatch {
       return found && { ...state, text: `${found.summary} ${found.evidence[0]} ${found.advice}` }
     } catch (error) {
       // The command's own requests report a cluster that cannot be reached.
-      if (error instanceof ExpectedError) return undefined
-      throw error
+      if (error instanceof ExpectedError || this.#isClosed) return undefined
+      warn(`cannot check whether the cluster has a controller: ${error}`)
+      this.outage = undefined
+      this.close()
+      return undefined
     } finally {
       if (this.#isClosed) void this.#client?.close()
     }
@@ -118,6 +121,6 @@ export class ControllerWatch {
   }
 }
 
-/** Returns whether so many voters are down that no election can succeed. */
-export const lacksMajority = ({ voters, down }: Outage): boolean =>
-  voters.length > 0 && 2 * voters.filter((id) => down.includes(id)).length >= voters.length
+/** Returns whether no election can succeed without the voters for which `isMissing` is true. */
+export const lacksMajority = ({ voters }: Outage, isMissing: (id: number) => boolean): boolean =>
+  voters.length > 0 && 2 * voters.filter(isMissing).length >= voters.length

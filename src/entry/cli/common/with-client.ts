@@ -20,6 +20,8 @@ const SOFTWARE = { name: 'odradek', version: VERSION }
 /** Shown when a broker hangs up without answering. SASL listeners do that to clients that do not log in. */
 const SASL_HINT = 'If this listener uses SASL, give --command-config.'
 const KEEP_ALIVE_MS = 3_600_000
+/** Voters that do not answer may only be slow, so a command waits this long for them to elect a leader. */
+const SILENT_VOTERS_MS = 3500
 
 const MAY_STILL_HAPPEN = '\nA change that has timed out may still take effect when the quorum is back.'
 
@@ -69,8 +71,9 @@ export async function withClient<T>(
 }
 
 /**
- * Waits for an answer that only the active controller has, also through an election. If the quorum is lost, or has no
- * leader after a third of the time limit, prints the text that `known` returns and throws CommandError.
+ * Waits for an answer that only the active controller has, also through an election. If too few voters answer for an
+ * election, or there is no leader after a third of the time limit, prints the text that `known` returns and throws
+ * CommandError.
  */
 export async function fromController<T>(
   client: Client,
@@ -79,13 +82,25 @@ export async function fromController<T>(
 ): Promise<T> {
   const watch = watches.get(client)
   if (watch === undefined) return answer
-  const { clock } = client.system
+  const { clock, timers } = client.system
   const electedByMs = clock.monotonicMs() + client.timeoutMs / 3
   const incomplete = new CommandError('Without a controller, this is only what the broker last knew.')
+  let isOverdue = false
+  let isShown = false
+  const timer = timers.after(SILENT_VOTERS_MS, () => {
+    isOverdue = true
+    if (watch.outage) watch.onOutage?.(watch.outage)
+  })
   try {
     return await new Promise<T>((resolve, reject) => {
       watch.onOutage = (outage) => {
-        if (lacksMajority(outage) || clock.monotonicMs() >= electedByMs) reject(incomplete)
+        const isMissing = (id: number) => outage.down.includes(id) || (isOverdue && outage.silent.includes(id))
+        if (lacksMajority(outage, isMissing) || clock.monotonicMs() >= electedByMs) return reject(incomplete)
+        // A client cannot ask voters that are no brokers, so their loss looks like an election that may yet succeed.
+        const mayBeMissing = (id: number) => isMissing(id) || !outage.brokers.includes(id)
+        if (!isOverdue || isShown || !lacksMajority(outage, mayBeMissing)) return
+        isShown = true
+        warn(`still waiting for an election. The broker last knew this:\n${known(outage).trimEnd()}`)
       }
       answer.then(resolve, reject)
     })
@@ -93,6 +108,9 @@ export async function fromController<T>(
     if (watch.outage === undefined || (error !== incomplete && !isPassing(error))) throw error
     process.stdout.write(known(watch.outage))
     throw incomplete
+  } finally {
+    timer.cancel()
+    watch.onOutage = undefined
   }
 }
 
