@@ -17,10 +17,15 @@ const NO_BYTES = Buffer.alloc(0)
  * values are not copied and headers stay encoded.
  *
  * @param body the records, decompressed
+ * @param recordCount the number of records in `body`, if it is only a part of the batch
  * @throws ProtocolError INVALID_RECORD if a record is malformed
  */
-export function* lazyRecords(batch: BatchView, body: Buffer): Generator<LazyRecord, void, undefined> {
-  const { baseOffset, baseTimestamp, maxTimestamp, recordCount } = batch
+export function* lazyRecords(
+  batch: BatchView,
+  body: Buffer,
+  recordCount = batch.recordCount,
+): Generator<LazyRecord, void, undefined> {
+  const { baseOffset, baseTimestamp, maxTimestamp } = batch
   const hasAppendTime = batch.timestampType === TimestampType.LOG_APPEND_TIME
   const records = new Cursor(body, 0, body.length)
   for (let index = 0; index < recordCount; index++) {
@@ -36,6 +41,23 @@ export function* lazyRecords(batch: BatchView, body: Buffer): Generator<LazyReco
     const headerBytes = count === 0 ? NO_BYTES : body.subarray(cursor.at, cursor.end)
     const timestamp = hasAppendTime ? maxTimestamp : createTime
     yield { offset, timestamp, key, value, sizeInBytes, headerCount: count, headerBytes }
+  }
+}
+
+/** Consecutive records of a batch, still encoded. */
+export interface RecordRun {
+  readonly bytes: Buffer
+  readonly count: number
+}
+
+/** Splits the decompressed records of a v2 batch into runs of up to `most` records, for `lazyRecords`. */
+export function* recordRuns(batch: BatchView, body: Buffer, most: number): Generator<RecordRun, void, undefined> {
+  const records = new Cursor(body, 0, body.length)
+  for (let left = batch.recordCount; left > 0; left -= most) {
+    const start = records.at
+    const count = Math.min(left, most)
+    for (let index = 0; index < count; index++) records.skip(Math.max(0, records.varint()))
+    yield { bytes: body.subarray(start, records.at), count }
   }
 }
 

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import { type LazyRecord, lazyRecords } from '../../../../protocol/records/lazy-record.ts'
+import { type LazyRecord, lazyRecords, type RecordRun, recordRuns } from '../../../../protocol/records/lazy-record.ts'
 import type { Client } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
@@ -7,9 +7,10 @@ import { type ReadBatch, readBatches } from '../../client/read-batches.ts'
 import { type LedPartition, partitionKey } from '../../client/topic-partitions.ts'
 import type { BatchReader } from './batch-reader.ts'
 import type { Steps } from './filter/contents.ts'
-import type { Filter } from './filter/filter.ts'
+import type { Filter, RecordTest } from './filter/filter.ts'
 import { type Hit, marksOf } from './filter/marks.ts'
 import { type KeptRecord, kept, VIEWS } from './kept.ts'
+import { RECORDS_PER_STEP } from './pace.ts'
 
 /**
  * Kafka can only fetch forwards, so a newest-first scan steps back through the partition in windows. This is the target
@@ -21,9 +22,9 @@ const WINDOW_BYTES = 2 * 1024 * 1024
  */
 const MAX_WINDOW_BYTES = 4 * WINDOW_BYTES
 
-interface Match {
-  readonly record: LazyRecord
-  readonly hits: readonly Hit[]
+/** A batch that is being searched, and the matches of the step so far. */
+interface BatchSearch extends ReadBatch {
+  readonly found: KeptRecord[]
 }
 
 export interface ScanOptions {
@@ -101,45 +102,33 @@ export class PartitionScan {
   }
 
   async #stepForward(): Promise<KeptRecord[]> {
-    const { limit } = this.#options
-    const found: KeptRecord[] = []
-    const read = await this.#read(this.low)
-    let next = read.length === 0 ? this.high : this.low
-    for (const each of read) {
-      found.push(...(await this.#matches(each, limit - found.length)))
-      next = found.length === limit ? found.at(-1)!.offset + 1 : each.batch.nextOffset
-      if (found.length === limit) break
-    }
-    this.low = Math.min(next, this.high)
-    return found
+    const batches = await this.#read(this.low)
+    return this.#search(batches, Math.min(batches.at(-1)?.batch.nextOffset ?? this.high, this.high))
   }
 
   async #stepBackward(): Promise<KeptRecord[]> {
-    const { limit } = this.#options
-    const found: KeptRecord[] = []
-    let next = Math.max(this.low, this.high - this.#window)
-    let start = next
+    let batches: ReadBatch[] = []
+    let start = Math.max(this.low, this.high - this.#window)
     let bytes = 0
-    while (next < this.high) {
+    for (let next = start; next < this.high; ) {
+      // The cursor does not keep the size of the window. If the step ended here, each request could end here again.
       if (bytes > MAX_WINDOW_BYTES) {
-        this.#window = Math.ceil((this.high - next) / 2)
-        return []
+        start = this.high - Math.ceil((this.high - next) / 2)
+        next = start
+        batches = []
+        bytes = 0
       }
       const read = await this.#read(next)
-      if (read.length === 0) break
       for (const each of read.filter(({ batch }) => batch.baseOffset < this.high)) {
-        found.push(...(await this.#matches(each, limit)))
-        found.splice(0, found.length - limit)
-        // Track the lowest offset searched so far. A Fetch returns whole batches, so `start` can be lower than the
-        // fetch offset.
-        start = Math.max(this.low, Math.min(start, each.batch.baseOffset))
+        batches.push(each)
         bytes += each.batch.bytes.length
       }
-      next = read.at(-1)!.batch.nextOffset
+      next = read.at(-1)?.batch.nextOffset ?? this.high
     }
+    // A Fetch returns whole batches, so the first can begin below the fetch offset.
+    start = Math.max(this.low, Math.min(start, batches[0]?.batch.baseOffset ?? start))
     this.#window = Math.ceil((this.high - start) * Math.min(8, WINDOW_BYTES / bytes))
-    this.high = found.length === limit ? found[0]!.offset : start
-    return found.reverse()
+    return this.#search(batches.reverse(), start)
   }
 
   #read(offset: number): Promise<ReadBatch[]> {
@@ -147,41 +136,65 @@ export class PartitionScan {
   }
 
   /**
-   * Returns copies of up to `most` matching records from the batch. A forward scan takes the first matches, and a
-   * backward scan the last.
+   * Returns copies of the matching records, and moves the scan to `end`. If it has enough matches before that, or the
+   * filter's budget is spent, the scan stays behind the last record that it has tested.
    */
-  async #matches({ batch, transaction }: ReadBatch, most: number): Promise<KeptRecord[]> {
-    const { reader } = this.#options
-    if (batch.isControl || batch.baseOffset >= this.high) return []
-    await reader.pace.rest()
-    const matches: Match[] = []
-    for (const awaited of this.#gather(matches, batch, await reader.recordBytes(batch), most))
-      await (awaited ?? reader.pace.rest())
-    const copies: KeptRecord[] = []
-    for (const { record, hits } of matches.slice(-most)) {
-      copies.push(kept({ partition: this.from.partition, record, transaction }, VIEWS.line, marksOf(hits)))
+  async #search(batches: readonly ReadBatch[], end: number): Promise<KeptRecord[]> {
+    const { isBackward, reader } = this.#options
+    const found: KeptRecord[] = []
+    for (const { batch, transaction } of batches) {
+      if (batch.isControl || batch.baseOffset >= this.high) continue
       await reader.pace.rest()
+      for (const awaited of this.#searchBatch({ batch, transaction, found }, await reader.recordBytes(batch)))
+        await (awaited ?? reader.pace.rest())
+      if (this.#mustStop(found)) return found
     }
-    return copies
+    if (isBackward) this.high = end
+    else this.low = end
+    return found
+  }
+
+  #mustStop(found: readonly KeptRecord[]): boolean {
+    return found.length === this.#options.limit || this.#options.filter?.isSpent === true
   }
 
   /**
-   * Adds the matching records of a batch to `matches`. This method is a generator, so that the caller can pause the
-   * scan to do other work.
+   * Tests the records in the direction of the scan, so that those that remain are always one range. Records can only be
+   * parsed forward, and a batch can have millions, so they are reversed one run at a time.
    */
-  *#gather(matches: Match[], batch: ReadBatch['batch'], body: Buffer, most: number): Steps<void> {
+  *#searchBatch(search: BatchSearch, body: Buffer): Steps<void> {
     const { filter, isBackward, reader } = this.#options
     const test = filter && (yield* filter.testOf(body))
     if (filter && !test) return
-    for (const record of lazyRecords(batch, body)) {
-      if (record.offset >= this.high) return
-      const hits: Hit[] = []
-      const verdict = record.offset >= this.low && (test === undefined || (yield* test(record, hits)))
-      if (verdict === true) matches.push({ record, hits })
-      else if (verdict !== false) this.#undecoded.set(record.offset, verdict)
-      if (!isBackward && matches.length === most) return
-      if (matches.length === 2 * most) matches.splice(0, most)
+    if (!isBackward) return yield* this.#searchRecords(search, lazyRecords(search.batch, body), test)
+    const runs: RecordRun[] = []
+    for (const run of recordRuns(search.batch, body, RECORDS_PER_STEP)) {
+      runs.push(run)
       if (reader.pace.isDue) yield
+    }
+    for (const { bytes, count } of runs.reverse()) {
+      if (this.#mustStop(search.found) || this.remaining === 0) return
+      yield* this.#searchRecords(search, [...lazyRecords(search.batch, bytes, count)].reverse(), test)
+    }
+  }
+
+  *#searchRecords(
+    { transaction, found }: BatchSearch,
+    records: Iterable<LazyRecord>,
+    test: RecordTest | undefined,
+  ): Steps<void> {
+    const { isBackward, reader } = this.#options
+    const { partition } = this.from
+    for (const record of records) {
+      if (reader.pace.isDue) yield
+      if (this.#mustStop(found) || this.remaining === 0) return
+      if (record.offset < this.low || record.offset >= this.high) continue
+      const hits: Hit[] = []
+      const verdict = test === undefined || (yield* test(record, hits))
+      if (verdict === true) found.push(kept({ partition, record, transaction }, VIEWS.line, marksOf(hits)))
+      else if (verdict !== false) this.#undecoded.set(record.offset, verdict)
+      if (isBackward) this.high = record.offset
+      else this.low = record.offset + 1
     }
   }
 }

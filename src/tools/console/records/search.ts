@@ -92,8 +92,10 @@ async function searchWith(
   const page = new Page(limit, options.isBackward)
   const waiting = scans.filter(({ remaining }) => remaining > 0)
   const unread = new Map(scans.map((scan) => [scan, scan.remaining]))
+  // Only a step ends the request, so that a request makes progress however late its thread runs.
+  let isOver = false
   const read = async () => {
-    while (waiting.length > 0 && clock.monotonicMs() < deadlineMs) {
+    while (waiting.length > 0 && !isOver) {
       const scan = waiting.shift()!
       if (page.isClosedTo(scan)) continue
       try {
@@ -104,6 +106,7 @@ async function searchWith(
         leftOut.push(scan.from.partition)
         unread.delete(scan)
       }
+      isOver = clock.monotonicMs() >= deadlineMs || filter?.isSpent === true
     }
   }
   await Promise.all(Array.from({ length: readers }, read))

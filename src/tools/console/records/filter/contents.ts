@@ -12,15 +12,16 @@ import { hasControls, integerOf } from '../../binary.ts'
 import { isPlainInteger, MAX_DECODED_BYTES, MAX_HEADERS, TOO_LARGE } from '../kept.ts'
 
 /**
- * A search request stops decoding records after this many milliseconds. With a costly schema, even a few bytes can take
+ * A search request ends after it has decoded for this many milliseconds. With a costly schema, even a few bytes can take
  * a tenth of a second to decode.
  */
 const MAX_DECODING_MS = 10_000
 /** One record counts for at most this long. The rest was a wait for the processor, a broker or the registry. */
 const MAX_RECORD_MS = 200
 /**
- * The maximum number of schemas that one search request looks up. Any binary data that begins with a zero byte looks as
- * if it had a schema id, so without a limit such data could cause a registry lookup for every record.
+ * A search request ends when it has loaded this many schemas, and looks up no more after this many failed lookups. Any
+ * binary data that begins with a zero byte looks as if it had a schema id, so without a limit such data could cause a
+ * registry lookup for every record.
  */
 const MAX_SCHEMAS = 200
 const SCHEMA_HEADER_END = Buffer.from('_schema_id')
@@ -88,6 +89,7 @@ export class Contents {
   readonly #clock: Clock
   #checkedMs: number
   #spentMs = 0
+  #loadedSchemas = 0
   /** Maps each schema id or GUID to its decoder, or to the reason why the schema cannot be used. */
   readonly #decoders = new Map<number | string, Decoder | string>()
   readonly #lookups = new Map<number | string, Promise<unknown>>()
@@ -102,13 +104,15 @@ export class Contents {
     return this.#codec !== undefined
   }
 
-  /** Throws a ValueError if the request has used up its time for decoding records. */
-  checkTime(): void {
+  get isSpent(): boolean {
+    return this.#spentMs > MAX_DECODING_MS || this.#loadedSchemas >= MAX_SCHEMAS
+  }
+
+  /** Counts the time since the last call as time spent on decoding. */
+  countTime(): void {
     const nowMs = this.#clock.monotonicMs()
     this.#spentMs += Math.min(nowMs - this.#checkedMs, MAX_RECORD_MS)
     this.#checkedMs = nowMs
-    if (this.#spentMs > MAX_DECODING_MS)
-      throw new ValueError(`the records before it took more than ${MAX_DECODING_MS / 1000} seconds to decode`)
   }
 
   *read(record: LazyRecord, part: RecordPart): Steps<Content> {
@@ -118,7 +122,7 @@ export class Contents {
       const framed = unframe(bytes, schemaHeadersOf(record), part)
       if (framed === undefined) return { bytes }
       if (bytes.length > MAX_DECODED_BYTES) return { bytes, problem: TOO_LARGE }
-      this.checkTime()
+      this.countTime()
       const { name, payload } = framed
       const id = 'id' in name ? name.id : name.guid
       if (!this.#decoders.has(id)) yield this.#lookUp(this.#codec, id, name)
@@ -132,12 +136,15 @@ export class Contents {
 
   #lookUp(codec: RecordCodec, id: number | string, name: SchemaName): Promise<unknown> {
     if (!this.#lookups.has(id)) {
-      if (this.#lookups.size === MAX_SCHEMAS)
-        throw new ValueError(`the records around it name more than ${MAX_SCHEMAS} schemas`)
+      if (this.#lookups.size - this.#loadedSchemas === MAX_SCHEMAS)
+        throw new ValueError(`the records around it name more than ${MAX_SCHEMAS} unknown schemas`)
       const found = codec.decoderOf(name).catch((error: Error) => error.message)
       this.#lookups.set(
         id,
-        found.then((decoder) => this.#decoders.set(id, decoder)),
+        found.then((decoder) => {
+          this.#decoders.set(id, decoder)
+          if (typeof decoder !== 'string') this.#loadedSchemas++
+        }),
       )
     }
     return this.#lookups.get(id)!

@@ -46,6 +46,11 @@ export class Filter {
     this.#contents = contents
   }
 
+  /** True if the request has used up its budget for decoding, and must leave further records to the next request. */
+  get isSpent(): boolean {
+    return this.#contents.isSpent
+  }
+
   /** The fields that the filter has looked up so far, and whether any record had them. */
   get fields(): { name: string; isFound: boolean }[] {
     return Array.from(this.#byField?.found ?? [], ([name, isFound]) => ({ name, isFound }))
@@ -73,7 +78,7 @@ export class Filter {
       const ofKey = this.#hasKey(key)
       if (ofKey === false) return false
       const value = byText || byField?.sources.has('value') ? yield* this.#contents.read(record, 'value') : UNREAD
-      if (byField) this.#contents.checkTime()
+      if (byField) this.#contents.countTime()
       const ofFields = byField?.test({ record, key, value, hits, parsed: {} }) ?? true
       if (ofFields === false) return false
       const ofText = byText ? yield* findText(byText, { record, key, value }, hits, isInBatch) : true
