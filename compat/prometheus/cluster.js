@@ -17,6 +17,7 @@ export const metricsAddress = (id) => `127.0.0.1:${9400 + id}`
 const controllerAddress = (id) => `127.0.0.1:${9290 + id}`
 export const volumeOf = (id) => join(process.env.WORK_DIR, `volume-${id}`)
 export const logDirOf = (id) => join(volumeOf(id), 'logs')
+export const STORE = join(process.env.WORK_DIR, 'store')
 
 const running = new Map()
 process.once('exit', () => {
@@ -35,6 +36,9 @@ const configOf = (id) => ({
   'log.dirs': logDirOf(id),
   'offsets.topic.num.partitions': 3,
   'group.initial.rebalance.delay.ms': 0,
+  'odradek.tiered.storage': STORE,
+  'remote.log.manager.task.interval.ms': 1000,
+  'rlmm.config.remote.log.metadata.topic.num.partitions': 1,
   'odradek.metrics.partitions': true,
   'odradek.metrics.max.series': 200,
 })

@@ -66,7 +66,7 @@ export const firedSince = (sinceMs) =>
 /** Returns the errors of rules that cannot be evaluated, and the summaries of alerts that lack one of their labels. */
 export async function ruleProblems() {
   const rules = (await api('rules')).groups.flatMap((group) => group.rules)
-  const summaries = rules.flatMap(({ alerts }) => alerts.map(({ annotations }) => annotations.summary))
+  const summaries = rules.flatMap(({ alerts = [] }) => alerts.map(({ annotations }) => annotations.summary))
   return [
     ...rules.flatMap(({ lastError }) => lastError ?? []),
     ...summaries.filter((text) => /^ | [ .]|<error/.test(text)),

@@ -1,6 +1,6 @@
 // Each failure must fire its alerts and no others, and all alerts must end with it. The scenarios share one cluster.
 import assert from 'node:assert/strict'
-import { readdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually, run, Skip, scenario } from '../lib/runner.js'
@@ -24,6 +24,7 @@ import {
   odradek,
   PATIENCE_MS,
   probe,
+  STORE,
   start,
   stop,
   volumeOf,
@@ -166,6 +167,54 @@ failure('a member stops committing', { fires: ['GroupStuck'], isSlow: true }, as
   await commit('workers', 'jobs', [5])
   const member = await consume('workers', 'jobs', { commits: false })
   await fired().finally(() => member.disconnect())
+})
+
+failure(
+  'a member never commits in one of its partitions',
+  { fires: ['FirstCommitMissing'], isSlow: true },
+  async (fired) => {
+    await createTopic('tasks', [IDS, IDS])
+    const member = await consume('runners', 'tasks', { commits: false })
+    const commitFirst = (offset) => member.commitOffsets([{ topic: 'tasks', partition: 0, offset }])
+    await commitFirst('0')
+    await eventually(
+      'partition 1 has no commit',
+      async () => (await query('odradek:uncommitted_partition_end{topic="tasks"}')).length,
+    )
+    await write('tasks', 100)
+    await commitFirst('50')
+    await fired().finally(() => member.disconnect())
+    await deleteTopics('tasks')
+  },
+)
+
+failure(
+  'a group has moved to another topic, and owes no commit for old records',
+  { fires: [], isSlow: true },
+  async (fired) => {
+    await createTopic('before', [IDS])
+    await createTopic('after', [IDS, IDS])
+    await write('after', 100)
+    await commit('movers', 'before', [0])
+    await commit('movers', 'after', [50])
+    const member = await consume('movers', 'after', { commits: false })
+    await sleep(35 * MINUTE_MS).finally(repeat(() => write('before', 200)))
+    const lags = await query('kafka_consumergroup_lag{topic="after"}')
+    assert.deepEqual(lags.map(({ partition, value }) => `${partition}: ${value}`).sort(), ['0: 0', '1: -1'])
+    await fired()
+    await deleteTopics('before', 'after')
+    await member.disconnect()
+  },
+)
+
+failure('the store of a tiered topic is gone', { fires: ['UploadsFail'], isSlow: true }, async (fired) => {
+  await createTopic('archive', [IDS], { 'remote.storage.enable': 'true', 'segment.bytes': '1048576' })
+  await write('archive', 1)
+  renameSync(STORE, `${STORE}.away`)
+  for (let batch = 0; batch < 2; batch++) await writeOnce('archive', 1, 'x'.repeat(700_000))
+  await fired().finally(() => renameSync(`${STORE}.away`, STORE))
+  await silence()
+  await deleteTopics('archive')
 })
 
 failure('records arrive for a group whose consumers are gone', { fires: ['LagGrows'], isSlow: true }, async (fired) => {

@@ -162,6 +162,16 @@ groups:
           summary: '{{ $labels.instance }} has cut records that may have been committed.'
           description: odradek doctor names the files. Save what you need before odradek.set.aside.retention.ms ends.
 
+      - alert: OdradekUploadsFail
+        expr: |
+          rate(kafka_server_brokertopicmetrics_remotecopyerrors_total{job=~".*odradek.*"}[10m]) > 0
+          and kafka_server_brokertopicmetrics_remotecopylagsegments > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} keeps failing to upload segments of {{ $labels.topic }} to tiered storage.'
+          description: The segments stay on the disk, which can fill up. odradek doctor has the error of the store.
+
       - alert: OdradekVoterAbstains
         expr: odradek_quorum_abstaining == 1
         for: 5m
@@ -204,17 +214,39 @@ groups:
             and changes(kafka_consumergroup_current_offset[5m]) == 0
             and on (job, consumergroup) kafka_consumergroup_members > 0
           )
+          unless on (job, consumergroup, topic) last_over_time(odradek_consumergroup_unsubscribed[5m])
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'Group {{ $labels.consumergroup }} does not advance in a partition of {{ $labels.topic }}.'
-          description: Run odradek doctor. If the group no longer reads this topic, delete its offsets there.
+          description: Run odradek doctor, and see the log of the consumer.
+
+      # The high watermark of each partition in which a running group has no commit, although it commits in the topic.
+      - record: odradek:uncommitted_partition_end
+        expr: |
+          group by (job, consumergroup, topic, partition) (kafka_consumergroup_lag{job=~".*odradek.*"} == -1)
+          * on (job, topic, partition) group_left
+          max by (job, topic, partition) (last_over_time(kafka_topic_partition_current_offset[5m]))
+
+      # Only records that have arrived since count, because the group may have begun at the end.
+      - alert: OdradekFirstCommitMissing
+        expr: |
+          max by (job, consumergroup, topic) (
+            odradek:uncommitted_partition_end - min_over_time(odradek:uncommitted_partition_end[360m]) > 10
+            and on (job, consumergroup) kafka_consumergroup_members > 0
+          )
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Group {{ $labels.consumergroup }} has never committed in a partition of {{ $labels.topic }} that gets records.'
+          description: Run odradek doctor, and see the log of the consumer.
 
       - alert: OdradekLagGrows
         expr: |
           min by (job, consumergroup, topic) (min_over_time(kafka_consumergroup_lag_sum{job=~".*odradek.*"}[5m]))
           > max by (job, consumergroup, topic) (max_over_time(kafka_consumergroup_lag_sum[5m] offset 10m))
           > 1000
+          unless on (job, consumergroup, topic) last_over_time(odradek_consumergroup_unsubscribed[5m])
         for: 10m
         labels: { severity: warning }
         annotations:

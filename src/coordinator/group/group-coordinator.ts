@@ -71,6 +71,8 @@ export interface GroupPosition {
   readonly members: number
   /** Negative offsets are left out: clients commit -1 for a partition in which they have no position. */
   readonly offsets: readonly CommittedOffset[]
+  /** Returns whether the group has consumers, of which none subscribes to the topic. */
+  hasLeft(topic: string): boolean
 }
 
 /**
@@ -210,9 +212,12 @@ export class GroupCoordinator {
   /** Yields the groups that this node coordinates, except share groups, which commit no offsets. */
   *positions(): Iterable<GroupPosition> {
     for (const shard of this.#runtime.states())
-      for (const [groupId, { type, members }] of shard.committedGroups()) {
+      for (const [groupId, group] of shard.committedGroups()) {
         const offsets = [...shard.offsets.committedOf(groupId)].filter(({ offset }) => offset >= 0)
-        if (type !== 'share') yield { groupId, members: members?.size ?? 0, offsets }
+        const members = group.members?.size ?? 0
+        const hasConsumers = members > 0 && ['consumer', 'streams'].includes(group.listed().protocolType)
+        const hasLeft = (topic: string) => hasConsumers && !group.isSubscribedTo(topic)
+        if (group.type !== 'share') yield { groupId, members, offsets, hasLeft }
       }
   }
 

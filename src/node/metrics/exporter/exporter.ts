@@ -5,7 +5,7 @@ import { keyOf } from '../../../coordinator/group/offsets/committed-offset.ts'
 import { formatHostPort } from '../../../net/listener.ts'
 import type { NodeComponents } from '../../node-components.ts'
 import { isFenced } from '../probes.ts'
-import { groupPartitionRows, groupTotalRows } from './group-rows.ts'
+import { groupPartitionRows, groupTotalRows, uncommittedRows } from './group-rows.ts'
 import { highWatermarks, type TopicPartition } from './high-watermarks.ts'
 import { LimitedSeries } from './series.ts'
 import { topicRows } from './topic-rows.ts'
@@ -46,7 +46,9 @@ export async function exporterMetrics(
       { labels: { id: String(nodeId), address: formatHostPort(advertised) }, values: { kafka_broker_info: 1 } },
     ])
   await each(groups.positions(), (group) => series.add(groupTotalRows(group, ends)))
-  await each(groups.positions(), (group) => series.add(groupPartitionRows(group, ends)))
+  await each(groups.positions(), (group) =>
+    series.add([...groupPartitionRows(group, ends), ...uncommittedRows(group, image)]),
+  )
   const isFirstBroker = [...image.cluster.brokers.values()].every(({ id, fenced }) => fenced || id >= nodeId)
   await each(image.topics.byId.values(), (topic) => series.add(topicRows(topic, broker, isFirstBroker)))
   return [

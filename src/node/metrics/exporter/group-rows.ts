@@ -1,6 +1,7 @@
 import { groupBy } from '../../../base/group-by.ts'
 import type { GroupPosition } from '../../../coordinator/group/group-coordinator.ts'
 import { type CommittedOffset, keyOf } from '../../../coordinator/group/offsets/committed-offset.ts'
+import type { MetadataImage } from '../../../metadata/image.ts'
 import type { Row } from './series.ts'
 
 type HighWatermarks = ReadonlyMap<string, number>
@@ -14,7 +15,7 @@ function lagOf({ topic, partition, offset }: CommittedOffset, ends: HighWatermar
 const sumIfKnown = (values: readonly (number | undefined)[]): number | undefined =>
   values.reduce((sum, value) => (sum === undefined || value === undefined ? undefined : sum + value), 0)
 
-export const groupTotalRows = ({ groupId, members, offsets }: GroupPosition, ends: HighWatermarks): Row[] => [
+export const groupTotalRows = ({ groupId, members, offsets, hasLeft }: GroupPosition, ends: HighWatermarks): Row[] => [
   { labels: { consumergroup: groupId }, values: { kafka_consumergroup_members: members } },
   ...Array.from(
     groupBy(offsets, ({ topic }) => topic),
@@ -23,6 +24,7 @@ export const groupTotalRows = ({ groupId, members, offsets }: GroupPosition, end
       values: {
         kafka_consumergroup_current_offset_sum: sumIfKnown(commits.map(({ offset }) => Number(offset))),
         kafka_consumergroup_lag_sum: sumIfKnown(commits.map((commit) => lagOf(commit, ends))),
+        odradek_consumergroup_unsubscribed: hasLeft(topic) ? 1 : undefined,
       },
     }),
   ),
@@ -33,3 +35,21 @@ export const groupPartitionRows = ({ groupId, offsets }: GroupPosition, ends: Hi
     labels: { consumergroup: groupId, topic: commit.topic, partition: String(commit.partition) },
     values: { kafka_consumergroup_current_offset: Number(commit.offset), kafka_consumergroup_lag: lagOf(commit, ends) },
   }))
+
+/** As in kafka_exporter, a partition without a commit has -1, but only if the group has a commit in the same topic. */
+export function uncommittedRows(
+  { groupId, members, offsets, hasLeft }: GroupPosition,
+  { topics }: MetadataImage,
+): Row[] {
+  if (members === 0) return []
+  return [...groupBy(offsets, ({ topic }) => topic)].flatMap(([topic, commits]) => {
+    if (hasLeft(topic)) return []
+    const committed = new Set(commits.map(({ partition }) => partition))
+    return [...(topics.byName.get(topic)?.partitions.values() ?? [])]
+      .filter(({ index }) => !committed.has(index))
+      .map(({ index }) => ({
+        labels: { consumergroup: groupId, topic, partition: String(index) },
+        values: { kafka_consumergroup_current_offset: -1, kafka_consumergroup_lag: -1 },
+      }))
+  })
+}

@@ -3,10 +3,12 @@ import { gauge, type Metric, type Sample } from '../../../base/metrics.ts'
 const HELP = {
   kafka_broker_info: 'Id and first advertised address of this broker.',
   kafka_consumergroup_members: 'Members of the group.',
-  kafka_consumergroup_current_offset: 'Committed offset.',
+  kafka_consumergroup_current_offset: 'Committed offset, or -1.',
   kafka_consumergroup_current_offset_sum: 'Sum of the committed offsets in the topic.',
-  kafka_consumergroup_lag: 'Offsets from the committed one to the high watermark.',
+  kafka_consumergroup_lag: 'Offsets from the committed one to the high watermark, or -1 without a commit.',
   kafka_consumergroup_lag_sum: 'Sum of the lags in the topic.',
+  odradek_consumergroup_unsubscribed:
+    '1 if the group has offsets in the topic, but its members read only other topics.',
   kafka_topic_partitions: 'Partitions of the topic.',
   kafka_topic_partition_current_offset: 'High watermark.',
   kafka_topic_partition_oldest_offset: 'First offset of the log.',
