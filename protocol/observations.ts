@@ -169,6 +169,8 @@ export interface GroupEvidence {
   readonly activeSinceMs: number
   /** The last time at which a member of the group sent a heartbeat, joined or left. */
   readonly activeMs: number
+  /** True if the heartbeats have ended, but the client that sent the last one stayed connected. */
+  readonly isDeserted?: boolean | undefined
   /** The last time at which a member joined the group or the group rebalanced. */
   readonly changedMs: number
   /**
@@ -199,6 +201,10 @@ export interface ReaderPosition {
   readonly clientId: string
   /** The offset of the first fetch. */
   readonly from: number
+  /** The lowest offset of a first fetch, if the connections began at different offsets. */
+  readonly lowestFrom?: number | undefined
+  /** The time of the first fetch, if it was at the end offset that the client had just asked for. */
+  readonly beganAtEndMs?: number | undefined
   /** The offset of the last fetch, and the time at which that offset changed. */
   readonly offset: number
   readonly movedMs: number

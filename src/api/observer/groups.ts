@@ -9,6 +9,7 @@ import type { ClientConnection } from '../../base/request.ts'
 import type { GroupEvent } from '../../coordinator/group/ports.ts'
 import type { Right } from '../authorize.ts'
 import { BoundedMap, MAX_TEXT, pushBounded, shortened } from './bounded.ts'
+import type { ClientHistory } from './clients.ts'
 import { PastOffsets } from './past-offsets.ts'
 
 const MAX_GROUPS = 2000
@@ -27,6 +28,10 @@ const CRASH_LOOP_RETURNS = 2
 const SAME_DROPOUT_MS = 5000
 /** One seek can set back many partitions. Setbacks within this time count once. */
 const SAME_SETBACK_MS = 6000
+/** A consumer that shuts down closes its connections within this time after its last heartbeat. */
+const SHUTDOWN_MS = 30_000
+/** A deserted group is not reported for ever, because another application on its host may have the same client id. */
+const DESERTED_MS = 24 * 60 * MINUTE_MS
 /** Matches the messages with which the group coordinator removes a member that has missed a deadline. */
 const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join again|ask for)) /
 
@@ -42,6 +47,10 @@ interface GroupHistory {
   changedMs: number
   /** The time at which a member last left the group. The next join resets this field to undefined. */
   leftMs?: number | undefined
+  /** The member that was heard last, for SHUTDOWN_MS. A later look would be too late: idle connections get closed. */
+  lastHeard?: { readonly connection: ClientConnection; readonly client: ClientHistory } | undefined
+  /** The client of that member, if the connection was still open then. */
+  deserter?: ClientHistory | undefined
   /**
    * How often a member's departure was followed by a join within a minute. A high count suggests a consumer in a crash
    * loop.
@@ -85,6 +94,14 @@ export class GroupHistories {
     return group
   }
 
+  /** Notes who keeps the group active. Some hanging consumers do not leave, and only stop their heartbeats. */
+  heard(groupId: string, connection: ClientConnection, client: ClientHistory, nowMs: number): void {
+    const group = this.active(groupId, nowMs)
+    if (group === undefined) return
+    group.lastHeard = { connection, client }
+    group.deserter = undefined
+  }
+
   addEvent({ groupId, event, reason }: GroupEvent, nowMs: number): void {
     const pauseMs = nowMs - (this.#groups.get(groupId)?.activeMs ?? nowMs)
     const group = this.active(groupId, nowMs)
@@ -99,11 +116,12 @@ export class GroupHistories {
     if (LATE.test(reason)) addDropout(group, shortened(reason), nowMs)
   }
 
-  left(groupId: string, connection: ClientConnection, nowMs: number): void {
+  left(groupId: string, connection: ClientConnection, client: ClientHistory, nowMs: number): void {
     const group = this.#groups.get(groupId)
     if (group === undefined) return
     this.#left.set(connection, group)
-    group.activeMs = group.leftMs = nowMs
+    group.leftMs = nowMs
+    this.heard(groupId, connection, client, nowMs)
   }
 
   /**
@@ -141,6 +159,11 @@ export class GroupHistories {
   }
 
   sample(atMs: number): void {
+    for (const group of this.#groups.values()) {
+      if (group.lastHeard === undefined || atMs - group.activeMs < SHUTDOWN_MS) continue
+      group.deserter = group.lastHeard.connection.isOpen ? group.lastHeard.client : undefined
+      group.lastHeard = undefined
+    }
     const isCrowded = this.#offsets.size >= MAX_OFFSETS / 4
     for (const [key, { group, samples, offset }] of this.#offsets) {
       if (isCrowded && atMs - group.activeMs > RECENT_MS) this.#offsets.delete(key)
@@ -152,9 +175,14 @@ export class GroupHistories {
     return this.#groups.get(groupId)?.events ?? []
   }
 
-  evidence(may: { readonly group: Right; readonly topic: Right }, nowMs: number): GroupEvidence[] {
+  evidence(
+    may: { readonly group: Right; readonly topic: Right },
+    connections: ReadonlyMap<ClientHistory, number>,
+    nowMs: number,
+  ): GroupEvidence[] {
+    const keptMs = ({ deserter }: GroupHistory) => (deserter && connections.get(deserter) ? DESERTED_MS : RECENT_MS)
     const recent = [...this.#groups.values()].filter(
-      (one) => nowMs - one.activeMs <= RECENT_MS && may.group(one.groupId),
+      (one) => nowMs - one.activeMs <= keptMs(one) && may.group(one.groupId),
     )
     const stalled = new Map(recent.map((group) => [group, [] as GroupEvidence['stalled'][number][]]))
     const moving = new Map(recent.map((group) => [group, [] as NonNullable<GroupEvidence['moving']>[number][]]))
@@ -169,6 +197,7 @@ export class GroupHistories {
       groupId: group.groupId,
       activeSinceMs: group.activeSinceMs,
       activeMs: group.activeMs,
+      isDeserted: group.deserter !== undefined,
       changedMs: group.changedMs,
       dropouts: group.dropouts.filter(({ atMs }) => nowMs - atMs <= RECENT_MS),
       rebalanceMinutes: group.minutes.filter((minute) => nowMs - minute * MINUTE_MS <= RECENT_MS).length,
@@ -192,7 +221,7 @@ function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
     if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
     group.returns = 0
   } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++
-  group.leftMs = undefined
+  group.leftMs = group.lastHeard = group.deserter = undefined
 }
 
 const recentSetbacks = ({ setbacks }: GroupHistory, nowMs: number): GroupEvidence['setbacks'] =>

@@ -241,12 +241,13 @@ export class Observer {
   #evidence(may: Rights): Evidence {
     const { clock, connections, isCleanerOn } = this.#options
     const nowMs = clock.wallMs()
-    const clients = [...this.#clients.all(connections()).keys()].filter(({ isInspector }) => !isInspector)
+    const connected = this.#clients.all(connections())
+    const clients = [...connected.keys()].filter(({ isInspector }) => !isInspector)
     return {
       nowMs,
       clients: clients.map((client) => client.evidence(may, nowMs)),
       autoCreated: [...this.#autoCreated].flatMap(([id, one]) => (this.#nameOf(id) && may.topic(one.topic) ? one : [])),
-      groups: this.#groups.evidence(may, nowMs),
+      groups: this.#groups.evidence(may, connected, nowMs),
       partitions: this.#led()
         .flatMap((partition) => this.#partitions.evidence(partition, isCleanerOn(), nowMs) ?? [])
         .filter(({ topic }) => may.topic(topic)),

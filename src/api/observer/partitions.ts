@@ -55,6 +55,7 @@ export class PartitionHistories {
   }
 
   toldEnd(partition: Partition, clientId: string, offset: number): void {
+    this.positionsOf(partition).toldEnd = { clientId, offset }
     const history = this.#of(partition)
     if (history.isFetched || offset <= partition.log.logStartOffset) return
     history.ends ??= new BoundedMap(MAX_CLIENTS)

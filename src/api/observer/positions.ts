@@ -3,13 +3,17 @@ import { groupBy } from '../../base/group-by.ts'
 
 const MAX_CONNECTIONS = 16
 
+type Position = Pick<ReaderPosition, 'clientId' | 'from' | 'beganAtEndMs'> & { offset: number; movedMs: number }
+
 /** The offsets at which clients fetch one partition. They show where a group is that has not committed there. */
 export class Positions {
   /** The key is the client's port, which tells connections apart without keeping closed ones in memory. */
-  readonly #byPort = new Map<number, { clientId: string; from: number; offset: number; movedMs: number }>()
+  readonly #byPort = new Map<number, Position>()
   #isComplete = true
   /** The last time at which a connection went back to an earlier offset. */
   rewoundMs: number | undefined = undefined
+  /** The last answer to a request for the end offset. */
+  toldEnd: { readonly clientId: string; readonly offset: number } | undefined = undefined
 
   fetched(port: number, clientId: string, offset: number, nowMs: number): void {
     const known = this.#byPort.get(port)
@@ -22,7 +26,9 @@ export class Positions {
   }
 
   #add(port: number, clientId: string, offset: number, nowMs: number): void {
-    if (this.#byPort.size < MAX_CONNECTIONS) this.#byPort.set(port, { clientId, from: offset, offset, movedMs: nowMs })
+    const beganAtEndMs = this.toldEnd?.offset === offset && this.toldEnd.clientId === clientId ? nowMs : undefined
+    if (this.#byPort.size < MAX_CONNECTIONS)
+      this.#byPort.set(port, { clientId, from: offset, beganAtEndMs, offset, movedMs: nowMs })
     else this.#isComplete &&= [...this.#byPort.values()].some((one) => one.clientId === clientId && one.from === offset)
   }
 
@@ -43,7 +49,10 @@ export class Positions {
         const movedMs = all.every((one) => one.offset === offset)
           ? Math.min(...all.map((one) => one.movedMs))
           : highest('movedMs')
-        return { clientId, from: highest('from'), offset, movedMs }
+        const from = highest('from')
+        const lowestFrom = Math.min(...all.map((one) => one.from))
+        const beginning = lowestFrom < from ? { lowestFrom } : { beganAtEndMs: all[0]!.beganAtEndMs }
+        return { clientId, from, ...beginning, offset, movedMs }
       },
     )
   }

@@ -106,8 +106,8 @@ function sawHeartbeat(request: { groupId: string | null; memberEpoch: number }, 
   const { groupId, memberEpoch } = request
   const { histories, connection, error, nowMs } = exchange
   if (error !== NONE || groupId === null) return
-  histories.groups.active(groupId, nowMs)
-  if (memberEpoch < 0) histories.groups.left(groupId, connection, nowMs)
+  histories.groups.heard(groupId, connection, histories.client, nowMs)
+  if (memberEpoch < 0) histories.groups.left(groupId, connection, histories.client, nowMs)
   else if (memberEpoch === 0) histories.groups.joined(groupId, connection, histories.client.clientId, nowMs)
 }
 
@@ -191,11 +191,11 @@ export const READERS = new Map<number, (request: never, response: never, exchang
   ),
   reader(API_KEY.TXN_OFFSET_COMMIT, ({ groupId, topics }, _, exchange) => sawOffsets(groupId, topics, exchange)),
 
-  reader(API_KEY.HEARTBEAT, ({ groupId }, _, { histories, error, nowMs }) => {
-    if (error === NONE) histories.groups.active(groupId, nowMs)
+  reader(API_KEY.HEARTBEAT, ({ groupId }, _, { histories, connection, error, nowMs }) => {
+    if (error === NONE) histories.groups.heard(groupId, connection, histories.client, nowMs)
   }),
   reader(API_KEY.LEAVE_GROUP, ({ groupId }, _, { histories, connection, error, nowMs }) => {
-    if (error === NONE) histories.groups.left(groupId, connection, nowMs)
+    if (error === NONE) histories.groups.left(groupId, connection, histories.client, nowMs)
   }),
   reader(API_KEY.JOIN_GROUP, ({ groupId }, _, { histories, connection, error, nowMs }) => {
     if (error === NONE) histories.groups.joined(groupId, connection, histories.client.clientId, nowMs)

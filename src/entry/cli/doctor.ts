@@ -51,16 +51,20 @@ export const doctorCommand: CommandModule = {
       (client) => examine(client, { isLikeApplications: true, watchMs, ignore, timeoutMs: bootstrapServer.timeoutMs }),
       DOCTOR_ID,
     )
-    const { findings, unchecked, failures } = report
-    process.stdout.write(json ? `${JSON.stringify({ findings, unchecked })}\n` : reportText(report))
+    const { findings, unchecked, failures, undecided } = report
+    process.stdout.write(json ? `${JSON.stringify({ findings, unchecked, undecided })}\n` : reportText(report))
     if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
     else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
   },
 }
 
-function reportText({ findings, unchecked, failures }: Report): string {
+const section = (title: string, items: readonly string[] = []): string[] =>
+  items.length > 0 ? [title, ...items.map((item) => `  - ${item}`), ''] : []
+
+function reportText({ findings, unchecked, failures, undecided }: Report): string {
   const errors = findings.filter(({ severity }) => severity === 'error').length
   const scope = unchecked.length === 0 ? '' : ' in what could be checked'
+  const doubt = undecided ? ' The undecided groups may still be stuck.' : ''
   const nothingFound =
     failures.length === 0 ? `No findings${scope}.` : 'Some checks have failed, and the other checks found nothing.'
   const lines = [
@@ -70,8 +74,9 @@ function reportText({ findings, unchecked, failures }: Report): string {
       `  ${advice}`,
       '',
     ]),
-    ...(unchecked.length > 0 ? ['Not checked:', ...unchecked.map((line) => `  - ${line}`), ''] : []),
-    findings.length === 0 ? nothingFound : `Errors: ${errors}, warnings: ${findings.length - errors}.`,
+    ...section('Undecided:', undecided),
+    ...section('Not checked:', unchecked),
+    findings.length === 0 ? nothingFound + doubt : `Errors: ${errors}, warnings: ${findings.length - errors}.`,
   ]
   return lines.map((line) => `${printable(line)}\n`).join('')
 }

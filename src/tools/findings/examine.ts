@@ -21,6 +21,7 @@ import { tieredStorage } from './checks/tiered-storage.ts'
 import { openTransactionsOf } from './checks/transactions.ts'
 import { twinTopics } from './checks/twin-topics.ts'
 import { unassignedPartitions } from './checks/unassigned.ts'
+import { undecidedGroups } from './checks/undecided-groups.ts'
 import type { StateOptions } from './cluster-state.ts'
 import type { Finding, FindingKind } from './finding.ts'
 import { type Report, reportOf } from './report.ts'
@@ -89,7 +90,10 @@ export async function examine(
   for (const [about, check] of Object.entries(checks))
     found.push((await survey.attempt(about, () => check(survey))) ?? [])
   const wanted = found.flat().filter(({ kind }) => !ignore.includes(kind))
-  return reportOf(wanted, survey.unchecked)
+  const undecided = ignore.includes('group-stuck')
+    ? []
+    : await survey.attempt('Stuck groups', () => undecidedGroups(survey, wanted))
+  return { ...reportOf(wanted, survey.unchecked), ...(undecided?.length ? { undecided } : {}) }
 }
 
 async function firstLook(earlier: Survey, forMs: number) {

@@ -23,6 +23,8 @@ export interface Report {
    * empty for a healthy cluster. A check that is merely unsupported, or forbidden by ACLs, does not count as a failure.
    */
   readonly failures: readonly string[]
+  /** Describes the groups that may be stuck or healthy, if there are any. They are neither findings nor failures. */
+  readonly undecided?: readonly string[]
 }
 
 /** Collects the sentences that say what could not be checked, and why. */

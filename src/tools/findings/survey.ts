@@ -66,6 +66,8 @@ export class Survey {
    */
   readonly acksOneClients = new Map<string, string>()
   readonly groupHistory = new Map<string, GroupEvidence>()
+  /** The groups with `isDeserted`. They may be missing from `groups`, since an empty group without offsets expires. */
+  readonly deserted = new Map<string, GroupEvidence>()
   /** The topics that a broker has created automatically because a client asked for them. The key is the topic name. */
   readonly autoCreated = new Map<string, Evidence['autoCreated'][number]>()
   /** Maps the id of each Odradek broker to the time that the broker's clock showed when the broker was queried. */
@@ -234,6 +236,7 @@ export class Survey {
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)
     for (const partition of partitions) this.partitionHistory.set(partitionKey(partition), partition)
+    for (const group of groups) if (group.isDeserted) this.deserted.set(group.groupId, group)
     // Keep only the groups that this broker coordinates now, because the broker's history may still list groups that
     // were deleted or have moved to another coordinator.
     for (const group of groups) if (coordinated.has(group.groupId)) this.groupHistory.set(group.groupId, group)

@@ -43,10 +43,10 @@ t.test(
 t.test('a broker remembers the history of up to 2,000 groups, with up to 40 events each', async (t) => {
   const groups = new GroupHistories()
   for (let i = 0; i < 3000; i++) groups.addEvent({ groupId: `g${Math.min(i, 2500)}`, event: 'join', reason: `${i}` }, i)
-  t.equal(groups.evidence(ALL, 3000).length, 2000)
+  t.equal(groups.evidence(ALL, new Map(), 3000).length, 2000)
   t.equal(groups.events('g2500').length, 40)
   t.same(
-    groups.evidence({ ...ALL, group: (id) => id === 'g2500' }, 3000).map(({ groupId }) => groupId),
+    groups.evidence({ ...ALL, group: (id) => id === 'g2500' }, new Map(), 3000).map(({ groupId }) => groupId),
     ['g2500'],
   )
 })

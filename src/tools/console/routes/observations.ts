@@ -23,7 +23,7 @@ export const OBSERVATIONS = [
     readsAll: true,
     returns: Findings,
     run: async ({ client }) => {
-      const { findings, unchecked } = await examine(client)
+      const { findings, unchecked, undecided = [] } = await examine(client)
       return {
         findings: findings.map(
           ({
@@ -41,7 +41,7 @@ export const OBSERVATIONS = [
             return { kind, severity, summary, evidence, advice, topic, partition, offset, groupId, clientId }
           },
         ),
-        unchecked,
+        unchecked: [...undecided, ...unchecked],
       }
     },
   }),

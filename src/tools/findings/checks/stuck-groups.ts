@@ -1,20 +1,20 @@
-import { CRASH_PAUSE_MS, STALL_MS } from '../../../../protocol/observations.ts'
+import { STALL_MS } from '../../../../protocol/observations.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { type GroupOffset, offsetKey } from '../groups.ts'
+import {
+  isBeginning,
+  isReading,
+  isRestarting,
+  MAX_READ,
+  readerOf,
+  recordedStalls,
+  type Stall,
+  skipCommand,
+} from '../stalls.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, shellWord } from '../words.ts'
-
-/** The check for stuck groups reads unconsumed records from at most this many partitions. */
-const MAX_READ = 200
-/**
- * How long a crashed consumer may take to rejoin its group. If a group stays empty for longer, this check assumes that
- * the consumers have been stopped, and does not report the group as stuck.
- */
-const RESTART_MS = 60_000
-/** A group that has rebalanced in this many recent minutes is in a crash loop, whose pauses grow longer. */
-const CRASH_LOOP_MINUTES = 5
+import { count, duration } from '../words.ts'
 
 /** An earlier snapshot of the same cluster's state to compare with, and how long ago it was taken. */
 interface Watch {
@@ -22,23 +22,10 @@ interface Watch {
   readonly forMs: number
 }
 
-/** A committed offset that has not moved for `forMs` milliseconds. */
-interface Stall extends GroupOffset {
-  readonly forMs: number
-  /**
-   * The partition's last stable offset at an earlier time. A healthy group should have consumed the records below this
-   * offset by now.
-   */
-  readonly end: number
-  /** True if the group has no commit in the partition, so that `offset` is that of a fetch. */
-  readonly isFetched?: boolean
-  /** True if the client may have fetched ahead of its handler. A skip from `offset` could then drop many records. */
-  readonly mayBeAhead?: boolean
-}
-
 /** Finds stuck groups: they have members and records left to read, but their committed offset does not advance. */
 export async function stuckGroups(survey: Survey, watch: Watch | undefined): Promise<Finding[]> {
-  const stalls = [...(watch ? await watchedStalls(watch) : []), ...recordedStalls(survey)].filter(
+  const recorded = recordedStalls(survey, survey.groupHistory.values())
+  const stalls = [...(watch ? await watchedStalls(watch) : []), ...recorded].filter(
     (stall) => Math.max(0, stall.offset) < stall.end && (isReading(survey, stall) || isRestarting(survey, stall)),
   )
   if (stalls.length === 0) return []
@@ -71,54 +58,16 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
  * waits only if its fetches have stopped advancing.
  */
 function withoutCommit(survey: Survey, stall: Stall, commits: readonly GroupOffset[]): Stall | undefined {
-  const { groupId, topic, partition } = stall
-  const key = partitionKey(stall)
+  const { topic, partition } = stall
   const ofTopic = commits.filter((one) => one.topic === topic)
   if (ofTopic.some((one) => one.partition === partition)) return undefined
-  const { members, isStable } = survey.groups.get(groupId)!
-  const owners = isStable
-    ? members.filter(({ partitions }) => partitions.some((one) => one.partition === partition && one.topic === topic))
-    : survey.groupHistory.get(groupId)!.newReaders
-  const [reader] = (survey.partitionHistory.get(key)?.readers ?? [])
-    .filter(({ clientId }) => owners.some((owner) => owner.clientId === clientId))
-    .sort((one, other) => other.offset - one.offset)
+  const reader = readerOf(survey, stall)
   if (reader === undefined || (ofTopic.length === 0 && survey.nowMs - reader.movedMs < STALL_MS)) return undefined
   const offset = ofTopic.length > 0 ? reader.from : reader.offset
   return offset < stall.end
-    ? { ...stall, offset, isFetched: true, mayBeAhead: offset !== survey.spans.get(key)?.start }
+    ? { ...stall, offset, isFetched: true, mayBeAhead: !isBeginning(survey, stall, reader, offset) }
     : undefined
 }
-
-/**
- * Returns whether a group consumes a topic. During a rebalance, a member that has no assignment is assumed to consume
- * the topic. Otherwise the check would overlook a consumer in a crash loop, because such a consumer keeps its group
- * rebalancing much of the time.
- */
-function isReading({ groups }: Survey, { groupId, topic }: GroupOffset): boolean {
-  const { members = [], isStable } = groups.get(groupId) ?? {}
-  return members.some(({ topics }) => topics.includes(topic) || (!isStable && topics.length === 0))
-}
-
-/**
- * Guesses whether the group is empty because its consumer is in a crash loop: the committed offset was stuck for a long
- * time, and the last member has only just left.
- */
-function isRestarting({ groups, groupHistory, nowMs }: Survey, { groupId, forMs }: Stall): boolean {
-  const { activeMs = 0, rebalanceMinutes = 0 } = groupHistory.get(groupId) ?? {}
-  const awayMs = nowMs - activeMs
-  const limitMs = rebalanceMinutes >= CRASH_LOOP_MINUTES ? CRASH_PAUSE_MS : RESTART_MS
-  return groups.get(groupId)?.members.length === 0 && awayMs <= limitMs && forMs - awayMs >= STALL_MS
-}
-
-const recordedStalls = ({ groupHistory, partitionHistory, nowMs }: Survey): Stall[] =>
-  [...groupHistory.values()]
-    .filter(({ activeSinceMs }) => nowMs - activeSinceMs >= STALL_MS)
-    .flatMap(({ groupId, stalled }) =>
-      stalled.map(({ sinceMs, ...place }) => {
-        const end = partitionHistory.get(partitionKey(place))?.earlierEnd ?? 0
-        return { groupId, ...place, forMs: nowMs - sinceMs, end }
-      }),
-    )
 
 const watchedStalls = async ({ earlier, forMs }: Watch): Promise<Stall[]> =>
   (await earlier.offsets())
@@ -132,8 +81,6 @@ function findingOf(stalls: readonly (Stall & { readonly lag: number })[]): Findi
   const offByOne = stalls.every((one) => one.lag === 1 && !one.isFetched)
     ? 'If it has handled the record, it commits one too few: a commit is the offset of the next record. '
     : ''
-  const target = isFetched ? `--to-offset ${offset + 1}` : '--shift-by 1'
-  const skip = `odradek groups reset-offsets ${shellWord(groupId)} --topic ${topic}:${partition} ${target} --execute`
   return {
     kind: 'group-stuck',
     severity: 'error',
@@ -147,7 +94,7 @@ function findingOf(stalls: readonly (Stall & { readonly lag: number })[]): Findi
     advice: mayBeAhead
       ? 'The consumer fails or hangs at this record or an earlier one: see its log.'
       : 'The consumer fails or hangs at this record, or no longer commits: see its log. ' +
-        `${offByOne}"${look}" shows the record. To skip it, stop the consumers and run: ${skip}`,
+        `${offByOne}"${look}" shows the record. To skip it, stop the consumers and run: ${skipCommand(stalls[0]!)}`,
     groupId,
     topic,
     partition,

@@ -54,6 +54,8 @@ export function SkipRecord({ group, place }: { group: Group; place: string }) {
             </p>
           ) : unchecked.length > 0 ? (
             <Unchecked unchecked={unchecked} />
+          ) : committed === null && offset === undefined ? (
+            <p>The group has no commit here, so its next record is unknown. Reset its offsets instead.</p>
           ) : (
             <p>{group.isLagMissing ? 'The partition does not answer.' : 'No record waits in this partition.'}</p>
           )

@@ -1,0 +1,94 @@
+import { groupBy } from '../../../base/group-by.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
+import type { Finding } from '../finding.ts'
+import type { GroupOffset } from '../groups.ts'
+import {
+  isBeginning,
+  isReading,
+  isRestarting,
+  MAX_READ,
+  ownersOf,
+  readerOf,
+  recordedStalls,
+  type Stall,
+  skipCommand,
+} from '../stalls.ts'
+import type { Survey } from '../survey.ts'
+import { count, duration, listed } from '../words.ts'
+
+const MAX_DESCRIBED = 5
+
+/** A group has not committed the offsets from `offset` up to `to`. */
+type Doubt = Stall & { readonly to: number }
+
+/**
+ * Describes the groups that may be stuck, but whose requests are also those of a healthy application. A client that
+ * prefetches for a hanging handler looks like one that never commits on purpose. Once it has left its group at
+ * max.poll.interval.ms, it looks like one that has unsubscribed.
+ */
+export async function undecidedGroups(survey: Survey, findings: readonly Finding[]): Promise<string[]> {
+  const stuck = new Set(findings.filter(({ kind }) => kind === 'group-stuck').map(({ groupId }) => groupId))
+  const stalls = recordedStalls(survey, new Map([...survey.deserted, ...survey.groupHistory]).values()).filter(
+    (stall) => !stuck.has(stall.groupId) && isOpenCase(survey, stall),
+  )
+  if (stalls.length === 0) return []
+  const commits = new Map((await survey.offsets()).map((one) => [placeOf(one), one.offset]))
+  const doubts = stalls
+    .filter((stall) => stall.offset === (commits.get(placeOf(stall)) ?? -1))
+    .flatMap((stall) => doubtOf(survey, stall) ?? [])
+    .filter(({ offset, to, end }) => offset < Math.min(to, end))
+    .sort((one, other) => other.to - other.offset - (one.to - one.offset))
+  const groups = [...groupBy(doubts, ({ groupId }) => groupId).values()]
+  const sentences: string[] = []
+  for (let reads = 0; reads < MAX_READ && groups.length > 0 && sentences.length < MAX_DESCRIBED; reads++) {
+    const ofGroup = groups.shift()!
+    if (await mayHaveRecords(survey, ofGroup[0]!)) sentences.push(describe(survey, ofGroup))
+  }
+  const others = groups.map(([first]) => first!.groupId)
+  return others.length > 0 ? [...sentences, `These groups may be stuck too: ${listed(others)}.`] : sentences
+}
+
+const placeOf = (one: GroupOffset): string => `${partitionKey(one)} ${one.groupId}`
+
+/** An earlier coordinator also sees the heartbeats end, so the history of the current one goes first. */
+const hasLeft = ({ deserted, groups, groupHistory }: Survey, groupId: string): boolean =>
+  (groupHistory.get(groupId) ?? deserted.get(groupId))?.isDeserted === true && !groups.get(groupId)?.members.length
+
+const isOpenCase = (survey: Survey, stall: Stall): boolean =>
+  hasLeft(survey, stall.groupId) || (stall.offset < 0 && (isReading(survey, stall) || isRestarting(survey, stall)))
+
+function doubtOf(survey: Survey, stall: Stall): Doubt | undefined {
+  const span = survey.spans.get(partitionKey(stall))
+  if (span === undefined) return undefined
+  const unread = { ...stall, offset: Math.max(stall.offset, span.start), to: span.end }
+  if (stall.offset >= 0) return unread
+  const reader = readerOf(survey, stall)
+  if (reader === undefined) return ownersOf(survey, stall).length > 0 ? unread : undefined
+  const offset = Math.max(reader.lowestFrom ?? reader.from, span.start)
+  // Java's consumer does not ask for the next offset while its handler hangs.
+  if (hasLeft(survey, stall.groupId) && reader.offset <= offset) return { ...unread, offset }
+  const mayBeAhead = !isBeginning(survey, stall, reader, offset)
+  return { ...stall, offset, to: reader.offset, isFetched: true, mayBeAhead }
+}
+
+/** Returns false if the offsets hold only transaction markers and aborted records. */
+async function mayHaveRecords(survey: Survey, doubt: Doubt): Promise<boolean> {
+  const span = survey.spans.get(partitionKey(doubt))!
+  const records = await survey.attempt('Stuck groups', () => survey.firstRecords(span, doubt.offset, doubt.end))
+  return records?.length !== 0
+}
+
+function describe(survey: Survey, doubts: readonly Doubt[]): string {
+  const first = doubts[0]!
+  const { groupId, offset, forMs, isFetched, mayBeAhead } = first
+  const total = doubts.reduce((sum, one) => sum + one.to - one.offset, 0)
+  const records = `up to ${count(total, 'record')} of ${listed(doubts.map(partitionKey))}`
+  const received = doubts.every((one) => one.isFetched) ? 'has received' : 'may have received'
+  const facts = `Group ${groupId} ${received} ${records}, and has committed none of them for ${duration(forMs)}.`
+  const readings = hasLeft(survey, groupId)
+    ? `Its last member left ${duration(survey.nowMs - survey.deserted.get(groupId)!.activeMs)} ago, but stayed connected. ` +
+      'Either its handler hangs and has exceeded max.poll.interval.ms (kafkajs: sessionTimeout), or it has unsubscribed on purpose: see its log.'
+    : 'Either its handler hangs or fails, or it does not commit on purpose: see its log.'
+  const skip = `If it hangs at offset ${offset} of ${partitionKey(first)}, stop the consumers, and "${skipCommand(first)}" skips that record.`
+  return [facts, readings, ...(isFetched && !mayBeAhead ? [skip] : [])].join(' ')
+}
