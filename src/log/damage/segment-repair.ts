@@ -8,6 +8,7 @@ import type { OffsetPosition } from '../indexes/offset-index.ts'
 import type { AbortedTxn } from '../indexes/txn-index.ts'
 import type { LogState } from '../log-state.ts'
 import type { LogTruncator } from '../log-truncator.ts'
+import { forgetLostBatches } from '../producers/lost-batches.ts'
 import type { ProducerState } from '../producers/producer-state.ts'
 import { hasGaps } from '../purge.ts'
 import { type FilesReading, runFilesAsync, runFilesSync } from '../read/disk-reader.ts'
@@ -143,6 +144,7 @@ export class SegmentRepair {
       this.#ensureUnchanged()
       assert(piece.next > offset && piece.next <= end, `a copy of ${offset} to ${end} ends at ${piece.next}`)
       if (stretch && (piece.isMissing || piece.batches.some(isFiller))) this.#unreplaced.add(stretch)
+      if (stretch) for (const filler of piece.batches.filter(isFiller)) forgetLostBatches(this.#log, filler)
       this.#write(piece)
       offset = piece.next
     }

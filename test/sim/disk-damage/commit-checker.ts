@@ -83,6 +83,7 @@ export class CommitChecker implements Checker {
       const record = pending.shift()!
       const { offset, id } = record
       if (offset < log.logStartOffset) continue
+      if (reference.givenUp.some((range) => range.start <= offset && offset < range.end)) continue
       if (offset >= reference.end) reference.add(record)
       must(
         reference.at(offset)?.id === id || this.#undecidable.excuses(reference, offset),

@@ -1,9 +1,12 @@
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { partitionDirName, type TopicPartition } from '../../../src/log/file-names.ts'
+import { resolveConfig } from '../../../src/node/config/config.ts'
+import { acceptStorageLoss } from '../../../src/node/storage/accept-storage-loss.ts'
 import { CLUSTER_ID, type SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
 import { rebuildQuorum } from './rebuild-quorum.ts'
 import type { ReferenceLog } from './reference-log.ts'
-import { DATA_DIR } from './stored-records.ts'
+import { DATA_DIR, METADATA_LOG } from './stored-records.ts'
 import type { Undecidable } from './undecidable.ts'
 
 const META_FILE = `${DATA_DIR}/meta.properties`
@@ -18,15 +21,16 @@ const PATIENCE_MS = 3000
 /** Does what docs/recovery.md says, from what the nodes report. It knows nothing of the injected damage. */
 export class Operator {
   readonly #world: World
-  readonly #metadata: ReferenceLog
+  readonly #logOf: (name: string) => ReferenceLog
+  #isCommandRunning = false
   readonly #exits = new Map<SimNode, string>()
   #leaderlessSinceMs: number | undefined
   /** The node from which the quorum was rebuilt, until it is ready. The others stay down meanwhile. */
   #survivor: SimNode | undefined
 
-  constructor(world: World, metadata: ReferenceLog, undecidable: Undecidable) {
+  constructor(world: World, logOf: (name: string) => ReferenceLog, undecidable: Undecidable) {
     this.#world = world
-    this.#metadata = metadata
+    this.#logOf = logOf
     world.explainsExit = (node, { name, message }) => {
       this.#exits.set(node, message)
       if (LOST_HISTORY.test(message)) return undecidable.hasHappened
@@ -44,10 +48,11 @@ export class Operator {
   }
 
   attend(): void {
+    if (this.#isCommandRunning || this.#world.nodes.some((node) => this.#maybeAcceptLoss(node))) return
     if (this.#survivor?.state === 'up') this.#survivor = undefined
     if (this.#isQuorumLost()) {
       this.#note('rebuilds the quorum')
-      this.#survivor = rebuildQuorum(this.#world, this.#metadata, (node, said) => this.#mend(node, said))
+      this.#survivor = rebuildQuorum(this.#world, this.#logOf(METADATA_LOG), (node, said) => this.#mend(node, said))
       this.#leaderlessSinceMs = undefined
       this.#exits.clear()
     }
@@ -57,6 +62,37 @@ export class Operator {
       this.#mend(node, this.#exits.get(node) ?? '')
       node.boot()
     }
+  }
+
+  /**
+   * Damage may take the only copy of uncommitted records, and a leader cannot know that they were uncommitted. Its
+   * advice is not followed for committed records, which always have a copy, so the seed then fails.
+   */
+  #maybeAcceptLoss(node: SimNode): boolean {
+    for (const log of node.components?.logs.all() ?? []) {
+      const { obstacle, ranges } = log.damage
+      if (
+        !obstacle?.includes('accept-loss') ||
+        !node.components!.broker!.replicas.partition(log.topic, log.partition)?.isLeader
+      )
+        continue
+      const reference = this.#logOf(partitionDirName(log))
+      if (ranges.length === 0 || ranges[0]!.start < reference.end) continue
+      reference.givenUp.push(...ranges)
+      this.#acceptLoss(node, log).catch((error) => this.#world.fail(error))
+      return true
+    }
+    return false
+  }
+
+  async #acceptLoss(node: SimNode, { topic, partition }: TopicPartition): Promise<void> {
+    this.#note('accepts the loss of uncommitted records')
+    this.#isCommandRunning = true
+    node.kill('written')
+    const config = resolveConfig({ flags: node.flags }).values
+    const print = (line: string) => this.#world.trace.note(node.host, line)
+    await acceptStorageLoss(node.commandSystem(), { config, topic, partition, execute: true, print })
+    this.#isCommandRunning = false
   }
 
   #abstaining(): SimNode[] {

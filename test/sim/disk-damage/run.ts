@@ -14,7 +14,6 @@ import { INCIDENTS } from './incidents.ts'
 import { Operator } from './operator.ts'
 import { planDamage } from './plan.ts'
 import { killDuringRepair } from './repair-kills.ts'
-import { METADATA_LOG } from './stored-records.ts'
 import { Undecidable } from './undecidable.ts'
 import { findUnhealed } from './wholeness.ts'
 
@@ -59,7 +58,7 @@ class DamageRun {
     this.#copies = new CopyChecker(world, this.#commits.logs, this.#undecidable)
     world.checkers.push(this.#commits, this.#copies)
     this.#damage = new Damage(world, this.#copies, this.#commits.logs, this.#undecidable)
-    this.#operator = new Operator(world, this.#commits.logOf(METADATA_LOG), this.#undecidable)
+    this.#operator = new Operator(world, (name) => this.#commits.logOf(name), this.#undecidable)
     this.clients = new Clients(world, plan, this.#commits)
   }
 

@@ -1,0 +1,25 @@
+import { decodeProducerSnapshot, encodeProducerSnapshot } from '../../../protocol/checkpoint/producer-snapshot.ts'
+import { type BatchView, NO_SEQUENCE } from '../../../protocol/records/batch.ts'
+import type { LogState } from '../log-state.ts'
+import { intactSnapshot } from '../remote/remote-part.ts'
+
+const NO_BATCH = { lastSequence: NO_SEQUENCE, lastOffset: -1, offsetDelta: 0 }
+
+/**
+ * Removes the batches that `filler` replaces from the producer state and its snapshots. A producer that retries one would
+ * otherwise be told that the log has it.
+ */
+export function forgetLostBatches(log: LogState, filler: BatchView): void {
+  const { producers, snapshots } = log.producers
+  const isLost = ({ lastOffset }: { lastOffset: number }) =>
+    filler.baseOffset <= lastOffset && lastOffset < filler.nextOffset
+  for (const entry of producers.values())
+    if (entry.batches.some(isLost)) entry.batches = entry.batches.filter((batch) => !isLost(batch))
+  for (const offset of snapshots.offsets.filter((offset) => offset > filler.baseOffset)) {
+    const bytes = intactSnapshot(log, offset)
+    const rows = bytes ? decodeProducerSnapshot(bytes) : []
+    if (!rows.some(isLost)) continue
+    const kept = rows.map((row) => (isLost(row) ? { ...row, ...NO_BATCH } : row))
+    log.environment.disk.replaceFile(snapshots.path(offset), encodeProducerSnapshot(kept), { sync: true })
+  }
+}
