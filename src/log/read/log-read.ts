@@ -4,6 +4,7 @@ import type { RecordView } from '../../../protocol/records/record-view.ts'
 import { walkRecords } from '../../../protocol/records/walk.ts'
 import { lend } from '../../base/slabs.ts'
 import { ReadChecks } from '../damage/read-checks.ts'
+import { isValidAt } from '../damage/scan-segment.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import { countWhile } from '../indexes/index-file.ts'
 import type { OffsetPosition } from '../indexes/offset-index.ts'
@@ -178,11 +179,21 @@ export function* findByTimestamp(segment: Segment, timestamp: Int64, from: numbe
   // Timestamps above 2^53 are bigints, but the time index stores them as doubles, with a rounding error of up to 512
   // ms. Start 2048 ms earlier, so that rounding cannot make the search miss the record.
   const indexed = typeof timestamp === 'number' ? timestamp : Number(timestamp - 2048n)
-  const start = Math.max(segment.timeIndex.lookup(indexed).offset, from)
-  let position = (yield* segment.locate(start))?.position ?? 0
-  const mayHold = (batch: BatchView) => batch.exactMaxTimestamp >= timestamp && batch.lastOffset >= from
+  const entry = segment.timeIndex.lookup(indexed)
+  const named = yield* segment.locate(entry.offset)
+  const isRight = named?.batch.maxTimestamp === entry.timestamp && entry.offset >= from
+  let position = (isRight ? named : yield* segment.locate(Math.max(from, segment.baseOffset)))?.position ?? 0
+  let passed: number | undefined
+  const mayHold = (batch: BatchView, at: number): boolean => {
+    if (batch.lastOffset < from) return false
+    if (batch.exactMaxTimestamp < timestamp) passed = at
+    return passed !== at
+  }
   for (;;) {
     const located = yield* walk(segment, position, mayHold)
+    // The batch before the result would be the first match if damage has lowered its timestamp.
+    if (passed !== undefined && !(yield* isValidAt(passed, segment.writtenBytes)))
+      throw new SuspectedDamage(segment.path, passed)
     if (located === undefined) return undefined
     const found = yield* firstRecord(
       segment,

@@ -7,6 +7,7 @@ import { DiskError } from '../../base/disk.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Examiner } from '../damage/examiner.ts'
 import { unreadable } from '../damage/log-damage.ts'
+import { readNewestTimestampMs } from '../damage/segment-age.ts'
 import { SuspectedDamage } from '../damage/suspected-damage.ts'
 import type { Log } from '../log.ts'
 import type { LogState } from '../log-state.ts'
@@ -296,12 +297,21 @@ export class LogReader {
 
   async #firstFrom(timestamp: Int64): Promise<FoundRecord | undefined> {
     const from = this.#log.logStartOffset
-    for (const segment of this.#log.segments.from(from)) {
-      if (segment.largestTimestampMs < Number(timestamp)) continue
+    const segments = this.#log.segments.from(from).filter(({ writtenBytes }) => writtenBytes > 0)
+    const isIndexed = ({ largestTimestampMs }: Segment) => largestTimestampMs >= Number(timestamp)
+    const isStored = async (segment: Segment) =>
+      ((await this.#readSegment(segment, () => readNewestTimestampMs(segment))) ?? -1) >= Number(timestamp)
+    let first = segments.findIndex(isIndexed)
+    if (first < 0) first = segments.length
+    // A damaged time index must not make a consumer begin too late.
+    while (first > 0 && (await isStored(segments[first - 1]!))) first--
+    for (const segment of segments.slice(first)) {
+      if (!isIndexed(segment) && !(await isStored(segment))) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
+      if (found !== undefined) return found
       // Normally only the first candidate segment needs to be searched. But a timestamp above 2^53 (a bigint) is
       // rounded when the segment is chosen, so the record may be in a later segment.
-      if (found !== undefined || (typeof timestamp === 'number' && !segment.hasDamagedOffsets)) return found
+      if (typeof timestamp === 'number' && !segment.hasDamagedOffsets && (await isStored(segment))) break
     }
     return undefined
   }

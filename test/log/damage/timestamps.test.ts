@@ -1,0 +1,54 @@
+import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { segmentFile } from '../../../src/log/file-names.ts'
+import { batchOf, DIR, LogWorld, NOW_MS } from '../world.ts'
+
+const BATCH_BYTES = 128
+const CONFIG = { 'internal.segment.bytes': 5 * BATCH_BYTES, 'index.interval.bytes': 1, 'retention.ms': 1000 }
+const ASCENDING = Array.from({ length: 15 }, (_, offset) => NOW_MS - 1000 + 10 * offset)
+
+async function closedWith(timestamps: readonly number[]): Promise<LogWorld> {
+  const w = new LogWorld(CONFIG)
+  for (const timestamp of timestamps) w.append(batchOf(BATCH_BYTES, { timestamp }))
+  await w.log.close()
+  return w
+}
+
+/** Opens the log once for each damage to a time index: lost, cut at each entry, and with a flip in each byte. */
+function* withDamagedIndex(w: LogWorld, baseOffset: number) {
+  const file = segmentFile(DIR, baseOffset, '.timeindex')
+  const bytes = w.disk.peek(file)
+  const cut = Array.from({ length: bytes.length / 12 }, (_, entries) => bytes.subarray(0, 12 * entries))
+  const flipped = [1, 2].flatMap((bit) => Array.from(bytes, (byte, at) => Buffer.from(bytes.with(at, byte ^ bit))))
+  for (const damaged of [undefined, ...cut, ...flipped]) {
+    const disk = w.disk.copy()
+    if (damaged) disk.tamper(file, damaged)
+    else disk.lose(file)
+    yield new LogWorld(CONFIG, { disk, clean: true, highWatermark: w.log.logEndOffset }).log
+  }
+}
+
+t.test('a search by time finds each record, whatever has happened to a time index', async (t) => {
+  const w = await closedWith(ASCENDING)
+  const results = new Set<string>()
+  for (const baseOffset of [0, 5, 10]) {
+    for (const log of withDamagedIndex(w, baseOffset)) {
+      const found = await Promise.all(ASCENDING.map((timestamp) => log.offsetForTimestamp(timestamp)))
+      results.add(found.map((record) => record?.offset).join())
+    }
+  }
+  t.same([...results], [[...ASCENDING.keys()].join()])
+})
+
+t.test('a search by time fails at a batch whose timestamp damage has lowered', async (t) => {
+  for (const offset of [0, 2, 4]) {
+    const w = await closedWith(ASCENDING)
+    w.disk.open(segmentFile(DIR, 0, '.log')).write(offset * BATCH_BYTES + 37, [Buffer.of(0)])
+    await t.rejects(w.open({ clean: true }).offsetForTimestamp(ASCENDING[offset]!), { code: ErrorCode.CORRUPT_MESSAGE })
+  }
+})
+
+t.test('retention keeps a recent record between old ones, whatever has happened to the time index', async (t) => {
+  const w = await closedWith([5000, 4000, 0, 5000, 5000, 0].map((ageMs) => NOW_MS - ageMs))
+  t.same(new Set(Array.from(withDamagedIndex(w, 0), (log) => log.applyRetention())), new Set([0]))
+})
