@@ -222,9 +222,12 @@ export class Log {
 
   /** Sets the topic's configuration, which takes effect with the next append, roll or retention check. */
   set config(config: TopicConfig) {
+    const wasTiered = this.#state.isTiered
     this.#state.config = config
     this.#hasTopicConfig = true
     this.#state.isTiered = config['remote.storage.enable'] && writerOf(this.topic) !== 'internal'
+    // If remote-range-checkpoint is lost, only the entry for its start offset shows that a log is tiered.
+    if (this.#state.isTiered && !wasTiered) this.#logStartSaved = this.#onLogStart?.()
     try {
       if (!this.isClosed) applyTiering(this.#state)
     } catch (error) {

@@ -18,6 +18,7 @@ export async function offload(context: TieringContext, partition: Partition): Pr
   const { log, truncations } = partition
   const isUnchanged = () =>
     log.isTiered && !log.isClosed && partition.truncations === truncations && !context.waits.isClosed
+  await log.logStartSaved
   if (!isUnchanged()) return false
   const wantedEnd = log.planOffload(SEGMENTS_AT_A_TIME)
   const copies: RemoteSegment[] = []
